@@ -18,7 +18,10 @@ internal static class FeatureLevel
     /// </summary>
     public const int V3 = 3;
 
-    /// <summary>Adds rosters.</summary>
+    /// <summary>
+    /// Adds rosters, and replaces the fixed limits on arguments, scripts, patterns and stream deliveries with <c>max-command-time</c> and
+    /// <c>max-command-memory</c>.
+    /// </summary>
     public const int V4 = 4;
 
     /// <summary>The highest level that this build supports.</summary>

@@ -80,14 +80,20 @@ internal static class Limits
     public const int DeliveriesMax = 10_000;
 
     /// <summary>
-    /// The maximum script length. It is several times that of large script libraries, and compiles in a few milliseconds.
+    /// The part of <c>max-command-memory</c> that stands for one argument, or for one byte of a script that is compiled. It covers argument
+    /// offsets, syntax trees and what the command creates from them.
     /// </summary>
-    public const int ScriptBytesMax = 256 * 1024;
+    public const int MemoryPerToken = 256;
 
-    /// <summary>The maximum number of scripts stored by SCRIPT LOAD, and also of function libraries.</summary>
+    /// <summary>
+    /// The longest script of an ordinary command, which compiles in a few milliseconds. Below level 4 no script may be longer.
+    /// </summary>
+    public const int OrdinaryScriptBytesMax = 256 * 1024;
+
+    /// <summary>The maximum number of scripts stored by SCRIPT LOAD, and also of function libraries, below level 4.</summary>
     public const int ScriptsMax = 10_000;
 
-    /// <summary>The maximum total size of the scripts stored by SCRIPT LOAD, and also of function libraries.</summary>
+    /// <summary>The maximum total size of the scripts stored by SCRIPT LOAD, and also of function libraries, below level 4.</summary>
     public const int ScriptsBytesMax = 32 * 1024 * 1024;
 
     /// <summary>The maximum number of cached EVAL scripts.</summary>
@@ -119,8 +125,11 @@ internal static class Limits
     /// <summary>The number of arguments of any other ordinary command, at up to half a microsecond each.</summary>
     public const int KeyArgumentsMax = 128 * 1024;
 
-    /// <summary>The maximum number of arguments of any command. It bounds the memory for the argument offsets.</summary>
-    public const int ArgumentsMax = 1024 * 1024;
+    /// <summary>The number of arguments that any command may have, whatever the settings. Below level 4 none may have more.</summary>
+    public const int OrdinaryArgumentsMax = 1024 * 1024;
+
+    /// <summary>The number of arguments that the highest <c>max-command-memory</c> allows.</summary>
+    public const int ArgumentsMax = CommandMemoryBytesMax / MemoryPerToken;
 
     /// <summary>The bytes of entries in one message, unless a single entry is larger.</summary>
     public const int MessageBytesTarget = 1024 * 1024;
@@ -172,6 +181,10 @@ internal static class Limits
 
     /// <summary>Returns the longest value that a log of a feature level may contain.</summary>
     public static int ValueBytesMaxAt(int level) => level >= FeatureLevel.V3 ? UploadedValueBytesMax : ValueBytesMax;
+
+    /// <summary>Returns the longest script that a log of a feature level may contain.</summary>
+    public static int ScriptBytesMaxAt(int level) =>
+        level >= FeatureLevel.V4 ? CommandMemoryBytesMax / MemoryPerToken : OrdinaryScriptBytesMax;
 
     /// <summary>Returns the value size limit below feature level 3: the configured one if it fits into an entry, or the default.</summary>
     public static int ValueBytesWithoutUploads(int configured) => configured <= ValueBytesMax ? configured : ValueBytesDefault;

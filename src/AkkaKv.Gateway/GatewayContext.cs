@@ -32,11 +32,10 @@ internal sealed class GatewayContext
 
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Lock _backupLock = new();
-    private readonly GatewaySettings _settings;
-    private readonly GatewaySettings _settingsWithoutUploads;
+    private readonly GatewaySettings[] _settingsByLevel;
 
-    /// <summary>True once the cluster has reached feature level 3. The level never falls, so it is not read again.</summary>
-    private bool _hasUploads;
+    /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
+    private GatewaySettings? _finalSettings;
     private long _backups;
     private long _nextClientId;
     private long _heldBytes;
@@ -50,7 +49,8 @@ internal sealed class GatewayContext
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
-        (_settings, _settingsWithoutUploads, View, KeyValue) = (settings, settings.WithoutUploads(), view, keyValue);
+        (View, KeyValue) = (view, keyValue);
+        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(settings.AtLevel)];
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
         _maxClients = settings.MaxClients;
         _idleTimeoutMilliseconds = (long)settings.IdleTimeout.TotalMilliseconds;
@@ -65,8 +65,8 @@ internal sealed class GatewayContext
     }
 
     /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
-    public GatewaySettings Settings =>
-        _hasUploads || (_hasUploads = View.State.Level >= FeatureLevel.V3) ? _settings : _settingsWithoutUploads;
+    public GatewaySettings Settings => _finalSettings
+        ?? (View.State.Level is < FeatureLevel.Current and var level ? _settingsByLevel[level] : _finalSettings = _settingsByLevel[^1]);
 
     public RequestBudget RequestBudget { get; }
 

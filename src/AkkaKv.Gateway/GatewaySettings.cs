@@ -41,6 +41,9 @@ internal sealed record GatewaySettings
     /// <summary>The maximum value length in bytes.</summary>
     public int ValueBytesMax { get; init; } = Limits.ValueBytesDefault;
 
+    /// <summary>The maximum number of arguments of a request.</summary>
+    public int ArgumentsMax { get; init; } = Limits.OrdinaryArgumentsMax;
+
     /// <summary>The maximum size of a transaction in bytes, unless the limit for one request is lower.</summary>
     public int TransactionBytesMax { get; init; } = Limits.UploadedValueBytesMax;
 
@@ -55,6 +58,12 @@ internal sealed record GatewaySettings
 
     /// <summary>The size of a reply that any number of clients may build at the same time, with its framing.</summary>
     public int OrdinaryReplyBytesMax => Math.Min(ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + 1024);
+
+    /// <summary>The size of the reply of a connection or server command. Those need no permit, so several may be built at once.</summary>
+    public int LocalReplyBytesMax => Math.Max(OrdinaryReplyBytesMax, ReplyBytesMax / 8);
+
+    /// <summary>By how many times <c>max-command-time</c> exceeds the time of an ordinary command.</summary>
+    public long TimeScale => LargeCommandLimits.ScaleOf(LargeReadLimits.WorkBytes);
 
     /// <summary>The limits of a read that exceeds the ordinary ones: <c>max-command-time</c> and <c>max-command-memory</c>.</summary>
     public LargeCommandLimits LargeReadLimits { get; init; } =
@@ -127,19 +136,25 @@ internal sealed record GatewaySettings
 
     /// <summary>The parser's limits, the same for all commands: one value, its key, and 1 MiB for other arguments.</summary>
     public RespLimits RespLimits => new(
+        ArgumentsMax,
         BulkBytesMax: Math.Max(ValueBytesMax, KeyBytesMax),
-        RequestBytesMax: ValueBytesMax + KeyBytesMax + (1024 * 1024));
-
-    /// <summary>Returns these settings with the limits that apply below feature level 3, where a command must fit into one entry.</summary>
-    public GatewaySettings WithoutUploads() => this with
+        RequestBytesMax: ValueBytesMax + KeyBytesMax + (1024 * 1024))
     {
-        ValueBytesMax = Limits.ValueBytesWithoutUploads(ValueBytesMax),
-        TransactionBytesMax = Limits.TransactionWorkBytesMax,
+        ArgumentsSetting = "max-command-memory",
+    };
+
+    /// <summary>Returns these settings with the limits of a feature level. Below level 3 a command must fit into one entry.</summary>
+    public GatewaySettings AtLevel(int level) => level >= FeatureLevel.V4 ? this : this with
+    {
+        ArgumentsMax = Limits.OrdinaryArgumentsMax,
+        ValueBytesMax = level < FeatureLevel.V3 ? Limits.ValueBytesWithoutUploads(ValueBytesMax) : ValueBytesMax,
+        TransactionBytesMax = level < FeatureLevel.V3 ? Limits.TransactionWorkBytesMax : TransactionBytesMax,
     };
 
     /// <summary>Returns these settings with buffers for the longest request and reply that <c>max-command-memory</c> allows.</summary>
     public GatewaySettings WithCommandMemory(long bytes) => this with
     {
+        ArgumentsMax = Math.Max(ArgumentsMax, (int)(bytes / Limits.MemoryPerToken)),
         RequestBufferBytesMax = Math.Max(RequestBufferBytesMax, bytes + Limits.EntryBytesTarget),
         ReplyBytesMax = Math.Max(ReplyBytesMax, (int)bytes + 1024),
         OutputBytesMax = OutputBytesMax + bytes,

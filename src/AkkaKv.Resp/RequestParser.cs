@@ -76,6 +76,8 @@ internal sealed class RequestParser(RespLimits limits)
             var status = ReadHeader(input, "too big mbulk count string", "invalid multibulk length", out var declared);
             if (status != RequestStatus.Complete)
                 return status;
+            if (declared > _limits.ArgumentsMax && declared <= int.MaxValue && _limits.ArgumentsSetting is { } setting)
+                return Fail($"invalid multibulk length: more than the {_limits.ArgumentsMax} arguments that {setting} allows");
             if (declared > _limits.ArgumentsMax || declared * ArgumentBytesMin > _limits.RequestBytesMax)
                 return Fail("invalid multibulk length");
 

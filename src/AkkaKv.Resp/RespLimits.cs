@@ -5,8 +5,8 @@ namespace AkkaKv.Resp;
 /// header.
 /// </summary>
 /// <param name="ArgumentsMax">
-/// The maximum number of arguments, including the command name. Redis allows about two billion, but even a bulk MSET or DEL stays far below
-/// this default. Memory is allocated as arguments arrive, never from the declared count.
+/// The maximum number of arguments, including the command name. Memory is allocated as arguments arrive, never from the declared
+/// count.
 /// </param>
 /// <param name="BulkBytesMax">The maximum length of one argument.</param>
 /// <param name="RequestBytesMax">The maximum length of an encoded request, including headers.</param>
@@ -19,6 +19,9 @@ internal sealed record RespLimits(
 {
     /// <summary>The maximum length of a header line. It fits a type byte, a sign, 19 digits and CRLF.</summary>
     public const int HeaderBytesMax = 32;
+
+    /// <summary>The setting that determines <see cref="ArgumentsMax"/>, for the error to name; null if there is none.</summary>
+    public string? ArgumentsSetting { get; init; }
 
     /// <summary>The limits for an unauthenticated client, which only needs to send AUTH or HELLO.</summary>
     public static readonly RespLimits BeforeAuthentication = new(

@@ -12,7 +12,7 @@ namespace AkkaKv.Core.Access;
 public sealed record Selector
 {
     /// <summary>The maximum length of a pattern.</summary>
-    public const int PatternBytesMax = Glob.PatternBytesMax;
+    public const int PatternBytesMax = Glob.ShortPatternBytesMax;
 
     /// <summary>The maximum number of command rules, of key patterns and of channel patterns.</summary>
     private const int RulesMax = 1024;

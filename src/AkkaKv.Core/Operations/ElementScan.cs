@@ -18,7 +18,10 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     /// <summary>The cost of visiting one element twice and replying with it, in elements.</summary>
     private const int WorkOfElement = 4;
 
-    public sealed override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 2, extraOption).Error;
+    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal sealed override string? CheckAt(int level, RequestArguments arguments) =>
+        ScanOptions.Read(arguments, 2, extraOption, level).Error;
 
     internal sealed override void Run(ref Execution x)
     {

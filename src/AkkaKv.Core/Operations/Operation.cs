@@ -78,9 +78,8 @@ internal abstract class Operation : CommandSpec
     {
         if (!Accepts(arguments.Count)) return Errors.WrongNumberOfArguments(Name);
 
-        // An event loop registers the keys of a blocked client, so their number is limited at every level.
         var isLegacy = level < FeatureLevel.V3;
-        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || Is(CommandFlags.Blocking)))
+        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || (level < FeatureLevel.V4 && Is(CommandFlags.Blocking))))
             return TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);

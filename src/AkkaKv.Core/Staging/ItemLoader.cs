@@ -21,7 +21,7 @@ internal sealed class ItemLoader(Databases databases)
         if (ItemHeader.Read(ref body) is not { } header) return "an item header is malformed";
         if (header.Key.Length > Limits.KeyBytesMax) return Describe(header, $"is longer than the {Limits.KeyBytesMax} bytes allowed");
         if (header.Key.AsSpan().SequenceEqual(ChangeLog.Name)) return Describe(header, "is reserved for the change stream");
-        if (!HasValidShape(header)) return Malformed(header);
+        if (!HasValidShape(header, x.Level)) return Malformed(header);
 
         var store = databases.Open(header.Database);
         var target = store.LookupForWrite(header.Key, timestamp: 0);
@@ -58,7 +58,7 @@ internal sealed class ItemLoader(Databases databases)
             (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index, store.WriterFor(target)),
             (ItemType.Hash, true) => TryAddFieldExpiries(fragment, count, elements, ref index),
             (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, ref index),
-            _ => TryAddElements(header, fragment, count, ref elements),
+            _ => TryAddElements(header, fragment, count, x.Level, ref elements),
         };
         if (!isValid) return Malformed(header);
 
@@ -68,8 +68,8 @@ internal sealed class ItemLoader(Databases databases)
         return null;
     }
 
-    private static bool HasValidShape(ItemHeader header) =>
-        (header.Database != Databases.ScriptDatabase || StagedScripts.IsScriptCache(header)) && header.Type switch
+    private static bool HasValidShape(ItemHeader header, int level) =>
+        (header.Database != Databases.ScriptDatabase || StagedScripts.IsScriptCache(header, level)) && header.Type switch
         {
             ItemType.String => header is { Elements: 0, Auxiliary: 0 },
             ItemType.Stream => header.Auxiliary > 0,
@@ -103,7 +103,7 @@ internal sealed class ItemLoader(Databases databases)
     }
 
     /// <summary>Adds fields of a hash, members of a set or entries of a stream.</summary>
-    private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, ref Tree elements)
+    private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, int level, ref Tree elements)
     {
         using var edit = new TreeEdit(count);
         while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
@@ -112,7 +112,8 @@ internal sealed class ItemLoader(Databases databases)
             {
                 ItemType.Stream => StagedStream.IsEntry(key, value),
                 ItemType.Set => IsNameKey(key) && value.IsEmpty,
-                _ => IsNameKey(key) && (header.Database != Databases.ScriptDatabase || StagedScripts.IsScript(NameTree.In(key), value)),
+                _ => IsNameKey(key)
+                    && (header.Database != Databases.ScriptDatabase || StagedScripts.IsScript(NameTree.In(key), value, level)),
             };
             if (!isValid) return false;
             edit.Put(key, value);

@@ -52,15 +52,16 @@ internal static class StagedScripts
     }
 
     /// <summary>Returns true for the only items that may be staged in the script database.</summary>
-    public static bool IsScriptCache(ItemHeader header) =>
-        IsScriptCache(header.Key)
-        && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0, Elements: <= Limits.ScriptsMax };
+    public static bool IsScriptCache(ItemHeader header, int level) =>
+        IsScriptCache(header.Key) && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
+        && (header.Elements <= Limits.ScriptsMax || (level >= FeatureLevel.V4 && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
 
     /// <summary>
     /// Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.
     /// </summary>
-    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source) =>
-        name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMax && ScriptId.Of(source) == ScriptId.FromBytes(name);
+    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, int level) =>
+        name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMaxAt(level)
+        && ScriptId.Of(source) == ScriptId.FromBytes(name);
 
     private static bool IsScriptCache(ReadOnlySpan<byte> key) =>
         key.SequenceEqual(ScriptStore.Loaded) || key.SequenceEqual(ScriptStore.Recent);

@@ -85,7 +85,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
         const CommandFlags Forbidden = CommandFlags.ReadOnly | CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Staging;
 
         // A command of a later level gets the same error on servers that know it and on servers that do not.
-        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty
+        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty || !command.IsDecodableAt(x.Level)
             || command.Operation.Level > x.Level || command.Operation.Is(Forbidden))
         {
             return "a record holds no write command";

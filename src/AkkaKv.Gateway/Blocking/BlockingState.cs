@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
@@ -56,6 +57,18 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
 
     /// <summary>Returns true if the reply to an attempt means that there was no data.</summary>
     public static bool IsEmptyReply(ReadOnlySpan<byte> reply) => reply.SequenceEqual("*-1\r\n"u8) || reply.SequenceEqual("_\r\n"u8);
+
+    /// <summary>
+    /// Returns the error for a request with more arguments than an ordinary command has, or null if the limits allow it to block. The event
+    /// loop registers each key, and the wait queues hold memory for it until the command ends.
+    /// </summary>
+    public string? AdmitLong(RequestCursor request)
+    {
+        long count = request.Arguments.Count;
+        return count > Limits.CollectionArgumentsMax * gateway.Settings.TimeScale ? LargeCommandBudget.TimeError
+            : request.Claim.TryGrowTo(request.Input.ReservedBytes + (count * Limits.MemoryPerToken)) ? null
+            : gateway.RequestBudget.Error;
+    }
 
     /// <summary>Joins the wait queues of a valid request's keys.</summary>
     public void Block(Operation operation, RequestArguments arguments, int database, long now)

@@ -6,6 +6,9 @@ namespace AkkaKv.Gateway.PubSub;
 /// <summary>The subscriptions of this server's clients, and the delivery of messages to them.</summary>
 internal sealed class Channels(GatewayContext gateway)
 {
+    /// <summary>The <see cref="MatchCost"/> that an event loop may spend on one message, about 100 microseconds.</summary>
+    public const int InlineMatchCostMax = 4096;
+
     /// <summary>
     /// The matching steps allowed per byte of channel name and pattern. Ordinary patterns need one or two; a pathological pattern exceeds
     /// the budget and matches nothing.
@@ -17,13 +20,14 @@ internal sealed class Channels(GatewayContext gateway)
     public SubscriberTable<ClientState> this[ChannelKind kind] => _tables[(int)kind];
 
     /// <summary>Returns true if matching a name against all patterns is too slow for the event loop's thread.</summary>
-    public bool IsMatchingExpensive(int nameBytes) => MatchCost(nameBytes) > Subscriptions.PatternsMax;
+    public bool IsMatchingExpensive(int nameBytes) => MatchCost(nameBytes) > InlineMatchCostMax;
 
     /// <summary>True if no client of this server subscribes to anything.</summary>
     public bool IsEmpty => Array.TrueForAll(_tables, static table => table.Names == 0);
 
     /// <summary>Estimates the cost of matching a name against all patterns, in matches of a short name.</summary>
-    public long MatchCost(int nameBytes) => (long)this[ChannelKind.Pattern].Names * (1 + (nameBytes / 64));
+    public long MatchCost(int nameBytes) =>
+        (this[ChannelKind.Pattern].Names * (1L + (nameBytes / 64))) + (this[ChannelKind.Pattern].NameBytes / Glob.ShortPatternBytesMax);
 
     /// <summary>Counts the clients that subscribe to a channel by its name.</summary>
     public int CountSubscribers(ChannelKind kind, ReadOnlySpan<byte> channel) => this[kind].Find(channel)?.Count ?? 0;

@@ -62,10 +62,9 @@ internal static class PubSubCommands
 
     private static void Subscribe(CommandContext context, RequestArguments arguments, ChannelKind kind, string command)
     {
-        var bytesMax = kind == ChannelKind.Pattern ? Glob.PatternBytesMax : Limits.KeyBytesMax;
         for (var i = 1; i < arguments.Count; i++)
         {
-            if (TooLong(arguments[i], kind, bytesMax) is not { } error)
+            if (TooLong(arguments[i], kind) is not { } error)
                 continue;
             context.Replies.Error(error);
             return;
@@ -74,10 +73,8 @@ internal static class PubSubCommands
         var subscriptions = context.Client.ExpectSubscriptions();
         for (var i = 1; i < arguments.Count; i++)
         {
-            if (subscriptions.TryAdd(kind, arguments[i]))
-                Confirm(context, kind, command, arguments[i]);
-            else
-                context.Replies.Error($"ERR a client cannot subscribe to more than {Subscriptions.PatternsMax} patterns");
+            subscriptions.Add(kind, arguments[i]);
+            Confirm(context, kind, command, arguments[i]);
         }
     }
 
@@ -107,7 +104,7 @@ internal static class PubSubCommands
     private static void Publish(CommandContext context, RequestArguments arguments, ChannelKind kind)
     {
         var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
-        if (TooLong(arguments[1], kind, Limits.KeyBytesMax) is { } error)
+        if (TooLong(arguments[1], kind) is { } error)
             context.Replies.Error(error);
         else if (!context.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
             context.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
@@ -169,8 +166,8 @@ internal static class PubSubCommands
         }
     }
 
-    private static string? TooLong(ReadOnlySpan<byte> name, ChannelKind kind, int bytesMax) => name.Length <= bytesMax ? null
-        : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", bytesMax);
+    private static string? TooLong(ReadOnlySpan<byte> name, ChannelKind kind) => name.Length <= Limits.KeyBytesMax ? null
+        : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", Limits.KeyBytesMax);
 
     /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
     private static void Confirm(CommandContext context, ChannelKind kind, string command, byte[]? name) =>

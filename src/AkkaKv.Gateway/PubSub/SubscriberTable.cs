@@ -27,6 +27,9 @@ internal sealed class SubscriberTable<T>
     /// <summary>The estimated memory of the table.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
+    /// <summary>The total length of the names; approximate while the table changes.</summary>
+    public long NameBytes => Bytes - ((long)Names * Subscriptions.EntryBytes) - ((long)Members * MemberBytes);
+
     /// <summary>All sets, in no particular order. The table may change during enumeration.</summary>
     public IEnumerable<SubscriberSet<T>> All => _subscriberSets.Select(static pair => pair.Value);
 

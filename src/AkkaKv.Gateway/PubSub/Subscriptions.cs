@@ -14,11 +14,6 @@ internal enum ChannelKind : byte
 /// <summary>The subscriptions of one client. Only its processor changes them; other threads read the counts.</summary>
 internal sealed class Subscriptions(Channels channels, ClientState client)
 {
-    /// <summary>
-    /// The maximum number of patterns per client. Every published message is matched against each; this many take about 100 microseconds.
-    /// </summary>
-    public const int PatternsMax = 4096;
-
     /// <summary>The estimated memory of a subscription, excluding its name.</summary>
     public const int EntryBytes = 256;
 
@@ -45,20 +40,17 @@ internal sealed class Subscriptions(Channels channels, ClientState client)
     public bool AreAllowed(User user) => user.IsUnrestricted || Enum.GetValues<ChannelKind>().All(
         kind => _subscriberSets[(int)kind].Keys.All(name => user.MaySubscribe(name, isPattern: kind == ChannelKind.Pattern)));
 
-    /// <summary>Subscribes to a name. Returns false if that would exceed <see cref="PatternsMax"/>.</summary>
-    public bool TryAdd(ChannelKind kind, ReadOnlySpan<byte> name)
+    /// <summary>Subscribes to a name, unless the client already does.</summary>
+    public void Add(ChannelKind kind, ReadOnlySpan<byte> name)
     {
         var subscriberSets = _subscriberSets[(int)kind];
         var byName = subscriberSets.GetAlternateLookup<ReadOnlySpan<byte>>();
         if (byName.ContainsKey(name))
-            return true;
-        if (kind == ChannelKind.Pattern && subscriberSets.Count >= PatternsMax)
-            return false;
+            return;
 
         var subscribers = channels[kind].Join(name, client);
         subscriberSets[subscribers.Name] = subscribers;
         Volatile.Write(ref _bytes, _bytes + EntryBytes + name.Length);
-        return true;
     }
 
     public void Remove(ChannelKind kind, ReadOnlySpan<byte> name)

@@ -10,7 +10,8 @@ internal static class StatusErrors
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 
-    public const string LocalReplyTooLarge = "ERR the reply would be larger than the 64 MiB allowed for connection and server commands";
+    public const string LocalReplyTooLarge =
+        "ERR the reply would be larger than max-command-memory allows for connection and server commands";
 
     /// <summary>
     /// Returns the error for a submission or read that failed or has an unknown outcome. A full queue uses TRYAGAIN, which several clients

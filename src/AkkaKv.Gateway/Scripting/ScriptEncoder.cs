@@ -12,7 +12,7 @@ namespace AkkaKv.Gateway.Scripting;
 internal sealed class ScriptEncoder(GatewayContext gateway)
 {
     /// <summary>Pattern matching for one script stops at this cost (<see cref="Channels.MatchCost"/>): the event loop waits.</summary>
-    private const int MatchCostMax = 16 * Subscriptions.PatternsMax;
+    private const int MatchCostMax = 16 * Channels.InlineMatchCostMax;
 
     private readonly Dictionary<string, byte[]> _configuredPermissions = gateway.Settings.Users.Users
         .Where(static user => !user.IsUnrestricted)

@@ -42,7 +42,7 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
 
     /// <summary>Like <see cref="IsReplyTooLarge"/> for a local command, whose limit is lower because it needs no permit.</summary>
-    public bool IsLocalReplyTooLarge => ReplyBytes > gateway.Settings.OrdinaryReplyBytesMax;
+    public bool IsLocalReplyTooLarge => ReplyBytes > gateway.Settings.LocalReplyBytesMax;
 
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 

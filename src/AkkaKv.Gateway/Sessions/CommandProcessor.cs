@@ -432,7 +432,10 @@ internal sealed class CommandProcessor : IDisposable
         if (!blocking.IsBlocked)
         {
             var settings = _gateway.Settings;
-            if (operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, _gateway.View.State.Level) is not null)
+            var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, _gateway.View.State.Level);
+            if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(Requests)) is { } refusal)
+                return Fail(refusal);
+            if (error is not null)
                 return Reroute(RoutingFlags.Attempt);
             if (Replies.Length > 0)
                 return ProcessorStep.Send; // A client that does not read its replies must not hold up a wait queue.
@@ -450,8 +453,8 @@ internal sealed class CommandProcessor : IDisposable
             case BlockingAction.LastAttempt:
                 _reads.IsResolved = false;
                 return Reroute(RoutingFlags.Attempt);
-            case BlockingAction.GiveUp when blocking.Error is { } error:
-                return Fail(error);
+            case BlockingAction.GiveUp when blocking.Error is { } unblocked:
+                return Fail(unblocked);
             default:
                 Replies.NullArray();
                 return Complete();

@@ -46,6 +46,9 @@ internal sealed class RequestClaim(RequestBudget budget)
         return true;
     }
 
+    /// <summary>Raises the claim to a total. Returns false if the budget does not have the difference.</summary>
+    public bool TryGrowTo(long bytes) => bytes <= _bytes || TryGrow(bytes - _bytes);
+
     /// <summary>Sets the claim to the memory that the client holds.</summary>
     public void Set(long bytes)
     {

@@ -22,12 +22,6 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>The most local commands of a transaction that run on the event loop. More run on the thread pool.</summary>
     private const int InlineCommandsMax = 512;
 
-    /// <summary>
-    /// The most commands in a transaction that list or search the server's clients or statistics. Each takes milliseconds of a pool thread,
-    /// without a permit.
-    /// </summary>
-    private const int ExpensiveCommandsMax = 512;
-
     /// <summary>The memory of a <see cref="QueuedCommand"/>, apart from its arguments.</summary>
     private const int LocalCommandBytes = 128;
 
@@ -107,7 +101,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (command is Operation operation)
             return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, level);
         return _expensiveCommands == ExpensiveCommandsMax && IsExpensive(command, isSlow)
-            ? $"ERR a transaction cannot have more than {ExpensiveCommandsMax} slow server commands such as CLIENT LIST"
+            ? $"ERR max-command-time allows {ExpensiveCommandsMax} slow server commands, such as CLIENT LIST, in one transaction"
             : null;
     }
 
@@ -223,6 +217,13 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         using var readSet = ReadSet.Of(transaction.Operation, transaction.Arguments, state);
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
+
+    /// <summary>
+    /// The most commands in a transaction that list or search the server's clients or statistics. Each takes about a millisecond of a pool
+    /// thread, without a permit.
+    /// </summary>
+    private long ExpensiveCommandsMax =>
+        Math.Max(InlineCommandsMax, gateway.Settings.TimeScale * (long)LargeCommandLimits.OrdinaryTime.TotalMilliseconds);
 
     /// <summary>The maximum size of a transaction, which is at most that of one request.</summary>
     private long BytesMax => Math.Min(gateway.Settings.RespLimits.RequestBytesMax, gateway.Settings.TransactionBytesMax);

@@ -35,7 +35,7 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
             context.BeginReply();
             locals[next].Command.Run(context, locals[next++].Arguments);
-            if (context.ReplyBytes <= context.Gateway.Settings.OrdinaryReplyBytesMax - localBytes)
+            if (context.ReplyBytes <= context.Gateway.Settings.LocalReplyBytesMax - localBytes)
             {
                 localBytes += context.ReplyBytes;
                 continue;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
@@ -80,6 +81,29 @@ public sealed class StagingTests
         Assert.Equal("2", Commit(stream));
         Assert.Equal(Contents(source.State), Contents(_log.State));
         Assert.Equal(source.Do("ZRANGE", "scores", "0", "-1"), _log.Do("ZRANGE", "scores", "0", "-1"));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V3, false)]
+    [InlineData(FeatureLevel.V4, true)]
+    public void Long_scripts_and_libraries_are_restored_from_level_4(int level, bool isRestored)
+    {
+        var (source, padding) = (TestLog.AtLevel(FeatureLevel.V4), new string(' ', 300_000));
+        Load("SCRIPT", $"return 1{padding}");
+        Load("FUNCTION", $"#!lua name=long\nredis.register_function('f', function() return 1 end){padding}");
+        var stream = StreamOf(source.State);
+        _log = TestLog.AtLevel(level);
+        _log.Do("STAGE", "BEGIN", "5", "REPLACE");
+
+        Assert.Equal(isRestored, Append(0, stream) == $"{stream.Length}");
+        Commit(stream);
+        Assert.Equal(isRestored ? (1, 1) : (0, 0), (_log.State.ScriptsKept.Scripts, _log.State.ScriptsKept.Libraries));
+
+        void Load(string command, string code) => source.Run(writer =>
+        {
+            LargeCommand.Write(writer, new LargeCommandLimits(LargeCommandLimits.WorkBytesMax, Limits.CommandMemoryBytesMax));
+            writer.Add(command, "LOAD", code);
+        });
     }
 
     [Fact]

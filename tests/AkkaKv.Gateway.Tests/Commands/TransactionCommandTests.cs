@@ -270,8 +270,8 @@ public sealed class TransactionCommandTests : IDisposable
     public void Queued_slow_server_commands_and_watched_keys_are_limited()
     {
         var slow = "COMMAND INFO" + string.Concat(Enumerable.Repeat(" get", 100));
-        Run(["MULTI => OK", .. Enumerable.Repeat($"{slow} => QUEUED", 512)]);
-        Run($"{slow} => -ERR a transaction cannot have more than 512 slow server commands such as CLIENT LIST", "DISCARD => OK");
+        Run(["MULTI => OK", .. Enumerable.Repeat($"{slow} => QUEUED", 5000)]);
+        Run($"{slow} => -ERR max-command-time allows 5000 slow server commands, such as CLIENT LIST, in one transaction", "DISCARD => OK");
         string[] watch = ["WATCH", .. Enumerable.Range(0, 100_000).Select(i => $"{i}")];
         Assert.Equal("OK", _client.Do(watch));
         Assert.Equal("-ERR too many keys are watched; release them with UNWATCH", _client.Do(watch));

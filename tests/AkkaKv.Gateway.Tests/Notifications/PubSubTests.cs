@@ -143,7 +143,7 @@ public sealed class PubSubTests : IDisposable
 
     [Theory]
     [InlineData("SUBSCRIBE", 65_537, "-ERR channel is longer than the 65536 bytes allowed")]
-    [InlineData("PSUBSCRIBE", 1025, "-ERR pattern is longer than the 1024 bytes allowed")]
+    [InlineData("PSUBSCRIBE", 65_537, "-ERR pattern is longer than the 65536 bytes allowed")]
     [InlineData("PUBSUB CHANNELS", 8_000_000, "[]")]
     public void Channel_and_pattern_lengths_are_limited(string command, int length, string reply) =>
         Assert.Equal(reply, _fixture.Connect().Do([.. command.Split(' '), new string('*', length)]));
@@ -157,7 +157,7 @@ public sealed class PubSubTests : IDisposable
         slow.Do(["PSUBSCRIBE", .. patterns, "one more"]);
         for (var i = 1; i < 4096; i++)
             slow.Read();
-        Assert.StartsWith("-ERR a client cannot subscribe to more than 4096 patterns", slow.Read().ToString(), StringComparison.Ordinal);
+        Assert.Equal("[psubscribe, one more, 4097]", slow.Read().ToString());
 
         publisher.Send($"PUBLISH {new string('a', 60_000)} x\r\n");
         for (var i = 0; i < 100; i++)

@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -28,18 +27,21 @@ internal struct ScanOptions
 
     /// <param name="cursorAt">The index of the cursor; the options follow it.</param>
     /// <param name="extraOption">The command's specific option: TYPE, NOVALUES, NOSCORES or none.</param>
-    public static ScanOptions Read(RequestArguments arguments, int cursorAt, string extraOption)
+    /// <param name="level">The feature level whose limits apply.</param>
+    public static ScanOptions Read(RequestArguments arguments, int cursorAt, string extraOption, int level = FeatureLevel.Current)
     {
         var options = new ScanOptions { _count = 10 };
         if (!RespNumber.TryParse(arguments[cursorAt], out var cursor) || cursor < 0) options.Error = "ERR invalid cursor";
         options.Cursor = cursor;
-        for (var i = cursorAt + 1; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, extraOption);
+        for (var i = cursorAt + 1; i < arguments.Count && options.Error is null;) i += options.ReadOne(arguments, i, extraOption, level);
         return options;
     }
 
-    public static string? CheckPattern(ReadOnlySpan<byte> pattern) => pattern.Length <= Glob.PatternBytesMax
-        ? null
-        : string.Create(CultureInfo.InvariantCulture, $"ERR pattern is longer than the {Glob.PatternBytesMax} bytes allowed");
+    /// <summary>Returns the error for a pattern that is too long. From level 4 only the cost of matching limits it.</summary>
+    public static string? CheckPattern(ReadOnlySpan<byte> pattern, int level) =>
+        level >= FeatureLevel.V4 || pattern.Length <= Glob.ShortPatternBytesMax
+            ? null
+            : Errors.TooLong("pattern", Glob.ShortPatternBytesMax);
 
     /// <summary>Returns the number of elements to visit.</summary>
     public readonly int CountIn(in Execution x) => (int)Math.Min(_count, x.IsLegacy ? LegacyCountMax : int.MaxValue);
@@ -48,7 +50,7 @@ internal struct ScanOptions
     public readonly bool Matches(ref Execution x, scoped ReadOnlySpan<byte> name) => Pattern == 0 || x.Matches(x[Pattern], name);
 
     /// <summary>Reads the option at <paramref name="i"/> and returns how many arguments it takes.</summary>
-    private int ReadOne(RequestArguments arguments, int i, string extraOption)
+    private int ReadOne(RequestArguments arguments, int i, string extraOption, int level)
     {
         if ((extraOption == "NOVALUES" && arguments.Is(i, "NOVALUES"u8)) || (extraOption == "NOSCORES" && arguments.Is(i, "NOSCORES"u8)))
         {
@@ -67,7 +69,7 @@ internal struct ScanOptions
         else if (arguments.Is(i, "MATCH"u8))
         {
             Pattern = i + 1;
-            Error = CheckPattern(arguments[i + 1]);
+            Error = CheckPattern(arguments[i + 1], level);
         }
         else if (extraOption == "TYPE" && arguments.Is(i, "TYPE"u8))
         {
@@ -92,9 +94,11 @@ internal static class Patterns
     /// </summary>
     public static bool Matches(this ref Execution x, scoped ReadOnlySpan<byte> pattern, scoped ReadOnlySpan<byte> key)
     {
+        var isLong = pattern.Length > Glob.ShortPatternBytesMax;
+        if (isLong && x.IsOverBudget) return false;
         var star = pattern.IndexOf((byte)'*');
         var isLinear = star < 0 || star == pattern.Length - 1;
         x.ChargeElements(1 + ((isLinear ? pattern.Length : (long)pattern.Length * key.Length) / StepsPerElement));
-        return !x.IsOverBudget && Glob.IsMatch(pattern, key);
+        return !x.IsOverBudget && (isLong ? GlobPattern.Match(pattern, key, int.MaxValue) == GlobMatch.Yes : Glob.IsMatch(pattern, key));
     }
 }

@@ -17,6 +17,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
 
     public StagingState Staging => staging!;
 
+    /// <summary>True if the command runs inside a staging area.</summary>
+    public bool IsStaged => staging is null;
+
     /// <summary>The index of the current entry, which becomes the version of every item that it writes.</summary>
     public LogIndex Index { get; set; }
 

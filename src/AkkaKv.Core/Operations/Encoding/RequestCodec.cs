@@ -108,6 +108,7 @@ internal static class RequestCodec
         var operation = command.Operation;
         return operation.IsInternal == isInternal
             && operation.Level <= level
+            && command.IsDecodableAt(level)
             && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
             && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))

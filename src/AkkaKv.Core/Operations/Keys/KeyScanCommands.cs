@@ -9,7 +9,9 @@ internal sealed class AllKeys() : Operation(
     51, "generic", "KEYS pattern", "Returns all keys that match a pattern, from a point-in-time view.",
     CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.IteratesKeys, KeySpec.WholeStore)
 {
-    public override string? Check(RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1]);
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1], level);
 
     internal override void Run(ref Execution x)
     {
@@ -37,7 +39,9 @@ internal sealed class Scan() : Operation(
     /// <summary>The memory for one key in two lists that double.</summary>
     private const int BytesPerKey = 32;
 
-    public override string? Check(RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE").Error;
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE", level).Error;
 
     internal override void Run(ref Execution x)
     {

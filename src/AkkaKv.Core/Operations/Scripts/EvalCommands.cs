@@ -16,7 +16,7 @@ internal sealed class EvalShaRo() : EvalHash(
 internal abstract class EvalSource(int code, string name, string summary, CommandFlags flags) : ScriptOperation(
     code, name + " script numkeys [key ...] [arg ...]", summary, flags)
 {
-    public sealed override string? Check(RequestArguments arguments) => base.Check(arguments) ?? CheckSource(arguments[1]);
+    private protected sealed override string? CheckScript(ReadOnlySpan<byte> script, int level) => CheckSourceLength(script.Length, level);
 
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
@@ -70,11 +70,11 @@ internal abstract class ScriptOperation : Operation
     public static int EndOfKeys(RequestArguments arguments) =>
         FirstKey + (RespNumber.TryParse(arguments[2], out var keys) ? (int)keys : 0);
 
-    public static readonly string TooLong =
-        string.Create(CultureInfo.InvariantCulture, $"ERR a script cannot have more than {Limits.ScriptBytesMax} bytes");
-
-    /// <summary>Returns the error for a source that is too long; otherwise null.</summary>
-    public static string? CheckSource(ReadOnlySpan<byte> source) => source.Length <= Limits.ScriptBytesMax ? null : TooLong;
+    /// <summary>Returns the error for a source that is too long under any settings; otherwise null.</summary>
+    public static string? CheckSourceLength(long bytes, int level) =>
+        bytes <= Limits.ScriptBytesMaxAt(level) ? null
+        : level >= FeatureLevel.V4 ? LargeCommandBudget.MemoryError
+        : string.Create(CultureInfo.InvariantCulture, $"ERR a script cannot have more than {Limits.OrdinaryScriptBytesMax} bytes");
 
     /// <summary>
     /// Always false. A read-only script is tried outside the log first (<see cref="IsTriedOutside"/>), and goes through the log if it
@@ -102,12 +102,16 @@ internal abstract class ScriptOperation : Operation
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
 
-    public override string? Check(RequestArguments arguments) => CheckKeyCount(arguments);
+    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
 
     internal sealed override string? CheckAt(int level, RequestArguments arguments) =>
-        level < FeatureLevel.V3 && LengthOf(arguments) > Limits.TransactionWorkBytesMax
-            ? CheckKeyCount(arguments) ?? Errors.TooMuchWork
-            : Check(arguments);
+        CheckKeyCount(arguments)
+        ?? (level < FeatureLevel.V3 && LengthOf(arguments) > Limits.TransactionWorkBytesMax
+            ? Errors.TooMuchWork
+            : CheckScript(arguments[1], level));
+
+    /// <summary>Validates the argument that contains or names the script.</summary>
+    private protected virtual string? CheckScript(ReadOnlySpan<byte> script, int level) => null;
 
     private string? CheckKeyCount(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var keys) ? InvalidKeyCount

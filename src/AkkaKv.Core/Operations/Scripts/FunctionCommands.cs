@@ -9,11 +9,13 @@ internal sealed class FunctionLoad() : Operation(
     360, "scripting", "FUNCTION|LOAD [REPLACE] function-code", "Adds a library of functions, and returns its name.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments)
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments)
     {
         if (arguments.Count > 4 || (arguments.Count == 4 && !arguments.Is(2, "REPLACE"u8)))
             return $"ERR Unknown option given: {Errors.Quote(arguments[2])}";
-        return ScriptOperation.CheckSource(arguments[arguments.Count - 1]);
+        return ScriptOperation.CheckSourceLength(arguments[arguments.Count - 1].Length, level);
     }
 
     internal override void Run(ref Execution x)
@@ -52,11 +54,13 @@ internal sealed class FunctionList() : Operation(
     363, "scripting", "FUNCTION|LIST [LIBRARYNAME library-name-pattern] [WITHCODE]", "Lists libraries and their functions.",
     CommandFlags.ReadOnly | CommandFlags.NoScript | CommandFlags.Slow, KeySpec.WholeStore)
 {
-    public override string? Check(RequestArguments arguments) => Options.Read(arguments).Error;
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) => Options.Read(arguments, level).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = Options.Read(x.Arguments);
+        var options = Options.Read(x.Arguments, x.RulesLevel);
         var libraries = x.GetScriptTable(Libraries.All).Elements;
         var count = 0;
         for (var cursor = libraries.First; cursor.IsFound; cursor.MoveNext())
@@ -103,7 +107,7 @@ internal sealed class FunctionList() : Operation(
         public bool HasCode;
         public string? Error;
 
-        public static Options Read(RequestArguments arguments)
+        public static Options Read(RequestArguments arguments, int level)
         {
             var options = default(Options);
             for (var i = 2; i < arguments.Count && options.Error is null; i++)
@@ -112,7 +116,7 @@ internal sealed class FunctionList() : Operation(
                 else if (!arguments.Is(i, "LIBRARYNAME"u8) || options.Pattern > 0)
                     options.Error = $"ERR Unknown argument {Errors.Quote(arguments[i])}";
                 else if (++i == arguments.Count) options.Error = "ERR library name argument was not given";
-                else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i]);
+                else options.Error = ScanOptions.CheckPattern(arguments[options.Pattern = i], level);
             }
 
             return options;
@@ -164,7 +168,9 @@ internal sealed class FunctionRestore() : Operation(
     366, "scripting", "FUNCTION|RESTORE serialized-value [FLUSH|APPEND|REPLACE]", "Adds the libraries that FUNCTION DUMP returned.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments)
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments)
     {
         if (arguments.Count > 4) return Errors.WrongNumberOfArguments(Name);
         if (arguments.Count == 4 && !arguments.Is(3, "FLUSH"u8) && !arguments.Is(3, "APPEND"u8) && !arguments.Is(3, "REPLACE"u8))
@@ -173,7 +179,7 @@ internal sealed class FunctionRestore() : Operation(
         for (var rest = DumpFormat.ContentOf(arguments[2], hasType: false); !rest.IsEmpty;)
         {
             if (!TryTake(ref rest, out var text) || !text.IsValid()) return "ERR given type is not a function";
-            if (text.Length > Limits.ScriptBytesMax) return ScriptOperation.TooLong;
+            if (ScriptOperation.CheckSourceLength(text.Length, level) is { } error) return error;
         }
 
         return null;

@@ -34,9 +34,9 @@ internal static class Libraries
         if (exists) Remove(ref x, name);
         var (libraries, known) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
         var record = LibraryRecord.Write(compiled.Id, functions, source);
-        var error = libraries.Count >= Limits.ScriptsMax || libraries.Elements.Bytes + record.Length > Limits.ScriptsBytesMax
-            ? "ERR there are too many functions; FUNCTION DELETE removes a library"
-            : null;
+        var error = x.MayStoreScript(libraries, record.Length)
+            ? null
+            : "ERR there are too many functions; FUNCTION DELETE removes a library";
         foreach (var function in functions)
         {
             if (known.Find(KeyOf(function.Name)).IsFound) error ??= $"ERR Function {function.Name} already exists";

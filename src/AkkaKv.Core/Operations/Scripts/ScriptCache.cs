@@ -71,9 +71,10 @@ internal sealed class ScriptCache
     private long _bytes;
     private LogIndex _entry;
 
-    /// <summary>Returns the compiled script. For an invalid one, it replies with the error and returns null.</summary>
+    /// <summary>Returns the compiled script. Returns null after an error reply, or if the command is refused or deferred.</summary>
     public CompiledScript? Open(ref Execution x, scoped ReadOnlySpan<byte> source, bool isLibrary = false)
     {
+        if (source.Length > Limits.OrdinaryScriptBytesMax && !TryAdmitLong(ref x, source.Length)) return null;
         if (!x.IsInLog || x.Index != _entry)
         {
             _entry = x.Index;
@@ -94,6 +95,19 @@ internal sealed class ScriptCache
         if (script.Error is null) return script;
         x.Reply.Error(script.Error);
         return null;
+    }
+
+    /// <summary>
+    /// Admits a long source only in a large command, whether or not it is cached. A staging area admits every valid one, because a backup
+    /// must be restorable.
+    /// </summary>
+    private static bool TryAdmitLong(ref Execution x, int bytes)
+    {
+        if (!x.IsInLog) x.IsDeferred = true;
+        else if (x.Log.IsStaged) return true;
+        else if (!x.IsLarge) x.RefuseAsTooLarge();
+        else return x.TryAdmit(elements: 0, (long)bytes * Limits.MemoryPerToken);
+        return false;
     }
 
     private void Clear()

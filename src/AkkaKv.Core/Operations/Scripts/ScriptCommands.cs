@@ -8,7 +8,10 @@ internal sealed class ScriptLoad() : Operation(
     356, "scripting", "SCRIPT|LOAD script", "Stores a script on all servers and returns its SHA-1.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments) => ScriptOperation.CheckSource(arguments[2]);
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
+        ScriptOperation.CheckSourceLength(arguments[2].Length, level);
 
     internal override void Run(ref Execution x)
     {

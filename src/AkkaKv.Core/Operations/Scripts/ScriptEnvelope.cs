@@ -28,7 +28,7 @@ internal abstract class ScriptEnvelope : Operation
     {
         var script = arguments[1];
         return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
+            && command.IsDecodableAt(level) && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
             ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level)
             : Malformed;
     }

@@ -28,6 +28,10 @@ internal static class ScriptStore
         return cursor.IsFound;
     }
 
+    /// <summary>Returns true if a table may take a script or library. From level 4 only <c>max-memory</c> limits them, like data.</summary>
+    public static bool MayStoreScript(this in Execution x, HashValue table, int bytes) =>
+        x.Level >= FeatureLevel.V4 || (table.Count < Limits.ScriptsMax && table.Elements.Bytes + bytes <= Limits.ScriptsBytesMax);
+
     /// <summary>Stores a source from SCRIPT LOAD. Returns false if the limits do not allow it.</summary>
     public static bool TryLoad(this ref Execution x, ScriptId id, scoped ReadOnlySpan<byte> source)
     {
@@ -35,7 +39,7 @@ internal static class ScriptStore
         id.CopyTo(name);
         var loaded = x.GetScriptTable(Loaded);
         if (loaded.Find(name).IsFound) return true;
-        if (loaded.Elements.Bytes + source.Length > Limits.ScriptsBytesMax || loaded.Count >= Limits.ScriptsMax) return false;
+        if (!x.MayStoreScript(loaded, source.Length)) return false;
         x.SetScriptTable(Loaded, loaded.Put(name, source));
         x.ChargeBytes(source.Length);
         return true;
@@ -47,7 +51,8 @@ internal static class ScriptStore
         if (x.TryFindScript(id, out _)) return;
         var recent = x.GetScriptTable(Recent);
         var random = new DeterministicRandom(x.RandomSeed);
-        while (recent.Count >= Limits.RecentScriptsMax || recent.Elements.Bytes + source.Length > Limits.RecentScriptsBytesMax)
+        var othersBytesMax = Limits.RecentScriptsBytesMax - source.Length;
+        while (!recent.IsEmpty && (recent.Count >= Limits.RecentScriptsMax || recent.Elements.Bytes > othersBytesMax))
             recent = new HashValue(recent.Elements.At(random.NextBelow(recent.Count)).Remove(), default, x.Now);
         Span<byte> name = stackalloc byte[ScriptId.Length];
         id.CopyTo(name);

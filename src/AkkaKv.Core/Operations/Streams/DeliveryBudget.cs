@@ -17,19 +17,32 @@ internal struct DeliveryBudget
     /// <summary>The memory for one idle entry in a list that doubles.</summary>
     private const int BytesPerScan = 128;
 
+    /// <summary>The memory for one entry of a bulk delivery, apart from its fields, which count twice: a reply is copied once.</summary>
+    private const int BytesPerBulkEntry = 256;
+
+    /// <summary>The number of entries of a bulk delivery that cost as much as writing one element, because they share pages.</summary>
+    private const int BulkEntriesPerWrite = 2;
+
+    /// <summary>True for a large command from level 4, which only its memory and its time limit.</summary>
+    private readonly bool _isBulk;
     private readonly long _scansMax;
     private readonly bool _mayStopEarly;
     private long _entries;
     private long _bytes;
 
     /// <summary>Half of the command's memory is for the entries' bookkeeping, and a quarter for their fields.</summary>
-    public DeliveryBudget(in Execution x)
+    /// <param name="isBatched">False if the command changes pending entries one at a time, without <see cref="EditOf"/>.</param>
+    public DeliveryBudget(in Execution x, bool isBatched = true)
     {
         var memory = x.MemoryLeft / 2;
         _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Scaled(Limits.DeliveriesMax));
         _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Scaled(ScansMax));
         _bytes = x.IsLegacy ? Limits.EntryWorkBytesMax : Math.Max(1, memory / 2);
         _mayStopEarly = x.IsLegacy || x.IsLarge;
+        _isBulk = isBatched && x.IsLarge && x.Level >= FeatureLevel.V4;
+
+        // An entry costs up to 2.5 times its memory in work. The rest of both budgets is for scans and for the last entry's overdraft.
+        if (_isBulk) (_entries, _bytes) = (long.MaxValue, Math.Max(1, Math.Min(x.MemoryLeft / 4 * 3, x.WorkLeft / 3)));
     }
 
     /// <summary>The number of pending entries examined so far.</summary>
@@ -43,6 +56,10 @@ internal struct DeliveryBudget
 
     /// <summary>Creates an edit for this many entries, or for as many as the budget still allows.</summary>
     public readonly PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, _entries));
+
+    /// <summary>Returns the number of element writes to charge for this many entries.</summary>
+    /// <param name="writesPerEntry">The charge outside a bulk delivery.</param>
+    public readonly long WritesOf(long entries, int writesPerEntry) => _isBulk ? entries / BulkEntriesPerWrite : entries * writesPerEntry;
 
     /// <summary>Charges for examining one pending entry. Returns false if the limit has been reached.</summary>
     public bool TryScan()
@@ -59,7 +76,8 @@ internal struct DeliveryBudget
     {
         if (_entries <= 0 || _bytes <= 0) return Exhaust();
         _entries--;
-        _bytes -= cursor.IsFound ? cursor.Value.Length : 0;
+        var fields = cursor.IsFound ? cursor.Value : default;
+        _bytes -= _isBulk ? BytesPerBulkEntry + (2 * EntryFields.ReplyBytesMax(fields)) : fields.Length;
         return true;
     }
 

@@ -26,6 +26,15 @@ internal static class EntryFields
         return fields;
     }
 
+    /// <summary>Returns an upper bound for the length of stored fields in a reply.</summary>
+    public static long ReplyBytesMax(ReadOnlySpan<byte> fields)
+    {
+        // The framing of a bulk string exceeds its stored length prefix by at most this much.
+        const int FramingBytesMax = 12;
+        var length = fields.Length;
+        return Varint.TryRead(ref fields, out var count) ? length + (FramingBytesMax * (long)count) : 0;
+    }
+
     public static void WriteId(this ReplyWriter reply, StreamId id) => reply.Bulk(id.Format(stackalloc byte[StreamId.TextMax]));
 
     /// <summary>Writes the entry at a cursor.</summary>

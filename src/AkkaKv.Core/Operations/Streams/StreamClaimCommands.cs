@@ -21,7 +21,7 @@ internal sealed class XClaim() : ClaimOperation(
         var time = options.Time ?? (x.Now - (options.Idle ?? 0));
         if (time < 0 || time > x.Now) time = x.Now;
         var consumer = x.GetOrAddConsumer(ref group, 3, out var isNew);
-        var (claimed, budget, written) = (new List<StreamId>(), new DeliveryBudget(x), 1);
+        var (claimed, budget, written) = (new List<StreamId>(), new DeliveryBudget(x, isBatched: false), 1);
         for (var i = 5; i < options.End; i++)
         {
             var (id, cursor) = (x.Id(i), stream.Find(x.Id(i)));
@@ -191,7 +191,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
         }
 
         if (claimed.Count > 0) consumer = consumer with { Active = x.Now };
-        x.WriteGroup(target, stream, edit.Apply().Put(consumer), 1 + claimed.Count + deleted.Count, isNew);
+        x.WriteGroup(target, stream, edit.Apply().Put(consumer), 1 + budget.WritesOf(claimed.Count + deleted.Count, 1), isNew);
         x.Reply.Array(3);
         x.Reply.WriteId(next);
         WriteEntries(x.Reply, stream, claimed, options.IsJustId);

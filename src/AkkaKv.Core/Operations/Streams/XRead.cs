@@ -19,9 +19,11 @@ internal sealed class XRead() : Operation(
 
     public bool WakesAllClients => true;
 
-    public override string? Check(RequestArguments arguments) =>
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
         StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
-        : options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
+        : level < FeatureLevel.V4 && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 

@@ -101,7 +101,7 @@ internal sealed class XReadGroup() : Operation(
             // Blocked clients retry often. An empty retry must not modify the key, which would wake the others.
             if (options.BlockTimeout is not null && isNew && delivery.Count == 0 && !isFirst) continue;
             if (isNew && delivery.Count > 0 && !options.IsAcknowledged) consumer = consumer with { Active = x.Now };
-            x.WriteGroup(target, stream, group.Put(consumer), 1 + (2 * delivery.Count), isFirst);
+            x.WriteGroup(target, stream, group.Put(consumer), 1 + budget.WritesOf(delivery.Count, 2), isFirst);
             if (delivery.Count > 0 || !isNew) deliveries.Add((i, delivery));
         }
 

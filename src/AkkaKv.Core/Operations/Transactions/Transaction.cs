@@ -71,7 +71,7 @@ internal sealed class Transaction() : Operation(
         var commands = CommandsOf(arguments);
         for (; count > 0; count--)
         {
-            if (!reader.TryRead(ref commands, out var command)) return Malformed;
+            if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(level)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
             if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level) is not null)
                 return Malformed;

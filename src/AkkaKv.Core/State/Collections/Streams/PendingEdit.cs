@@ -1,6 +1,9 @@
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>A batch of changes to the pending entries list of a consumer group, with at most one change per id.</summary>
+/// <summary>
+/// Changes to the pending entries list of a consumer group, with at most one change per id. They are applied in batches, so that the
+/// temporary memory does not grow with their number.
+/// </summary>
 /// <param name="group">The group before the changes.</param>
 /// <param name="entriesMax">The maximum number of entries to change.</param>
 internal sealed class PendingEdit(StreamGroup group, long entriesMax) : IDisposable
@@ -8,15 +11,36 @@ internal sealed class PendingEdit(StreamGroup group, long entriesMax) : IDisposa
     /// <summary>A change touches up to three elements: the entry, and its index entries under the old and the new consumer.</summary>
     private const int ElementsPerEntry = 3;
 
-    private readonly TreeEdit _edit = new(checked(ElementsPerEntry * (int)entriesMax));
+    /// <summary>The entries of one batch, whose buffers take about 2 MB.</summary>
+    private const int BatchEntriesMax = 16 * 1024;
+
+    private TreeEdit _edit = new(ElementsPerEntry * (int)Math.Min(entriesMax, BatchEntriesMax));
+    private int _count;
 
     /// <summary>Makes an entry pending for a consumer, replacing any previous owner.</summary>
-    public void Put(StreamId id, in PendingEntry entry) => group.Put(_edit, id, entry);
+    public void Put(StreamId id, in PendingEntry entry)
+    {
+        Reserve();
+        group.Put(_edit, id, entry);
+    }
 
-    public void Remove(StreamId id, in PendingEntry entry) => group.Remove(_edit, id, entry);
+    public void Remove(StreamId id, in PendingEntry entry)
+    {
+        Reserve();
+        group.Remove(_edit, id, entry);
+    }
 
     /// <summary>Returns the group with all changes applied.</summary>
     public StreamGroup Apply() => group with { All = _edit.ApplyTo(group.All) };
 
     public void Dispose() => _edit.Dispose();
+
+    /// <summary>Counts one change, and first applies the batch if it is full.</summary>
+    private void Reserve()
+    {
+        if (_count++ < BatchEntriesMax) return;
+        group = Apply();
+        _edit.Dispose();
+        (_edit, _count) = (new TreeEdit(ElementsPerEntry * BatchEntriesMax), 1);
+    }
 }
