@@ -21,8 +21,6 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
     public const string SnapshotMaxLatency = "Max latency during snapshots (ms)";
     public const string RebuildMaxLatency = "Max latency during rebuild (ms)";
 
-    private const int RedisPortOffset = 80;
-
     /// <summary>One sweep for each collection type.</summary>
     public static readonly IReadOnlyList<Sweep> All =
     [
@@ -128,7 +126,7 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
     {
         if (ChildProcess.Find("redis-server") is not { } program)
             return null;
-        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + RedisPortOffset, isDurable: false)
+        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + RedisTarget.SweepPortOffset, isDurable: false)
             .ConfigureAwait(false);
         await using (redis.ConfigureAwait(false))
         {

@@ -5,9 +5,14 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Scale;
 
-/// <summary>Measures the time from restart to ready by the number of keys, for one killed follower and for the whole cluster.</summary>
+/// <summary>
+/// Measures the time from restart to ready by the number of keys, for one killed follower and for the whole cluster. If Redis is installed,
+/// it also measures a primary with an append-only file.
+/// </summary>
 internal sealed class RestartSweep : Sweep
 {
+    private const string RedisColumn = "Redis (s)";
+
     public override string Name => "restart";
 
     public override string XLabel => "Keys";
@@ -15,7 +20,7 @@ internal sealed class RestartSweep : Sweep
     public override IReadOnlyList<int> Sizes => [1_000, 10_000, 100_000, 1_000_000, 5_000_000];
 
     public override IReadOnlyList<ChartSpec> Charts =>
-        [new("restart", "Restart time by key count", "Seconds until ready", "One follower (s)", "Whole cluster (s)")];
+        [new("restart", "Restart time by key count", "Seconds until ready", "One follower (s)", "Whole cluster (s)", RedisColumn)];
 
     public override async Task RunAsync(
         LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
@@ -50,7 +55,23 @@ internal sealed class RestartSweep : Sweep
             };
             if (keys >= SignificantKeyCount)
                 values[BytesPerKey] = (memory - empty) * 1e6 / keys;
+            if (ChildProcess.Find("redis-server") is { } program)
+                values[RedisColumn] = (await MeasureRedisAsync(program, keys, options).ConfigureAwait(false)).TotalSeconds;
             onResult(Result(keys, values, fill));
+        }
+    }
+
+    private static async Task<TimeSpan> MeasureRedisAsync(string program, int keys, LoadOptions options)
+    {
+        var port = options.Servers[0].Port + RedisTarget.SweepPortOffset;
+        var redis = (RedisTarget)await RedisTarget.StartAsync(program, port, isDurable: true).ConfigureAwait(false);
+        await using (redis.ConfigureAwait(false))
+        {
+            var data = new Dataset(keys, Workload.SmallValueBytes);
+            await LoadCommand.FillAsync(options with { Servers = redis.Servers }, data, () => redis.BulkWire(data, null))
+                .ConfigureAwait(false);
+            await redis.DrainAsync().ConfigureAwait(false);
+            return await redis.RestartPrimaryAsync().ConfigureAwait(false);
         }
     }
 }

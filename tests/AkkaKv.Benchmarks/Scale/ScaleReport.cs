@@ -78,7 +78,7 @@ internal sealed class ScaleReport(IReadOnlyList<ScaleResult> results, string? di
     {
         // A run with --sizes may lack the baseline point. The chart then shows absolute values.
         var baseline = points.Find(point => point.X == chart.BaselineX);
-        var curves = chart.Columns.Select(column => new Curve(
+        var curves = chart.Columns.Where(column => points.Exists(point => point.Values.ContainsKey(column))).Select(column => new Curve(
             column,
             [.. points.Where(point => point.Values.ContainsKey(column))
                 .Select(point => (point.X, point.Values[column] / (baseline?.Values[column] ?? 1)))]));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -14,21 +15,26 @@ internal sealed class RedisTarget : Target
 {
     public const string StandaloneName = "Redis, no persistence";
 
+    /// <summary>The distance from a cluster's first client port to the port of a Redis that a sweep starts beside it.</summary>
+    public const int SweepPortOffset = 80;
+
     private const int Replicas = 2;
 
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly byte[] DrainRequest = Encoding.ASCII.GetBytes($"SET drain 1\r\nWAIT {Replicas} 0\r\nQUIT\r\n");
 
     private readonly List<ChildProcess> _children = [];
     private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-redis-").FullName;
+    private readonly string _program;
     private readonly bool _isDurable;
     private readonly int _port;
 
     private RedisTarget(string program, int port, bool isDurable)
     {
         Version = ChildProcess.VersionOf(program);
+        _program = program;
         _port = port;
         _isDurable = isDurable;
     }
@@ -52,7 +58,7 @@ internal sealed class RedisTarget : Target
         try
         {
             for (var i = 0; i <= (isDurable ? Replicas : 0); i++)
-                await target.StartAsync(program, i).ConfigureAwait(false);
+                await target.StartAsync(i).ConfigureAwait(false);
             return target;
         }
         catch
@@ -86,6 +92,17 @@ internal sealed class RedisTarget : Target
             throw new InvalidOperationException($"The Redis replicas did not catch up: {replies}");
     }
 
+    /// <summary>Kills the primary, and returns the time from its new start until it has loaded its data.</summary>
+    public async Task<TimeSpan> RestartPrimaryAsync()
+    {
+        await _children[0].KillAsync().ConfigureAwait(false);
+        await _children[0].DisposeAsync().ConfigureAwait(false);
+        _children.RemoveAt(0);
+        var began = Stopwatch.GetTimestamp();
+        await StartAsync(0).ConfigureAwait(false);
+        return Stopwatch.GetElapsedTime(began);
+    }
+
     public override async ValueTask DisposeAsync()
     {
         foreach (var child in _children)
@@ -93,7 +110,7 @@ internal sealed class RedisTarget : Target
         Directory.Delete(_directory, recursive: true);
     }
 
-    private async Task StartAsync(string program, int number)
+    private async Task StartAsync(int number)
     {
         var directory = Directory.CreateDirectory(Path.Combine(_directory, Text(number))).FullName;
         List<string> arguments =
@@ -104,24 +121,27 @@ internal sealed class RedisTarget : Target
         arguments.AddRange(_isDurable ? ["--appendonly", "yes", "--appendfsync", "always"] : ["--appendonly", "no"]);
         if (number > 0)
             arguments.AddRange(["--replicaof", "127.0.0.1", Text(_port)]);
-        _children.Add(new ChildProcess(program, arguments));
+        _children.Insert(number, new ChildProcess(_program, arguments));
 
         // The replica does not have to be in sync yet: DrainAsync waits for that before any measurement.
-        for (var waited = TimeSpan.Zero; !await AcceptsAsync(_port + number).ConfigureAwait(false); waited += PollInterval)
+        for (var waited = TimeSpan.Zero; !await IsLoadedAsync(_port + number).ConfigureAwait(false); waited += PollInterval)
         {
             if (waited > ReadyTimeout)
-                throw new InvalidOperationException($"redis-server did not start:\n{_children[^1].LastLines}");
+                throw new InvalidOperationException($"redis-server did not start:\n{_children[number].LastLines}");
             await Task.Delay(PollInterval).ConfigureAwait(false);
         }
     }
 
-    private static async Task<bool> AcceptsAsync(int port)
+    private static async Task<bool> IsLoadedAsync(int port)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            var reply = new byte[1];
             await socket.ConnectAsync(IPAddress.Loopback, port).ConfigureAwait(false);
-            return true;
+            await socket.SendAsync("DBSIZE\r\n"u8.ToArray()).ConfigureAwait(false);
+            await socket.ReceiveAsync(reply).ConfigureAwait(false);
+            return reply[0] == ':';
         }
         catch (SocketException)
         {
