@@ -20,6 +20,7 @@ internal static class CommandLine
         Options:
           --steps M         events in the phase with faults
           --servers 3|5     number of servers
+          --founders 1|3    begin with so many servers, and keep changing them
           --transfers C     additional clients that run transactions
           --scripters D     additional clients that run Lua scripts
           --sick-minority   only a minority has faults, and the others must stay available
@@ -27,7 +28,7 @@ internal static class CommandLine
         """;
 
     private static readonly string[] Numbers =
-        ["--seeds", "--from", "--steps", "--servers", "--transfers", "--scripters", "--seconds", "--seed", "--threads"];
+        ["--seeds", "--from", "--steps", "--servers", "--founders", "--transfers", "--scripters", "--seconds", "--seed", "--threads"];
 
     public static int Run(string[] args, TextWriter output)
     {
@@ -75,7 +76,8 @@ internal static class CommandLine
 
         int? Number(string flag) => numbers.TryGetValue(flag, out var value) ? (int)value : null;
         var options = new ScheduleOptions(
-            Number("--steps"), Number("--servers"), Number("--transfers"), Number("--scripters"), without, sickMinority, mutant);
+            Number("--steps"), Number("--servers"), Number("--founders"), Number("--transfers"), Number("--scripters"), without,
+            sickMinority, mutant);
         return numbers.TryGetValue("--seed", out var seed)
             ? RunOne(Schedules.Create(seed, options, recordsLines: trace), seed, trace, output)
             : RunMany(numbers, options, output);

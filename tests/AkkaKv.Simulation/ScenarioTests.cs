@@ -28,6 +28,11 @@ public sealed class ScenarioTests
         ["21 grant for an earlier incarnation accepted"] =
             (LeaseScenarios.LeaseAfterRestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
         ["22 duplicate heartbeats count again"] = (LeaseScenarios.LateRepetition, Plan.ForScenario(3), "I6"),
+        ["learners confirm read indexes"] =
+            (MembershipScenarios.ReadAtLeaderWithReadReplicas, ChangingPlan(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
+        ["a takeover counts by the leader's own roster"] = (MembershipScenarios.TakeoverWithStaleRoster, ChangingPlan(3), "I15"),
+        ["leaving voters get leases in the joint epoch"] = (MembershipScenarios.TakeoverAfterTheJointEpoch, ChangingPlan(3), "I6"),
+        ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
 
@@ -107,6 +112,13 @@ public sealed class ScenarioTests
     [Fact]
     public void Deposing_a_leader_before_its_first_heartbeat_is_caught() => AssertCaught("a recent promise does not count as being led");
 
+    [Theory]
+    [InlineData("learners confirm read indexes")]
+    [InlineData("a takeover counts by the leader's own roster")]
+    [InlineData("leaving voters get leases in the joint epoch")]
+    [InlineData("a joining server may bootstrap")]
+    public void Broken_roster_rule_is_caught(string mutant) => AssertCaught(mutant);
+
     [Fact]
     public void Lost_disk_does_not_let_a_stale_leader_bootstrap_the_cluster_again() =>
         Run(Mutant.None, LeaderScenarios.StaleBootstrapObservation, Plan.ForScenario(3));
@@ -133,6 +145,8 @@ public sealed class ScenarioTests
         var mutant = new Mutant("the reserve allocates no space") { Disk = static disk => new NoPreallocationDisk(disk) };
         Assert.Throws<ScenarioFailedException>(() => Run(mutant, DiskScenarios.FullCluster, Plan.ForScenario(3)));
     }
+
+    private static Plan ChangingPlan(int founders) => Plan.ForScenario(5) with { Founders = founders, IsCurrentLevel = true };
 
     private static void AssertCaught(string mutantName)
     {

@@ -136,6 +136,9 @@ internal sealed record ReplicationSettings
     /// <summary>The size of a chunk of an upload (rule R28). A command is uploaded if it is more than a quarter longer than that.</summary>
     internal int UploadChunkBytes { get; init; } = Limits.EntryBytesTarget;
 
+    /// <summary>The number of slots to assign from. Only simulations lower it, so that slots are reused.</summary>
+    internal int Slots { get; init; } = Limits.ReplicasMax;
+
     /// <summary>The work limit of one entry. It is part of the replicated state machine.</summary>
     internal EntryBudget Budget { get; init; } = EntryBudget.Default;
 

@@ -57,6 +57,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (record.Kind == DurableRecordKind.Append)
         {
             _logs.OnAppend(server.Id, memory.Last, record.Entry!);
+            if (record.Entry!.Kind == EntryKind.Barrier) cluster.Rosters.OnBarrierAppended(record.Entry, memory.Last);
         }
         else if (record.Kind == DurableRecordKind.Truncate)
         {
@@ -105,6 +106,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         if (notice is not Notice.Leading leading) return;
         foreach (var (by, upTo) in _commits)
             if (by < leading.Epoch) CheckAdoption(leading.Epoch, leading.Adopted, by, upTo);
+        cluster.Rosters.OnLeading(leading);
         _adoptions.Add((leading.Epoch, leading.Adopted));
     }
 
@@ -199,6 +201,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         {
             var entry = log[index] ?? throw new SafetyViolationException($"{by} commits {index}, but no log retains that entry");
             _canonical.Add(entry);
+            if (entry.Kind == EntryKind.Barrier) cluster.Rosters.OnBarrierCommitted(entry);
             Reference.Apply(entry, log.Cluster);
             _work.Add(Reference.State!.WorkDone);
             SimulatedTransfer.Check(Reference.State!);
@@ -224,12 +227,11 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             throw new SafetyViolationException($"R24: {server.Id} and the visible log disagree: {difference}");
     }
 
-    private void CheckAdoption(Epoch epoch, LogPosition adopted, Epoch by, LogIndex upTo)
+    /// <summary>A leader commits entries of its own epoch, so a log has them only if it ends in that epoch or a later one (I3).</summary>
+    private static void CheckAdoption(Epoch epoch, LogPosition adopted, Epoch by, LogIndex upTo)
     {
-        if (adopted.Index < upTo)
+        if (adopted.Index < upTo || adopted.Epoch < by)
             throw new SafetyViolationException($"I4: {by} committed up to {upTo}, but {epoch} adopted a log that ends at {adopted}");
-        if (adopted.Index <= Visible.Index && PositionOf(adopted.Index) != adopted)
-            throw new SafetyViolationException($"I4: {epoch} adopted {adopted}, but {PositionOf(adopted.Index)} is committed");
     }
 
     /// <summary>
@@ -242,8 +244,9 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         {
             var log = FindLogHolding(candidate, null, upTo);
             if (log?[upTo] is not { } entry) continue;
-            var holders = cluster.Servers.Count(server => FindLogHolding(server, entry.Position, upTo) is not null);
-            if (holders * 2 > cluster.Servers.Length) return FindLogHolding(candidate, entry.Position, upTo)!;
+            var holders = cluster.Servers.Where(server => FindLogHolding(server, entry.Position, upTo) is not null);
+            if (cluster.Rosters.Of(by).Quorum.IsMetBy(ReplicaSet.Of(holders.Select(static server => server.Id))))
+                return FindLogHolding(candidate, entry.Position, upTo)!;
         }
 
         throw new SafetyViolationException($"durability: {by} commits {upTo}, which is not on the disks of a majority");

@@ -61,7 +61,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     {
         if (one.Applied != other.Applied) return $"one is at {one.Applied}, the other at {other.Applied}";
         if (one.Timestamp != other.Timestamp) return $"timestamps {one.Timestamp} and {other.Timestamp}";
-        if (one.Stores != other.Stores && one.Stores.ToString() != other.Stores.ToString()) return "the store registries differ";
+        if (!one.Stores.Encode().SequenceEqual(other.Stores.Encode())) return "the store registries differ";
         if (one.Settings.ToString() != other.Settings.ToString()) return $"settings '{one.Settings}' and '{other.Settings}'";
         if (one.MemoryBytes != other.MemoryBytes) return $"one uses {one.MemoryBytes} bytes, the other {other.MemoryBytes}";
         var left = Describe(one);

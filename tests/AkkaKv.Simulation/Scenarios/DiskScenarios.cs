@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.World;
 
@@ -47,7 +48,8 @@ internal static class DiskScenarios
         {
             driver.RollBackDisk(1, image);
             driver.Lead(1);
-            driver.RunUntil(() => driver.Servers[1].Leader is null, "server 2 finds that it cannot lead");
+            driver.RunUntil(() => driver.Servers[2].Durable!.Promised.Leader.Slot == 1, "server 3 promises to server 2");
+            driver.RunUntil(() => driver.Servers[1].Leader!.Phase == LeaderPhase.Dormant, "server 2 finds that it cannot lead", 100);
         }
 
         driver.Lead(2);

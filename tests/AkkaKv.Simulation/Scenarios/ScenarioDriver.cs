@@ -49,11 +49,11 @@ internal sealed class ScenarioDriver
     {
         Cluster.Start();
         Lead(leader);
-        RunUntil(() => Servers.All(static server => server.Replica!.Status.Ready), "all servers are ready");
+        RunUntil(() => Cluster.Members.All(static server => server.Replica!.Status.Ready), "all servers are ready");
         var first = Put(leader);
         RunUntil(() => first.HasResult, "the first value is written");
         if (Cluster.Plan.ReadMode == ReadMode.Lease)
-            RunUntil(() => Servers.All(static server => server.Replica!.HoldsLease), "all replicas hold leases");
+            RunUntil(() => Cluster.Members.All(static server => server.Replica!.HoldsLease), "all replicas hold leases");
     }
 
     /// <summary>Starts a leader under the singleton, which takes over at once. Servers have no standby unless one is started.</summary>
@@ -167,15 +167,15 @@ internal sealed class ScenarioDriver
         Held.Clear();
         Cluster.Heal();
         Cluster.RunUntil(() => _requests.TrueForAll(static pending => pending.Request.IsDone), "every request is answered");
-        for (var slot = 0; slot < Servers.Length; slot++)
+        Cluster.RunUntil(() => Cluster.Roster.IsStable, "the last change is complete");
+        foreach (var slot in Cluster.Members.Select(static server => (int)server.Id.Slot).ToList())
         {
             // A server that is still recovering may refuse the write, so its client retries.
             SimulatedRequest? last = null;
-            var home = slot;
             Cluster.RunUntil(
                 () =>
                 {
-                    if (last is not { IsDone: false } && Servers[home].IsUp && last?.HasResult != true) last = Put(home);
+                    if (last is not { IsDone: false } && Servers[slot].IsUp && last?.HasResult != true) last = Put(slot);
                     return last is { HasResult: true };
                 },
                 $"a client of server {slot + 1} gets a reply");

@@ -49,6 +49,9 @@ internal sealed record Plan
 
     public required int Servers { get; init; }
 
+    /// <summary>If servers come and go, the number that the cluster begins with; null if all are members from start to end.</summary>
+    public int? Founders { get; init; }
+
     public required Faults Faults { get; init; }
 
     /// <summary>The number of events in the phase with faults.</summary>

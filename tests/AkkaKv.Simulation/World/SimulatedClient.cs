@@ -36,7 +36,7 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
     private void Act()
     {
         if (cluster.ClientsStop) return;
-        var slot = random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
+        var slot = cluster.Servers[home].IsUp && random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
         _server = cluster.Servers[slot];
         if (!_server.IsUp || _server.IsPaused)
         {

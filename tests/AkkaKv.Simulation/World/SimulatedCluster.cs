@@ -40,12 +40,14 @@ internal sealed class SimulatedCluster
         Plan = _mutant.AdjustPlan(Plan);
         if (change is not null) Plan = change(Plan);
         if (Plan.HasSickMinority) Plan = SickMinority.AdjustPlan(Plan);
+        if (Plan is { Founders: not null, IsScenario: false }) Plan = SimulatedAdministrator.AdjustPlan(Plan);
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         Timeline = new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
+        Rosters = new RosterChecks(this, Roster.Configured(Plan.Founders ?? Plan.Servers));
         Checks = new ClusterChecks(this);
         Corruption = new StateCorruption(this);
         Keys = new KeySpace(Plan.Keys, Checks.Reference, seed);
@@ -63,6 +65,7 @@ internal sealed class SimulatedCluster
         Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         Operator = new SimulatedOperator(this, new Prng(seed + 17));
+        Administrator = new SimulatedAdministrator(this, new Prng(seed + 23));
         _nemesis = new Nemesis(this, _random.Fork());
         _singleton = new SimulatedSingleton(this, _random.Fork());
         _fileNemesis = new FileNemesis(this, files);
@@ -80,6 +83,16 @@ internal sealed class SimulatedCluster
     public SimulatedNetwork Network { get; }
 
     public ClusterChecks Checks { get; }
+
+    public RosterChecks Rosters { get; }
+
+    /// <summary>The committed roster.</summary>
+    public Roster Roster => Rosters.Committed;
+
+    /// <summary>The machines that run a member of the committed roster.</summary>
+    public IEnumerable<SimulatedServer> Members => Servers.Where(server => server.Membership.Self is { } self && !Roster.Excludes(self));
+
+    public SimulatedAdministrator Administrator { get; }
 
     public AvailabilityCheck? Availability { get; }
 
@@ -148,6 +161,7 @@ internal sealed class SimulatedCluster
         var healed = Timeline.Now;
         RunUntil(() => Array.TrueForAll(_clients, static client => client.RepliesSinceHeal >= 2), "every client gets replies");
         MillisecondsToRecover = (Timeline.Now - healed) / 1e6;
+        RunUntil(IsRosterFinal, "the last change is complete and the removed servers have stopped");
         ClientsStop = true;
         RunUntil(
             () => Array.TrueForAll(_clients, static client => client.IsIdle)
@@ -160,7 +174,7 @@ internal sealed class SimulatedCluster
         RunUntil(() => Checks.Reference.State?.Uploads.MemoryBytes is null or 0, "abandoned uploads are dropped", millisecondsMax: 90_000);
         if (Corruption.Count == 0) RunUntil(IsLedBySingleton, "the leader runs under the singleton");
         if (Plan.ReadMode == ReadMode.Lease)
-            RunUntil(() => Servers.All(static server => server.Replica is { HoldsLease: true }), "all replicas hold leases");
+            RunUntil(() => Members.All(server => server.Replica?.HoldsLease == IsVoter(server)), "all voters, and only they, hold leases");
         Finish();
     }
 
@@ -217,6 +231,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Scripters) client.Begin();
         Restorer.Begin();
         Operator.Begin();
+        Administrator.Begin();
         _nemesis.Begin();
         _fileNemesis.Begin();
         Upgrades.Begin();
@@ -238,12 +253,14 @@ internal sealed class SimulatedCluster
         Trace.Add(8, (from.Slot * 16) + sent.To.Slot, (long)sent.Message.Epoch.Round,
             sent.Message is Message.Replicate r ? r.Entries.Length : -1);
 
+    public bool IsVoter(SimulatedServer server) => Roster.Voters.Contains(server.Id);
+
     /// <summary>Returns whether the server may lose its disk. Only a voter may, and at most a minority at a time.</summary>
     public bool MayLoseDisk(SimulatedServer server)
     {
         if (server.Durable?.Mode != StoreMode.Voter || server.IsDamaged) return false;
-        var gone = Servers.Count(static other => other.Durable?.Mode != StoreMode.Voter || other.IsDamaged || other.Lost is not null);
-        return gone < (Servers.Length - 1) / 2;
+        var gone = Members.Count(static other => other.Durable?.Mode != StoreMode.Voter || other.IsDamaged || other.Lost is not null);
+        return gone < (Plan.Founders is null ? (Servers.Length - 1) / 2 : 1);
     }
 
     /// <summary>
@@ -282,7 +299,8 @@ internal sealed class SimulatedCluster
     public ReplicationSettings SettingsOf(ReplicaId id) => new()
     {
         Self = id,
-        Roster = Roster.Configured(Plan.Servers),
+        Roster = Servers[id.Slot].Membership.Hint,
+        Slots = Plan.Servers,
         Configuration = 1,
         CountReceived = Plan.CountReceived,
         Reads = Plan.ReadMode,
@@ -307,13 +325,20 @@ internal sealed class SimulatedCluster
     private static bool IsCorrect(SimulatedServer server) =>
         server.Replica is { Status.Divergence: Divergence.None } replica && !StateCorruption.IsIn(replica.State);
 
+    /// <summary>A removed server that knows none of the present ones cannot be notified, and need not stop.</summary>
+    private bool IsRosterFinal() => Roster.IsStable && Members.Count() == Roster.Members.Length
+        && Servers.Except(Members).All(server => !server.IsUp || !CanBeNotified(server));
+
+    private bool CanBeNotified(SimulatedServer removed) =>
+        Roster.Former.Contains(removed.Membership.Self!) && removed.Membership.KnowsOtherMemberOf(Roster);
+
     private bool IsLedBySingleton() =>
         Array.Exists(Servers, static server => server is { HostsSingleton: true, Leader.CommitIndex.Value: > 0 });
 
     private bool IsQuiet()
     {
         var visible = Checks.Visible;
-        foreach (var server in Servers)
+        foreach (var server in Members)
         {
             if (server.Replica is not { State.IsMetadataOnly: false } replica) return false;
             if (replica.State.Applied != visible || server.Durable!.Last != visible) return false;
@@ -324,7 +349,7 @@ internal sealed class SimulatedCluster
 
     private void CheckEnd()
     {
-        foreach (var server in Servers)
+        foreach (var server in Members)
         {
             if (ReferenceState.Difference(server.Replica!.State, Checks.Reference.State!) is { } difference)
                 throw new SafetyViolationException($"I5: {server.Id} and the visible log disagree: {difference}");

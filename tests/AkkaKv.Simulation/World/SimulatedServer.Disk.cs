@@ -59,7 +59,8 @@ internal sealed partial class SimulatedServer
     /// <summary>Starts the process on the current disk. A failed start is retried, as an operator would.</summary>
     public void Start()
     {
-        if (IsUp) return;
+        if (IsUp || !Membership.MayStart) return;
+        Membership.OnStarted();
         var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
         Software = IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First;
         DurableStore? store = null;

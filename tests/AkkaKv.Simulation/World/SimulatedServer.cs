@@ -29,12 +29,18 @@ internal sealed partial class SimulatedServer
         Id = id;
         Clock = new SimulatedClock(cluster.Timeline, (1 + random.Next(1_000_000)) * 1_000_000_000L, (random.Next(5_000) - 2_500) / 50);
         Disk = new SimulatedFileSystem(random.NextBits());
+        Membership = new ServerMembership(id, cluster.Roster, random);
         Changes = new ChangeFeed { Subscribers = new PublishRecorder(cluster.Checks.Reference.Published) };
     }
 
     public ReplicaId Id { get; }
 
     public SimulatedClock Clock { get; }
+
+    public ServerMembership Membership { get; private set; }
+
+    /// <summary>The highest epoch that any store on this machine has promised.</summary>
+    public Epoch HighestPromise { get; private set; }
 
     /// <summary>The change feed. It outlives the process, like a client that reconnects.</summary>
     public ChangeFeed Changes { get; }
@@ -71,7 +77,7 @@ internal sealed partial class SimulatedServer
 
     public void Deliver(ReplicaId from, Part part, Message message)
     {
-        if (Replica is not { } replica) return;
+        if (Replica is not { } replica || (from != Id && !Membership.Knows(from))) return;
         if (part == Part.Replica)
         {
             PostToReplica(() => replica.Step(from, message));
@@ -162,6 +168,22 @@ internal sealed partial class SimulatedServer
         else Kill();
     }
 
+    /// <summary>Wipes the machine, and starts it as the member that a roster names for its slot.</summary>
+    public void Join(Roster roster)
+    {
+        LoseDisk();
+        Rejoin(roster);
+    }
+
+    /// <summary>Restarts the server with a fresh hint.</summary>
+    public void Rejoin(Roster roster)
+    {
+        Kill();
+        Membership = new ServerMembership(Id, roster, _random);
+        _cluster.Trace.Log($"{Id} joins as server {Membership.Self!.Id} of {roster}");
+        Start();
+    }
+
     /// <summary>Shuts the process down cleanly (rule R16).</summary>
     public void StopCleanly()
     {
@@ -175,6 +197,14 @@ internal sealed partial class SimulatedServer
             if (generation == Generation) PostToReplica(replica.Stop);
         });
     }
+
+    /// <summary>A removed server answers its clients before it stops.</summary>
+    private void StopWhenRunning(int generation) => Timeline.After(Timeline.Milliseconds(_random.Next(300)), () =>
+    {
+        if (generation != Generation) return;
+        if (IsPaused) StopWhenRunning(generation);
+        else StopCleanly();
+    });
 
     private void FinishStopping()
     {
@@ -285,7 +315,11 @@ internal sealed partial class SimulatedServer
         {
             _cluster.Checks.OnRecord(this, record);
             if (record.Kind == DurableRecordKind.Promise)
+            {
                 _cluster.PromisedBefore[(_store!.Identity.StoreId, record.Promised)] = Memory!.Promised;
+                if (HighestPromise < record.Promised) HighestPromise = record.Promised;
+            }
+
             Memory!.Apply(record);
             _waiting.Add(record);
         }
@@ -304,6 +338,8 @@ internal sealed partial class SimulatedServer
             _cluster.Checks.OnNotice(notice);
             _cluster.Corruption.OnNotice(this, notice);
             _cluster.Availability?.OnNotice(this, notice);
+            if (notice is Notice.RosterChanged changed) Membership.OnChanged(changed);
+            if (notice is Notice.Removed) StopWhenRunning(Generation);
         }
 
         foreach (var sent in ready.Send)
@@ -311,6 +347,7 @@ internal sealed partial class SimulatedServer
             _cluster.Checks.OnSend(this, sent.Message);
             _cluster.Availability?.OnSend(this, sent);
             _cluster.OnSent(Id, sent);
+            if (sent.To != Id && !Membership.Knows(sent.To)) continue;
             if (IsPaused && --_sendsBeforePause < 0) _held.Add((sent, Generation));
             else _cluster.Network.Send(Id, sent);
         }

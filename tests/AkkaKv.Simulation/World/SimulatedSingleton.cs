@@ -9,13 +9,13 @@ internal sealed class SimulatedSingleton(SimulatedCluster cluster, Prng random)
 {
     public void Begin() => cluster.Timeline.After(Timeline.Milliseconds(1 + random.Next(50)), Act);
 
-    /// <summary>Leaves exactly one singleton, if any server is up.</summary>
+    /// <summary>Leaves exactly one singleton, if any voter is up.</summary>
     public void Settle()
     {
-        var up = Array.FindAll(cluster.Servers, static server => server.Leader is not null);
+        var up = Array.FindAll(cluster.Servers, server => server.Leader is not null && cluster.IsVoter(server));
         if (up.Length == 0) return;
         var chosen = Array.Find(up, static server => server.HostsSingleton) ?? up[random.Next(up.Length)];
-        foreach (var server in up) server.SetSingleton(server == chosen);
+        foreach (var server in cluster.Servers) server.SetSingleton(server == chosen);
     }
 
     private void Act()
@@ -27,7 +27,9 @@ internal sealed class SimulatedSingleton(SimulatedCluster cluster, Prng random)
             return;
         }
 
-        var server = cluster.Servers[random.Next(cluster.Servers.Length)];
+        var members = cluster.Members.ToList();
+        if (members.Count == 0) return;
+        var server = members[random.Next(members.Count)];
         var host = Array.Find(cluster.Servers, static other => other.HostsSingleton);
         if (cluster.Plan.Has(Faults.ManyLeaders))
         {

@@ -11,7 +11,7 @@ namespace AkkaKv.Simulation.World;
 internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
 {
     /// <summary>
-    /// The commands of feature level 1. Servers start with these unless the plan needs more, so that recorded seeds stay valid.
+    /// The commands of feature level 1. Servers start with these unless the plan needs more.
     /// </summary>
     public static OperationSet First { get; } = new([.. OperationTable.All.Where(static operation => operation.Level == 1)]);
 

@@ -22,6 +22,10 @@ internal sealed class LeaderInstance
     private Bootstrap? _bootstrap;
     private Takeover? _takeover;
     private LeaderTerm? _term;
+
+    /// <summary>What the last term left for the next. It outlasts failed rounds; a takeover checks whether it still holds.</summary>
+    private Succession? _succession;
+
     private Instant _deadline;
     private Instant _retryAt;
     private Instant _rejoinAt = Instant.LongAgo;
@@ -175,7 +179,7 @@ internal sealed class LeaderInstance
             case Message.Inspected inspected when inspected.Epoch == _standby.Id:
                 var action = _standby.OnInspected(from, inspected);
                 if (action == StandbyAction.Bootstrap) StartBootstrap(seen: [], _clock.Now);
-                else if (action == StandbyAction.TakeOver) StartRound(succession: null, _clock.Now);
+                else if (action == StandbyAction.TakeOver) StartRound(_clock.Now);
                 break;
             default: break; // The message is for an epoch that this instance has abandoned.
         }
@@ -240,10 +244,10 @@ internal sealed class LeaderInstance
 
     // Takeover (R2).
 
-    private void StartRound(Succession? succession, Instant now)
+    private void StartRound(Instant now)
     {
         EnterNewEpoch(LeaderPhase.Preparing);
-        _takeover = new Takeover(_settings, _rules, Epoch, succession);
+        _takeover = new Takeover(_settings, _rules, Epoch, _succession);
         _deadline = now + (_settings.TakeoverTimeout * 2);
         Ready.Notices.Add(new Notice.TakeoverStarted(Epoch));
         RepeatPrepare(now);
@@ -337,11 +341,13 @@ internal sealed class LeaderInstance
         {
             _rejoinAt = now + (_settings.TakeoverTimeout * 5);
             Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Store));
-            StartRound(term.Succeed(roster: null), now);
+            _succession = term.Succeed(roster: null);
+            StartRound(now);
         }
         else if (term.PlanRoster(now) is { } roster)
         {
-            StartRound(term.Succeed(roster), now);
+            _succession = term.Succeed(roster);
+            StartRound(now);
         }
     }
 }

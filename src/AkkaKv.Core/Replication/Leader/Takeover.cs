@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Replication;
 /// <param name="settings">The replication settings.</param>
 /// <param name="rules">The protocol rules.</param>
 /// <param name="epoch">The epoch to acquire.</param>
-/// <param name="succession">What the leader knows from its previous epoch, if that has just ended; otherwise null.</param>
+/// <param name="succession">What the leader knows from the last epoch that it ended itself; null if there is none.</param>
 internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules, Epoch epoch, Succession? succession)
 {
     private readonly Message.Promised?[] _promises = new Message.Promised?[Limits.ReplicasMax];

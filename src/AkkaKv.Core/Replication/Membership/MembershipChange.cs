@@ -29,7 +29,8 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
     /// <summary>Returns why the change cannot be made now; null if it can.</summary>
     /// <param name="roster">The committed roster.</param>
     /// <param name="working">The members that respond and whose disks work.</param>
-    public string? FindProblem(Roster roster, ReplicaSet working)
+    /// <param name="slots">See <see cref="ReplicationSettings.Slots"/>.</param>
+    public string? FindProblem(Roster roster, ReplicaSet working, int slots = Limits.ReplicasMax)
     {
         var voters = Members.Where(static desired => desired.IsVoter).ToList();
         if (voters.Count is 0 or > VotersMax) return $"a cluster needs 1 to {VotersMax} voters, but the change leaves {voters.Count}";
@@ -49,22 +50,20 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
         var sick = roster.Members.Where(member => (roster.Voters - working).Contains(member.Slot))
             .Select(static member => member.Id).Intersect(voters.Select(static desired => desired.Id)).ToList();
         if (voters.Count - sick.Count < Quorum.Size(voters.Count))
-        {
-            return $"the change would leave no working majority: of {voters.Count} voters, these are not working: {string.Join(", ", sick)}";
-        }
+            return $"the change would leave no working majority: of {voters.Count} voters, these do not work: {string.Join(", ", sick)}";
 
         var added = Members.Count(desired => !roster.Members.Any(member => member.Id == desired.Id));
-        return roster.Members.Length + added > Limits.ReplicasMax ? "there are no free slots; remove servers first" : null;
+        return roster.Members.Length + added > slots ? "there are no free slots; remove servers first" : null;
     }
 
     /// <summary>Returns the first roster of a change that has no problem. Its voters are unchanged.</summary>
-    public Roster Begin(Roster roster)
+    public Roster Begin(Roster roster, int slots = Limits.ReplicasMax)
     {
         var (members, last) = (roster.Members.ToList(), roster.LastSlot);
         var (staying, voters) = (ReplicaSet.Empty, ReplicaSet.Empty);
         foreach (var desired in Members)
         {
-            var slot = members.Find(member => member.Id == desired.Id)?.Slot ?? (last = NextFreeSlot(members, last));
+            var slot = members.Find(member => member.Id == desired.Id)?.Slot ?? (last = NextFreeSlot(members, last, slots));
             members.RemoveAll(member => member.Slot == slot);
             members.Add(new RosterMember(slot, desired.Id, desired.Address));
             staying = staying.With(slot);
@@ -82,9 +81,9 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
         };
     }
 
-    private static ReplicaId NextFreeSlot(List<RosterMember> members, ReplicaId slot)
+    private static ReplicaId NextFreeSlot(List<RosterMember> members, ReplicaId slot, int slots)
     {
-        do slot = new ReplicaId((byte)((slot.Slot + 1) % Limits.ReplicasMax));
+        do slot = new ReplicaId((byte)((slot.Slot + 1) % slots));
         while (members.Exists(member => member.Slot == slot));
         return slot;
     }

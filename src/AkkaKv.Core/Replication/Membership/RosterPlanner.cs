@@ -23,8 +23,8 @@ internal sealed class RosterPlanner(
         _committedAt ??= now;
         var (requested, working) = (_requested, health.Working(now));
         _requested = null;
-        if (requested is not null && level >= FeatureLevel.V4 && requested.FindProblem(_roster, working) is null)
-            return requested.Begin(_roster);
+        if (requested is not null && level >= FeatureLevel.V4 && requested.FindProblem(_roster, working, settings.Slots) is null)
+            return requested.Begin(_roster, settings.Slots);
         if (_roster.IsJoint) return LeaveJoint(working, now);
         if (!_roster.Dismissed.IsEmpty) return HaveDismissedLeft(now) ? _roster.DropDismissed() : null;
         if (_roster.IsStable) return null;
