@@ -108,7 +108,7 @@ public sealed class DivergenceTests
         store.Write(store.LookupForWrite("expired"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, state.Timestamp + 1);
         var visible = driver.Cluster.Checks.Visible;
 
-        driver.RunUntil(() => driver.Servers[Leader].Leader!.Phase == LeaderPhase.Dormant, "the leader steps down", millisecondsMax: 10_000);
+        driver.RunUntil(() => driver.Servers[Leader].Leader!.Phase == LeaderPhase.Dormant, "the leader steps down", 10_000);
 
         Assert.Equal(visible, driver.Cluster.Checks.Visible);
     }

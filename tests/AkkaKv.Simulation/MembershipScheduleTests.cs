@@ -1,6 +1,6 @@
 namespace AkkaKv.Simulation;
 
-/// <summary>Servers come and go under all other faults. No write is lost or doubled, no read is stale, and every change completes.</summary>
+/// <summary>Servers come and go under faults. No write is lost or doubled, no read is stale, and every change completes.</summary>
 public sealed class MembershipScheduleTests
 {
     [Theory]

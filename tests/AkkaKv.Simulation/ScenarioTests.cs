@@ -33,6 +33,7 @@ public sealed class ScenarioTests
         ["a takeover counts by the leader's own roster"] = (MembershipScenarios.TakeoverWithStaleRoster, ChangingPlan(3), "I15"),
         ["leaving voters get leases in the joint epoch"] = (MembershipScenarios.TakeoverAfterTheJointEpoch, ChangingPlan(3), "I6"),
         ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
+        ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
 
@@ -118,6 +119,9 @@ public sealed class ScenarioTests
     [InlineData("leaving voters get leases in the joint epoch")]
     [InlineData("a joining server may bootstrap")]
     public void Broken_roster_rule_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Hand_over_that_cuts_a_server_off_is_caught() => AssertCaught("a hand-over ignores which servers answer the singleton");
 
     [Fact]
     public void Lost_disk_does_not_let_a_stale_leader_bootstrap_the_cluster_again() =>

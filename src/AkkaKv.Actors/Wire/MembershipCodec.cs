@@ -44,7 +44,11 @@ internal static class MembershipCodec
     {
         var members = ImmutableArray.CreateBuilder<DesiredMember>(reader.Count(MemberBytesMin));
         while (members.Count < members.Capacity)
-            members.Add(new DesiredMember(Id: reader.Int32(), IsVoter: reader.Bool(), Address: Encoding.UTF8.GetString(reader.Block().Span)));
+        {
+            var (id, isVoter) = (reader.Int32(), reader.Bool());
+            members.Add(new DesiredMember(id, Encoding.UTF8.GetString(reader.Block().Span), isVoter));
+        }
+
         return members.MoveToImmutable();
     }
 }

@@ -10,7 +10,8 @@ public sealed class StateRepairTests
     private static readonly ImmutableArray<PeerStatus> Peers =
         [.. Enumerable.Range(0, 3).Select(static slot => new PeerStatus(new ReplicaId((byte)slot), default, false, Reachable: true))];
 
-    private readonly StateRepair _repair = new(new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 1 });
+    private readonly StateRepair _repair =
+        new(new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 1 });
 
     public StateRepairTests() => _repair.OnMismatch();
 

@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>The rules for standby leaders (R29, R30), each broken on its own. None affects safety; the liveness checks catch them.</summary>
+/// <summary>The rules for standby leaders (R29, R30), each broken on its own. They affect only liveness.</summary>
 internal static class StandbyMutants
 {
     public static IEnumerable<Mutant> All =>

@@ -181,6 +181,19 @@ internal static class LeaderScenarios
         driver.Finish();
     }
 
+    /// <summary>The singleton moves to server 2, which cannot reach server 3. The standby on server 1 reaches both, and stays.</summary>
+    public static void SingletonBehindACutLink(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Filter = static envelope => envelope.IsBetween(1, 2) || envelope.IsBetween(2, 1) ? Delivery.Lost : Delivery.Normal;
+        driver.Servers[0].SetSingleton(false);
+        driver.Servers[1].StartLeader();
+        driver.Servers[1].SetSingleton(true);
+        driver.Run(5_000);
+        if (!driver.Servers[2].Replica!.Status.Ready) throw new SafetyViolationException("I13: a hand-over has cut server 3 off");
+        driver.Finish();
+    }
+
     private static void BringOldEntryToMajority(ScenarioDriver driver)
     {
         // (a) Server 1 leads; its entry reaches only server 2.

@@ -64,7 +64,8 @@ internal sealed class SimulatedAdministrator(SimulatedCluster cluster, Prng rand
         {
             var dropRate = random.NextDouble();
             var members = roster.Members.Where(_ => !random.Chance(dropRate))
-                .Select(member => new DesiredMember(member.Id, "", roster.TargetVoters.Contains(member.Slot) != random.Chance(0.1))).ToList();
+                .Select(member => new DesiredMember(member.Id, "", roster.TargetVoters.Contains(member.Slot) != random.Chance(0.1)))
+                .ToList();
             for (var added = random.Next(Machines - roster.Members.Length + 1); added > 0; added--)
                 members.Add(new DesiredMember(_lastId = (_lastId % byte.MaxValue) + 1, "", IsVoter: random.Chance(0.75)));
             if (members.Count(static member => member.IsVoter) >= votersMin) return [.. members];

@@ -108,7 +108,7 @@ internal sealed class LeaderInstance
             case Message.Misconfigured misconfigured: OnMisconfigured(from, misconfigured); break;
             case Message.Inspected inspected: OnInspected(from, inspected); break;
             case Message.Nominated nominated: _bootstrap?.OnNominated(from, nominated); break;
-            case Message.Promoted promoted: OnPromoted(from, promoted); break;
+            case Message.Promoted: OnPromoted(from); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a leader.");
         }
     }
@@ -229,7 +229,7 @@ internal sealed class LeaderInstance
         if (_bootstrap.Unconfirmed is { } stores) StartBootstrap(stores, _clock.Now);
     }
 
-    private void OnPromoted(ReplicaId from, Message.Promoted promoted)
+    private void OnPromoted(ReplicaId from)
     {
         if (from == _settings.Self)
         {

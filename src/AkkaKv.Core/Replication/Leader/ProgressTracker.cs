@@ -110,7 +110,8 @@ internal sealed class ProgressTracker
     public TimeSpan RoundTripToMajority(Instant now)
     {
         Span<long> negated = stackalloc long[SlotCount];
-        foreach (var progress in All) negated[progress.Id.Slot] = IsAlive(progress, now) ? -progress.RoundTrip.Shortest.Ticks : -long.MaxValue;
+        foreach (var progress in All)
+            negated[progress.Id.Slot] = IsAlive(progress, now) ? -progress.RoundTrip.Shortest.Ticks : -long.MaxValue;
         return -Roster.Quorum.Reached(negated) is var ticks and not long.MaxValue ? new TimeSpan(ticks) : TimeSpan.Zero;
     }
 
@@ -138,9 +139,9 @@ internal sealed class ProgressTracker
     {
         if (!progress.IsUninitialized || !_term.IsBarrierCommitted) return false;
         var voters = Roster.Voters;
-        return voters.Contains(progress.Id)
-            ? _rules.MaySeed(_knownUninitialized.Contains(progress.Id), (Promised & voters).Count, (Uninitialized & voters).Count, voters.Count)
-            : !_everPromised.Contains(progress.Id);
+        if (!voters.Contains(progress.Id)) return !_everPromised.Contains(progress.Id);
+        var (promised, uninitialized) = ((Promised & voters).Count, (Uninitialized & voters).Count);
+        return _rules.MaySeed(_knownUninitialized.Contains(progress.Id), promised, uninitialized, voters.Count);
     }
 
     public bool IsAlive(Progress progress, Instant now) => !_term.IsAdopted || now < progress.AckedAt + (_settings.Lease * 2);

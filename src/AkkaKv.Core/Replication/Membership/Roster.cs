@@ -33,7 +33,7 @@ internal sealed record Roster
     /// <summary>The members that the change removes.</summary>
     public ReplicaSet Leaving { get; init; }
 
-    /// <summary>The servers that were removed last, oldest first. Their addresses are retained so that they can be notified (M10).</summary>
+    /// <summary>The servers that were removed last, oldest first. They are retained so that they can be notified (M10).</summary>
     public ImmutableArray<RosterMember> Former { get; init; } = [];
 
     /// <summary>The slot that was assigned last. Slots are assigned in rotation, so that one is reused as late as possible.</summary>
