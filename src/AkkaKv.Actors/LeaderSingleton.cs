@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 
 namespace AkkaKv.Actors;
 
@@ -12,7 +13,11 @@ internal sealed class LeaderSingleton(IActorRef leader) : UntypedActor
     public static Props Props(IActorRef leader) => Akka.Actor.Props.Create(() => new LeaderSingleton(leader));
 
     /// <inheritdoc/>
-    protected override void PreStart() => leader.Tell(new LeaderActor.SingletonMoved(IsHere: true));
+    protected override void PreStart()
+    {
+        Context.GetLogger().Info("The leader singleton has started on this server");
+        leader.Tell(new LeaderActor.SingletonMoved(IsHere: true));
+    }
 
     /// <inheritdoc/>
     protected override void PostStop() => leader.Tell(new LeaderActor.SingletonMoved(IsHere: false));

@@ -49,6 +49,9 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         new(WatchedThread.Replication, _thread?.BusyFor ?? TimeSpan.Zero),
         new(WatchedThread.LogWriter, _writer?.BlockedFor ?? TimeSpan.Zero));
 
+    /// <summary>False while the store is being recovered, and after the replica has stopped.</summary>
+    internal bool HasReplica => _replica is not null;
+
     private IReplicaView Current => _replica ?? _noReplica;
 
     /// <summary>The log writer's counters; null while there is no replica.</summary>

@@ -9,22 +9,15 @@ namespace AkkaKv.Actors;
 /// <summary>
 /// An Akka.NET scheduler whose thread sleeps until the next timer is due. The default scheduler polls many times per second, and wakes
 /// three threads each time.
-/// <para>
-/// Failover speed depends on the repeating timers of Akka.NET's system actors, but those timers achieve nothing while membership is stable.
-/// After <c>rest-after</c> without a call to <see cref="ResumeNormalRate"/>, they are therefore throttled to <c>rest-interval</c>.
-/// </para>
 /// </summary>
-/// <remarks>Selected by <c>akka.scheduler.implementation</c>. Other actors' timers and one-shot timers are never throttled.</remarks>
+/// <remarks>Selected by <c>akka.scheduler.implementation</c>.</remarks>
 internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeProvider, IDisposable
 {
     private readonly object _gate = new();
     private readonly PriorityQueue<Job, TimeSpan> _jobs = new();
     private readonly Thread _thread;
     private readonly TimeSpan _tick;
-    private readonly TimeSpan _throttleAfter;
-    private readonly TimeSpan _throttledInterval;
     private readonly TimeSpan _shutdownTimeout;
-    private TimeSpan _throttleFrom;
     private bool _hasStopped;
 
     /// <param name="config">The actor system's configuration.</param>
@@ -33,10 +26,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         : base(config, log)
     {
         _tick = config.GetTimeSpan("akka.scheduler.tick-duration");
-        _throttleAfter = config.GetTimeSpan("akka.scheduler.rest-after");
-        _throttledInterval = config.GetTimeSpan("akka.scheduler.rest-interval");
         _shutdownTimeout = config.GetTimeSpan("akka.scheduler.shutdown-timeout");
-        _throttleFrom = Now + _throttleAfter;
         _thread = new Thread(Run) { Name = "timers", IsBackground = true };
         _thread.Start();
     }
@@ -51,27 +41,6 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     protected override DateTimeOffset TimeNow => DateTimeOffset.UtcNow;
 
     private static TimeSpan Now => Stopwatch.GetElapsedTime(0);
-
-    /// <summary>
-    /// Restores the normal rate of throttled timers for <c>rest-after</c>. Called on every membership or reachability change.
-    /// </summary>
-    public void ResumeNormalRate()
-    {
-        lock (_gate)
-        {
-            var now = Now;
-            var wasThrottled = now >= _throttleFrom;
-            _throttleFrom = now + _throttleAfter;
-            if (!wasThrottled)
-                return;
-
-            var jobs = _jobs.UnorderedItems.Select(item => item.Element).ToList();
-            _jobs.Clear();
-            foreach (var job in jobs)
-                _jobs.Enqueue(job, job.DueAt);
-            Monitor.Pulse(_gate);
-        }
-    }
 
     /// <summary>Stops the thread and runs all pending timers immediately, because their callers would otherwise wait forever.</summary>
     public void Dispose()
@@ -100,13 +69,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     /// <inheritdoc/>
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
-        Add(
-            new Job(new TellAction(receiver, message, sender), cancelable)
-            {
-                Interval = interval,
-                CanThrottle = receiver is IActorRef { Path.Elements: ["system", ..] },
-            },
-            initialDelay);
+        Add(new Job(new TellAction(receiver, message, sender), cancelable) { Interval = interval }, initialDelay);
 
     /// <inheritdoc/>
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
@@ -177,8 +140,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
                 job.DueAt = now;
 
             // Align to a tick, so that timers share a wake-up.
-            var tick = job.CanThrottle && now >= _throttleFrom ? _throttledInterval : _tick;
-            _jobs.Enqueue(job, tick * Math.Ceiling(job.DueAt / tick));
+            _jobs.Enqueue(job, _tick * Math.Ceiling(job.DueAt / _tick));
         }
     }
 
@@ -209,10 +171,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         /// <summary>The repeat interval; zero for a one-shot timer.</summary>
         public TimeSpan Interval { get; init; }
 
-        /// <summary>Whether the job is throttled while the cluster is idle.</summary>
-        public bool CanThrottle { get; init; }
-
-        /// <summary>The time of the next run, before alignment and throttling.</summary>
+        /// <summary>The time of the next run, before alignment.</summary>
         public TimeSpan DueAt { get; set; }
     }
 

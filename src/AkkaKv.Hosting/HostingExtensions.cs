@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Hosting;
+using AkkaKv.Actors;
 using AkkaKv.Hosting.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -36,6 +37,7 @@ public static class HostingExtensions
     {
         store.PortGuard.Enforce();
         akka.AddSetup(new StoreSetup(store));
+        akka.AddSetup(ClusterActors.MembershipOf(store));
         if (store.PeerCertificate is { } certificate)
             akka.AddSetup(certificate);
         var isGuest = false;
@@ -45,14 +47,21 @@ public static class HostingExtensions
             if (isGuest)
                 ApplicationCluster.RequireMatchingTransport(application, store.Options);
             else
-                ServerActors.RequireClusterPort(store.Options);
+                ClusterActors.RequireClusterPort(store.Options);
             store.Open();
             return isGuest
                 ? AkkaConfigFactory.ForApplicationCluster(store.Options, application)
                 : AkkaConfigFactory.ForOwnCluster(store.Options, application);
         });
-        akka.WithActors((system, registry) => ServerActors.Start(store, system, registry, isGuest));
-        return akka.AddStartup((system, registry) => ServerActors.RequireGatewayAsync(store, system, registry));
+        return akka.WithActors((system, _) =>
+        {
+            var actors = ServerActors.Start(store, system);
+            if (isGuest)
+                SingletonPlacement.InApplicationCluster.Start(system, actors.Leader, store.Options.Servers.Length);
+            else
+                ClusterActors.StartInOwnCluster(system, actors.Leader);
+            return actors.RequireGatewayAsync();
+        });
     }
 
     /// <summary>

@@ -1,8 +1,6 @@
 using System.Net;
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Hosting;
 using AkkaKv.Actors;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway;
@@ -10,11 +8,50 @@ using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Hosting;
 
-/// <summary>Creates and configures the actors of one server, and defines their shutdown order.</summary>
-internal static class ServerActors
+/// <summary>
+/// The actors that hold a server's data and serve its clients, and their shutdown order. They do not use Akka.NET's cluster.
+/// </summary>
+internal sealed class ServerActors
 {
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(4);
+
+    private readonly KeyValueStore _store;
+    private readonly ActorSystem _system;
+    private readonly IActorRef _keyValue;
+    private readonly IActorRef _gateway;
+
+    private ServerActors(KeyValueStore store, ActorSystem system)
+    {
+        (_store, _system) = (store, system);
+        var replica = OptionsFor(store, system);
+        _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
+        Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
+        _gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), store.View, _keyValue), "akkakv-gateway");
+        store.Attach(_keyValue, _gateway);
+        RegisterShutdownSteps();
+    }
+
+    /// <summary>This server's <see cref="LeaderActor"/>.</summary>
+    public IActorRef Leader { get; }
+
+    public static ServerActors Start(KeyValueStore store, ActorSystem system)
+    {
+        foreach (var warning in store.Options.Source.Warnings.Append(store.PortGuard.Warning).OfType<string>())
+            LogOf(system).Warning("{0}", warning);
+        store.Certificate?.OnReloadFailed =
+            problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
+        return new ServerActors(store, system);
+    }
+
+    /// <summary>Stops the server if its gateway could not bind the client port. A starved machine may take any time to reply.</summary>
+    public async Task RequireGatewayAsync()
+    {
+        var reply = _gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), Timeout.InfiniteTimeSpan);
+        await Task.WhenAny(reply, _system.WhenTerminated).ConfigureAwait(false);
+        if (reply.IsCompleted && await reply.ConfigureAwait(false) is GatewayMessage.NotBound notBound)
+            _store.Fail(_system, new IOException(notBound.Reason));
+    }
 
     private static ReplicaOptions OptionsFor(KeyValueStore store, ActorSystem system)
     {
@@ -33,26 +70,6 @@ internal static class ServerActors
             View = store.View,
             OnFatal = reason => store.Fail(system, reason),
         };
-    }
-
-    public static void Start(KeyValueStore store, ActorSystem system, IActorRegistry registry, bool isGuest)
-    {
-        var (view, options, replica) = (store.View, store.Options, OptionsFor(store, system));
-        foreach (var warning in options.Source.Warnings.Append(store.PortGuard.Warning).OfType<string>())
-            LogOf(system).Warning("{0}", warning);
-        store.Certificate?.OnReloadFailed =
-            problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
-        var keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
-        var leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
-        var gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), view, keyValue), "akkakv-gateway");
-        registry.Register<KeyValueActor>(keyValue);
-        registry.Register<TcpGatewayActor>(gateway);
-        store.Attach(keyValue, gateway);
-        RegisterShutdownSteps(system, view, keyValue, leader, gateway);
-        if (!isGuest)
-            system.ActorOf(MembershipActor.Props(replica.Servers, options.Self.Slot, replica.Clock), MembershipActor.Name);
-        var placement = isGuest ? SingletonPlacement.InApplicationCluster : SingletonPlacement.InOwnCluster;
-        placement.Start(system, leader, replica.Servers.Length);
     }
 
     /// <summary>Messages on the actor system's own logger are attributed to Akka.NET, whose warnings the server filters out.</summary>
@@ -87,61 +104,28 @@ internal static class ServerActors
     }
 
     /// <summary>
-    /// Registers the shutdown steps. First the server reports itself as not ready. Then the gateway drains its clients. Then the leader
-    /// stands down, and the replica gives up its lease. A downed server skips the drain, because its pending requests cannot complete before it rejoins.
+    /// Registers the shutdown steps (rule R16). The server reports itself as not ready, the gateway drains its clients, the leader stands
+    /// down, and the replica gives up its lease. The last two wait for the last phase, because an application's singletons and entities
+    /// may use the store while they are handed over. In a system without a cluster, the phases in between are empty.
     /// </summary>
-    private static void RegisterShutdownSteps(ActorSystem system, ReplicaView view, IActorRef keyValue, IActorRef leader, IActorRef gateway)
+    private void RegisterShutdownSteps()
     {
-        var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "not-ready", () =>
+        var shutdown = CoordinatedShutdown.Get(_system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "akkakv-not-ready", () =>
         {
-            view.SendClientsAway();
+            _store.View.SendClientsAway();
             return Task.FromResult(Akka.Done.Instance);
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "drain-gateway", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-drain-gateway", async () =>
         {
-            if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
-            {
-                gateway.Tell(new GatewayMessage.Drain(TimeSpan.Zero));
-                return Akka.Done.Instance;
-            }
-
-            await gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
+            await _gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-replica", async () =>
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "akkakv-stop-replica", async () =>
         {
-            await leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
-            await keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
+            await Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
+            await _keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
             return Akka.Done.Instance;
         });
-    }
-
-    /// <summary>
-    /// Checks that the cluster port is free before Akka.NET binds it, because Akka.NET reports a failure with pages of stack trace.
-    /// </summary>
-    /// <exception cref="IOException">The port cannot be bound.</exception>
-    public static void RequireClusterPort(KeyValueStoreOptions options)
-    {
-        var self = options.Self;
-        var endpoint = self.ResolveEndpoint(self.ClusterPort);
-        using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            probe.Bind(endpoint);
-        }
-        catch (SocketException e)
-        {
-            throw new IOException($"The cluster port {self.FormatAddress(self.ClusterPort)} cannot be used: {e.Message}", e);
-        }
-    }
-
-    /// <summary>Stops the server if its gateway could not bind the client port.</summary>
-    public static async Task RequireGatewayAsync(KeyValueStore store, ActorSystem system, IActorRegistry registry)
-    {
-        var gateway = registry.Get<TcpGatewayActor>();
-        var reply = await gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), StepTimeout).ConfigureAwait(false);
-        if (reply is GatewayMessage.NotBound notBound)
-            store.Fail(system, new IOException(notBound.Reason));
     }
 }

@@ -17,8 +17,6 @@ public sealed class SleepingSchedulerTests : IDisposable
             """
             akka.scheduler {
               tick-duration = 10ms
-              rest-after = 0s
-              rest-interval = 1h
               shutdown-timeout = 5s
             }
             """),
@@ -104,27 +102,21 @@ public sealed class SleepingSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void Only_timers_of_system_actors_are_throttled_until_the_normal_rate_resumes()
+    public void Repeating_message_is_delivered_again()
     {
-        Messages.ScheduleTellRepeatedly(Soon, Soon, new Listener("system", _done), "akka", ActorRefs.NoSender);
-        Assert.Equal("akka", Next());
-
         using var cancelable = new Cancelable(Actions);
-        Messages.ScheduleTellRepeatedly(Soon, Soon, new Listener("user", _done), "user", ActorRefs.NoSender, cancelable);
-        Assert.Equal(["user", "user", "user"], [Next(), Next(), Next()]);
-        cancelable.Cancel();
 
-        _scheduler.ResumeNormalRate();
-        while (Next() != "akka")
-        {
-        }
+        Messages.ScheduleTellRepeatedly(Soon, Soon, new Listener(_done), "tick", ActorRefs.NoSender, cancelable);
+
+        Assert.Equal(["tick", "tick", "tick"], [Next(), Next(), Next()]);
+        cancelable.Cancel();
     }
 
     private string Next() => _done.TryTake(out var next, Timeout) ? next : throw new TimeoutException("No timer fired in time.");
 
-    private sealed class Listener(string guardian, BlockingCollection<string> received) : MinimalActorRef
+    private sealed class Listener(BlockingCollection<string> received) : MinimalActorRef
     {
-        public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / guardian / "listener";
+        public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems) / "listener";
 
         public override IActorRefProvider Provider => throw new NotSupportedException();
 

@@ -40,14 +40,12 @@ internal static class AkkaConfigFactory
     }
 
     /// <summary>
-    /// Returns the settings that cannot be overridden. <c>min-nr-of-members</c> is 1 so that the founder is up immediately. Otherwise two
-    /// joining members could each consider itself the oldest, and the singleton manager of the one that yields would never start a leader
-    /// again. <see cref="MembershipActor"/> waits for a majority instead.
+    /// Returns the settings that cannot be overridden. <see cref="JoinActor"/> supplies the seed nodes. <c>min-nr-of-members</c> is 1 so
+    /// that the first member is up immediately. Otherwise two joining members could each consider itself the oldest, and the singleton
+    /// manager of the one that yields would never start a singleton again.
     /// </summary>
     private static Config Fixed(KeyValueStoreOptions options)
     {
-        // "any" is a placeholder. The downing provider substitutes the name of its own actor system.
-        var servers = string.Join(", ", AddressesOf(options, "any").Select(address => $"\"{address}\""));
         var self = options.Self;
         var transport = options.UsesPeerTls ? "secure" : "dot-netty.tcp";
         return ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
@@ -60,11 +58,6 @@ internal static class AkkaConfigFactory
             }
             akka.cluster.seed-nodes = []
             akka.cluster.min-nr-of-members = 1
-            akkakv {
-              servers = [{{servers}}]
-              server-ids = [{{string.Join(", ", options.Servers.Select(server => server.Id))}}]
-              down-after = {{options.DownAfter.TotalMilliseconds}}ms
-            }
             """));
     }
 

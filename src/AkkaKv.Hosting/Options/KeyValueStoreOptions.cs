@@ -69,8 +69,8 @@ public sealed record KeyValueStoreOptions
     /// </summary>
     public bool UseApplicationCluster { get; init; }
 
-    /// <summary>How long a server may be unreachable before the majority removes it from the Akka.NET cluster.</summary>
-    public TimeSpan DownAfter { get; init; } = TimeSpan.FromMilliseconds(1500);
+    /// <summary>How long a server may be unreachable before the majority removes it from the servers' own Akka.NET cluster.</summary>
+    public TimeSpan DownAfter { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>The name under which clients look up the cluster at a <see cref="ServerEndpoint.SentinelPort"/>.</summary>
     public string SentinelName { get; init; } = GatewaySettings.DefaultSentinelName;

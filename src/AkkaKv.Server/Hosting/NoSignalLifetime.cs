@@ -2,7 +2,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Server.Hosting;
 
-/// <summary>A host lifetime that ignores signals. <see cref="ServerRunner"/> handles them once, for all hosts in the process.</summary>
+/// <summary>A host lifetime that ignores signals. <see cref="ServerRunner"/> handles them for the whole process.</summary>
 internal sealed class NoSignalLifetime : IHostLifetime
 {
     public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
@@ -10,15 +11,15 @@ using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Server.Hosting;
 
-/// <summary>
-/// Runs a server process: signal handling, the HTTP endpoints, the exit code, and one <see cref="ServerIncarnation"/> after another.
-/// </summary>
+/// <summary>Runs a server process: signal handling, the HTTP endpoints, the actor systems and the exit code.</summary>
 internal sealed class ServerRunner
 {
     /// <summary>An environment variable for tests, which sets <see cref="EventLoop.IsPortable"/>.</summary>
     public const string PortableVariable = "AKKAKV_TEST_PORTABLE";
 
-    private static readonly TimeSpan RejoinDelay = TimeSpan.FromMilliseconds(200);
+    /// <summary>How long a stopped server waits for its leave of the Akka.NET cluster. The others remove it later in any case.</summary>
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
+
     private static readonly TimeSpan ReadinessPollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly KeyValueStore _store;
@@ -73,15 +74,7 @@ internal sealed class ServerRunner
             _store.Open();
             using var trimmer = new IdleMemoryTrimmer(_store);
             await using var http = await HttpEndpoints.StartAsync(_store, _events, _loggers).ConfigureAwait(false);
-            await ServerIncarnation.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
-            while (!stop.IsCancellationRequested)
-            {
-                log.LogWarning("This server was removed from the cluster and is rejoining");
-                await Task.Delay(RejoinDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (!stop.IsCancellationRequested)
-                    await ServerIncarnation.RunAsync(_store, _loggers, stop).ConfigureAwait(false);
-            }
-
+            await RunActorsAsync(log, stop).ConfigureAwait(false);
             log.LogInformation("Server {Id} has stopped", options.ServerId);
             return ExitCode.Success;
         }
@@ -95,6 +88,25 @@ internal sealed class ServerRunner
             log.LogCritical("{Problem}", e.Message);
             return ExitCode.RuntimeFailure;
         }
+    }
+
+    /// <summary>Runs the actors until cancellation. Their shutdown does not wait for the leave of the cluster.</summary>
+    /// <exception cref="IOException">The cluster port is in use.</exception>
+    private async Task RunActorsAsync(ILogger log, CancellationToken stop)
+    {
+        _store.PortGuard.Enforce();
+        ClusterActors.RequireClusterPort(_store.Options);
+        var systems = new ActorSystemFactory(_store, _loggers);
+        var local = systems.CreateLocal();
+        var actors = ServerActors.Start(_store, local);
+        var membership = new ClusterMembership(
+            systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), log).RunAsync(stop);
+        await actors.RequireGatewayAsync().ConfigureAwait(false);
+
+        await local.WhenTerminated.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await CoordinatedShutdown.Get(local).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
+        await _store.WhenClosed.ConfigureAwait(false);
+        await membership.WaitAsync(LeaveTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Exits at once (rule R13). The state in memory can no longer be trusted, not even for a graceful shutdown.</summary>

@@ -13,8 +13,8 @@ namespace AkkaKv.Server.Http;
 
 /// <summary>
 /// The HTTP endpoints: <c>/healthz</c> (no restart is needed), <c>/readyz</c> (linearizable reads and writes are being served),
-/// <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON routes. They outlive the server's incarnations. The first
-/// three reveal no keys or values and are public. Every other route, including any future one, requires a login.
+/// <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON routes. The first three reveal no keys or values and are
+/// public. Every other route, including any future one, requires a login.
 /// </summary>
 internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, ClusterStatus cluster, KeyBrowser keys)
 {

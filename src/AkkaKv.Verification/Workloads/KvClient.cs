@@ -77,26 +77,6 @@ internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDispo
         }
     }
 
-    /// <summary>Waits until the server closes the connection. No command may be in flight.</summary>
-    /// <exception cref="OperationCanceledException">The connection is still open after the timeout.</exception>
-    public async Task WaitUntilClosedAsync(TimeSpan closeTimeout)
-    {
-        using var deadline = new CancellationTokenSource(closeTimeout);
-        try
-        {
-            while (_stream is not null && await _stream.ReadAsync(_input.GetMemory(4096), deadline.Token) > 0)
-            {
-                // Discard any remaining data.
-            }
-        }
-        catch (IOException)
-        {
-            // A connection reset also counts as closed.
-        }
-
-        Close();
-    }
-
     public void Dispose() => Close();
 
     private static Outcome ClassifyError(RespValue error)

@@ -221,7 +221,6 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 akka.cluster.roles = [{{SingletonPlacement.InOwnCluster.Role}}]
                 akka.cluster.seed-nodes = [{{seeds}}]
                 akka.cluster.failure-detector.acceptable-heartbeat-pause = 10s
-                akkakv { servers = [{{seeds}}], down-after = 30s }
                 """)
                 .WithFallback(ShippedConfig);
         }

@@ -48,7 +48,7 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
                 await FreezeAsync(victim, 3_500, 8_000);
                 break;
             case ClusterFault.FreezeUntilDowned:
-                await FreezeAsync(victim, 25_000, 30_000);
+                await FreezeAsync(victim, 27_000, 32_000);
                 break;
             case ClusterFault.Stutter:
                 await StutterAsync(victim);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 
 namespace AkkaKv.Faults.Tests.Processes;
@@ -12,19 +11,12 @@ internal sealed class ServerUnderTest : IDisposable
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(1) };
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>The maximum time for a server to learn that the others have removed it from the cluster.</summary>
-    private static readonly TimeSpan RemovalNoticeTimeout = TimeSpan.FromSeconds(10);
-
-    /// <summary>The time when each cluster address was last removed for being unreachable.</summary>
-    private static readonly ConcurrentDictionary<string, long> RemovedAt = new();
-
     private readonly string _configFile;
     private readonly string? _networkNamespace;
     private readonly Lock _lock = new();
     private readonly List<string> _errors = [];
     private readonly StreamWriter _log;
     private Process? _process;
-    private long _joined;
 
     /// <summary>Prepares a server without starting it.</summary>
     /// <param name="id">The server's id in the configuration.</param>
@@ -113,7 +105,6 @@ internal sealed class ServerUnderTest : IDisposable
         ShouldRun = true;
         IsFrozen = false;
         StartedAt = Stopwatch.GetTimestamp();
-        Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
     }
 
     /// <summary>Kills the process with SIGKILL, so that it cannot send or write anything more.</summary>
@@ -181,15 +172,12 @@ internal sealed class ServerUnderTest : IDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>
-    /// Waits until the server serves reads and writes. A server that the others have removed reports ready until it learns that, so this
-    /// also waits for it to rejoin.
-    /// </summary>
+    /// <summary>Waits until the server serves reads and writes.</summary>
     /// <exception cref="TimeoutException">The server did not become ready, or has exited.</exception>
     public async Task WaitUntilReadyAsync(TimeSpan timeout)
     {
         var start = Stopwatch.GetTimestamp();
-        while (!await IsReadyAsync() || WillRejoin)
+        while (!await IsReadyAsync())
         {
             if (!IsRunning)
                 throw new TimeoutException($"Server {Id} ended with exit code {ExitCode}: {Errors}");
@@ -198,9 +186,6 @@ internal sealed class ServerUnderTest : IDisposable
             await Task.Delay(PollInterval);
         }
     }
-
-    private bool WillRejoin => RemovedAt.TryGetValue($"{Host}:{ClusterPort}", out var at) && at > Volatile.Read(ref _joined)
-        && Stopwatch.GetElapsedTime(at) < RemovalNoticeTimeout;
 
     public async Task<bool> IsReadyAsync() => await FetchAsync("readyz") is not null;
 
@@ -268,10 +253,6 @@ internal sealed class ServerUnderTest : IDisposable
     {
         if (line is null)
             return;
-        if (line.EndsWith("is removed from the cluster: it has been unreachable for too long", StringComparison.Ordinal))
-            RemovedAt[line[(line.LastIndexOf('(') + 1)..line.LastIndexOf(')')]] = Stopwatch.GetTimestamp();
-        else if (line.EndsWith("removed from the cluster and is rejoining", StringComparison.Ordinal))
-            Volatile.Write(ref _joined, Stopwatch.GetTimestamp());
         lock (_lock)
         {
             if (isError)

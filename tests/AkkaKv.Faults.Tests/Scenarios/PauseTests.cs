@@ -25,8 +25,6 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
         var read = await pendingRead;
         Assert.True(!read.IsDone || read.Reply!.Text == "new", $"GET at the resumed server: {read}");
 
-        // The others have removed the server. It rejoins when it learns that, and may report ready until then.
-        await client.WaitUntilClosedAsync(ProcessCluster.Timeout);
         await Cluster.WaitUntilReadyAsync();
         await AssertEverywhereAsync(key, "new");
         await SetAsync(frozen, key, "after");

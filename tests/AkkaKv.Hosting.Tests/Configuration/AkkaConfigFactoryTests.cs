@@ -16,11 +16,11 @@ public sealed class AkkaConfigFactoryTests
 
         Assert.Equal("127.0.0.1", config.GetString("akka.remote.dot-netty.tcp.hostname"));
         Assert.Equal(4052, config.GetInt("akka.remote.dot-netty.tcp.port"));
-        Assert.Equal(TimeSpan.FromMilliseconds(1700), config.GetTimeSpan("akkakv.down-after"));
-        Assert.Equal(
-            ["akka.tcp://any@127.0.0.1:4051", "akka.tcp://any@127.0.0.1:4052", "akka.tcp://any@127.0.0.1:4053"],
-            config.GetStringList("akkakv.servers"));
-        Assert.Equal([1, 2, 3], config.GetIntList("akkakv.server-ids"));
+        using var store = new KeyValueStore(settings.For(2));
+        var membership = ClusterActors.MembershipOf(store);
+        Assert.Equal(TimeSpan.FromMilliseconds(1700), membership.DownAfter);
+        Assert.Equal(["127.0.0.1:4051", "127.0.0.1:4052", "127.0.0.1:4053"], membership.Servers.Select(peer => $"{peer.Host}:{peer.Port}"));
+        Assert.Equal<int>([1, 2, 3], membership.ServerIds);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class AkkaConfigFactoryTests
 
         Assert.Equal(TimeSpan.FromSeconds(7), config.GetTimeSpan("akka.cluster.gossip-interval"));
         Assert.Equal("DEBUG", config.GetString("akka.loglevel"));
-        Assert.Equal(TimeSpan.FromMilliseconds(100), config.GetTimeSpan("akka.cluster.leader-actions-interval"));
+        Assert.Equal(TimeSpan.FromMilliseconds(500), config.GetTimeSpan("akka.cluster.leader-actions-interval"));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ public sealed partial class ReferenceFileTests
     private static IEnumerable<PropertyInfo> Settings => typeof(KeyValueStoreOptions).GetProperties().Where(property => property.CanWrite
         && !property.IsDefined(typeof(EditorBrowsableAttribute))
         && property.Name is not (nameof(KeyValueStoreOptions.AkkaConfig) or nameof(KeyValueStoreOptions.ServerId)
-            or nameof(KeyValueStoreOptions.DiscardDamaged)));
+            or nameof(KeyValueStoreOptions.DiscardDamaged) or nameof(KeyValueStoreOptions.UseApplicationCluster)));
 
     [Fact]
     public void The_file_and_the_settings_have_the_same_names()

@@ -148,7 +148,7 @@ public sealed class GuestClusterTests : IAsyncLifetime
         Servers =
         [
             .. _storePorts.Chunk(3).Select((port, i) =>
-                new ServerEndpoint(i + 1, "127.0.0.1", _akkaPorts[i + 1], port[1]) { StreamPort = port[2] }),
+                new ServerEndpoint(i + 1, "127.0.0.1", port[0], port[1]) { StreamPort = port[2] }),
         ],
         ServerId = node,
         DataDirectory = Path.Combine(_folder, $"{node}"),

@@ -1,0 +1,75 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Event;
+using AkkaKv.Core;
+
+namespace AkkaKv.Actors;
+
+/// <summary>
+/// Downs a member that has been silent for <c>down-after</c>: unreachable in Akka.NET, and heard by no server over the replication streams.
+/// Only a server whose replica is ready decides, so a minority downs nobody.
+/// </summary>
+internal sealed class DowningActor : ReceiveActor, IWithTimers
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly MembershipSetup _setup;
+    private readonly ImmutableArray<Address> _servers;
+
+    /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
+    public DowningActor(MembershipSetup setup)
+    {
+        _setup = setup;
+        _servers = setup.AddressesIn(Context.System);
+
+        Receive<ClusterEvent.UnreachableMember>(unreachable => Schedule(new Poll(unreachable.Member.UniqueAddress, TimeSpan.Zero)));
+        Receive<ClusterEvent.ReachableMember>(reachable => Timers.Cancel(reachable.Member.UniqueAddress));
+        Receive<Poll>(OnPoll);
+    }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(MembershipSetup setup) => Akka.Actor.Props.Create(() => new DowningActor(setup));
+
+    /// <summary>Returns whether a majority is working and none of its servers hears a member.</summary>
+    /// <param name="status">The status of this server's replica.</param>
+    /// <param name="slot">The member's slot; negative if it is a node of an embedding application without a store.</param>
+    public static bool IsSilent(ReplicaStatus? status, int slot) =>
+        status is { Ready: true }
+        && (slot < 0 || (slot < status.Peers.Length && status.Peers[slot].Condition == PeerCondition.Unreachable));
+
+    /// <inheritdoc/>
+    protected override void PreStart() =>
+        _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IReachabilityEvent));
+
+    /// <inheritdoc/>
+    protected override void PostStop() => _cluster.Unsubscribe(Self);
+
+    private void Schedule(Poll poll) => Timers.StartSingleTimer(poll.Member, poll, PollInterval);
+
+    private void OnPoll(Poll poll)
+    {
+        if (!_cluster.State.Members.Any(member => member.UniqueAddress.Equals(poll.Member) && member.Status != MemberStatus.Down))
+            return;
+
+        // Polls are counted instead of reading a clock, so that a pause of this server does not count against the member.
+        var address = poll.Member.Address;
+        var slot = _servers.IndexOf(address);
+        var silentFor = IsSilent(_setup.ReadStatus(), slot) ? poll.SilentFor + PollInterval : TimeSpan.Zero;
+        if (silentFor < _setup.DownAfter)
+        {
+            Schedule(poll with { SilentFor = silentFor });
+            return;
+        }
+
+        var name = slot < 0 ? "A member" : $"Server {_setup.ServerIds[slot]}";
+        _log.Warning("{0} ({1}:{2}) is removed from the cluster: it has been unreachable for too long", name, address.Host, address.Port);
+        _cluster.Down(address);
+    }
+
+    private sealed record Poll(UniqueAddress Member, TimeSpan SilentFor);
+}

@@ -1,0 +1,51 @@
+using System.Net.Sockets;
+using Akka.Actor;
+using AkkaKv.Actors;
+using AkkaKv.Hosting.Configuration;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>Creates the actors of the servers' own Akka.NET cluster.</summary>
+internal static class ClusterActors
+{
+    /// <summary>Returns what an actor system needs in its setup to form a cluster with the other servers.</summary>
+    public static MembershipSetup MembershipOf(KeyValueStore store) => new()
+    {
+        Servers = AkkaConfigFactory.AddressesOf(store.Options, "any"),
+        ServerIds = [.. store.Options.Servers.Select(server => server.Id)],
+        Self = store.Options.Self.Slot,
+        DownAfter = store.Options.DownAfter,
+        ReadStatus = () => store.View.HasReplica ? store.View.Status : null,
+    };
+
+    /// <summary>Joins the other servers' cluster, and places the singleton in it.</summary>
+    /// <param name="system">An actor system with the result of <see cref="MembershipOf"/> in its setup.</param>
+    /// <param name="leader">This server's <see cref="LeaderActor"/>.</param>
+    public static void StartInOwnCluster(ActorSystem system, IActorRef leader)
+    {
+        var membership = system.Settings.Setup.Get<MembershipSetup>().Value;
+        system.ActorOf(JoinActor.Props(membership), "akkakv-join");
+        system.ActorOf(Props.Create<LeaveActor>(), "akkakv-leave");
+        system.ActorOf(PresenceActor.Props(membership), PresenceActor.Name);
+        SingletonPlacement.InOwnCluster.Start(system, leader, membership.Servers.Length);
+    }
+
+    /// <summary>
+    /// Checks that the cluster port is free before Akka.NET binds it, because Akka.NET reports a failure with pages of stack trace.
+    /// </summary>
+    /// <exception cref="IOException">The port cannot be bound.</exception>
+    public static void RequireClusterPort(KeyValueStoreOptions options)
+    {
+        var self = options.Self;
+        var endpoint = self.ResolveEndpoint(self.ClusterPort);
+        using var probe = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            probe.Bind(endpoint);
+        }
+        catch (SocketException e)
+        {
+            throw new IOException($"The cluster port {self.FormatAddress(self.ClusterPort)} cannot be used: {e.Message}", e);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Microsoft.Extensions.Logging;
+
+namespace AkkaKv.Server.Hosting;
+
+/// <summary>
+/// Keeps the server in the Akka.NET cluster. A downed member can rejoin only with a new actor system, so membership has one of its own. The
+/// replica and its clients do not notice when it is replaced (rule R13).
+/// </summary>
+/// <param name="createSystem">Creates an actor system.</param>
+/// <param name="startActors">Starts the actors that join the cluster.</param>
+/// <param name="log">Receives the reasons for a new actor system.</param>
+internal sealed class ClusterMembership(Func<ActorSystem> createSystem, Action<ActorSystem> startActors, ILogger log)
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Runs one actor system after another, and leaves the cluster on cancellation. The task never fails.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await RunOnceAsync(stop).ConfigureAwait(false);
+                if (!stop.IsCancellationRequested)
+                    log.LogWarning("This server was removed from the cluster and is rejoining");
+            }
+            catch (Exception failure)
+            {
+                log.LogWarning("Could not start Akka.NET's cluster, and will retry: {Problem}", failure.GetBaseException().Message);
+            }
+
+            await Task.Delay(RetryDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task RunOnceAsync(CancellationToken stop)
+    {
+        // Akka.NET blocks while it starts, and waits for the thread pool.
+        var system = await Task.Factory.StartNew(
+            createSystem, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        try
+        {
+            startActors(system);
+            await system.WhenTerminated.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            // A downed member lingers for seconds. A stopping process need not wait for that, but a new system needs the port.
+            var shutdown = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
+            while (!shutdown.IsCompleted && !(stop.IsCancellationRequested && IsDown(system)))
+                await Task.Delay(PollInterval, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsDown(ActorSystem system) =>
+        system.HasExtension<Cluster>() && Cluster.Get(system).SelfMember.Status == MemberStatus.Down;
+}

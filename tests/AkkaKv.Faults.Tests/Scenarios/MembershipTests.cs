@@ -1,0 +1,68 @@
+using AkkaKv.Faults.Tests.Processes;
+
+namespace AkkaKv.Faults.Tests.Scenarios;
+
+/// <summary>Tests Akka.NET's membership around real servers, with a short <c>down-after</c>.</summary>
+[Collection(ClusterGroup.Name)]
+public sealed class MembershipTests
+{
+    private const string SingletonStarted = "The leader singleton has started on this server";
+    private const string Joined = "has joined the Akka.NET cluster";
+    private const string Removed = "is removed from the cluster";
+
+    [Fact]
+    public async Task Leader_returns_to_the_singleton_and_a_downed_server_keeps_its_clients()
+    {
+        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Setting: "down-after = 500ms"));
+        cluster.HasFailed = true;
+
+        // A restarted server replaces its previous member, which moves the singleton.
+        var first = await LeaderUnderSingletonAsync(cluster, starts: 1);
+        await EventuallyAsync(() => Task.FromResult(cluster.Servers.All(server => Count(server, Joined) == 1)));
+        first.Kill();
+        await cluster.HealAsync();
+        var second = await LeaderUnderSingletonAsync(cluster, starts: 2);
+        Assert.NotSame(first, second);
+        await EventuallyAsync(() => Task.FromResult(Count(first, Joined) == 2));
+
+        // A frozen server is downed like a dead one.
+        using var client = new KvClient(second.Host, second.ClientPort, ProcessCluster.Timeout);
+        Assert.True((await client.ExecuteAsync("CLIENT", "SETNAME", "patient")).IsDone);
+        second.Freeze();
+        Assert.NotSame(second, await LeaderUnderSingletonAsync(cluster, starts: 3));
+        Assert.Contains(cluster.Others(second), server => Count(server, Removed) > 0);
+
+        second.Thaw();
+        await EventuallyAsync(() => Task.FromResult(Count(second, Joined) == 2));
+        Assert.Equal("patient", (await client.ExecuteAsync("CLIENT", "GETNAME")).Reply!.Text);
+        Assert.True((await client.ExecuteAsync("SET", "key", "value")).IsDone);
+        Assert.Equal(1, Count(second, "Recovered "));
+        cluster.HasFailed = false;
+    }
+
+    /// <summary>Waits until the singleton has started a number of times, and the server of its latest start leads.</summary>
+    private static async Task<ServerUnderTest> LeaderUnderSingletonAsync(ProcessCluster cluster, int starts)
+    {
+        await EventuallyAsync(() => Task.FromResult(cluster.Servers.Sum(server => Count(server, SingletonStarted)) >= starts));
+
+        // Log lines begin with their time.
+        var host = cluster.Servers.MaxBy(server => LinesOf(server, SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
+        await EventuallyAsync(host.IsLeaderAsync);
+        return host;
+    }
+
+    private static int Count(ServerUnderTest server, string text) => LinesOf(server, text).Length;
+
+    private static string[] LinesOf(ServerUnderTest server, string text)
+    {
+        using var log = new StreamReader(new FileStream(server.LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return [.. log.ReadToEnd().Split('\n').Where(line => line.Contains(text, StringComparison.Ordinal))];
+    }
+
+    private static async Task EventuallyAsync(Func<Task<bool>> condition)
+    {
+        using var timeout = new CancellationTokenSource(ProcessCluster.Timeout);
+        while (!await condition())
+            await Task.Delay(100, timeout.Token);
+    }
+}
