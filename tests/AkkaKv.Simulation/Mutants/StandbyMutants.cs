@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Mutants;
