@@ -90,7 +90,7 @@ internal static class CommandLine
         foreach (var mutant in MutantCatalog.All)
         {
             if (ScenarioTests.HasScenario(mutant)) continue;
-            var (seed, failure) = Schedules.FindCatchingSeed(mutant, 1);
+            var (seed, failure) = Schedules.FindCatchingSeed(mutant);
             if (failure is null) uncaught++;
             output.WriteLine($"{mutant.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");
         }

@@ -14,6 +14,10 @@ public sealed class ScenarioTests
 {
     private static readonly Dictionary<string, (Action<ScenarioDriver> Scenario, Plan Plan, string MessagePrefix)> Cases = new()
     {
+        ["1 lease counted from the grant"] = (LeaseScenarios.LateGrant, Plan.ForScenario(3), "I6"),
+        ["7 best log chosen by length"] = (LeaderScenarios.LongLogOfAnOldEpoch, Plan.ForScenario(3), "I4"),
+        ["24 received entries count after a restart"] =
+            (LeaseScenarios.EntryInMemoryBeforeARestart, Plan.ForScenario(3) with { CountReceived = true }, "I6"),
         ["3 evidence not later than the anchor"] = (LeaseScenarios.GrantOnOldEvidence, Plan.ForScenario(3), "I6"),
         ["5 commit counts entries of old epochs"] = (LeaderScenarios.Figure8, Figure8Plan, "I4"),
         ["6 best log chosen by latest promise"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.ForScenario(3), "I4"),
@@ -42,6 +46,15 @@ public sealed class ScenarioTests
 
     /// <summary>Returns whether a scenario covers the mutant.</summary>
     internal static bool HasScenario(Mutant mutant) => Cases.ContainsKey(mutant.Name);
+
+    [Fact]
+    public void Lease_counted_from_its_grant_is_caught() => AssertCaught("1 lease counted from the grant");
+
+    [Fact]
+    public void Choosing_the_best_log_by_length_is_caught() => AssertCaught("7 best log chosen by length");
+
+    [Fact]
+    public void Counting_entries_in_memory_after_a_restart_is_caught() => AssertCaught("24 received entries count after a restart");
 
     [Fact]
     public void Lease_granted_on_old_evidence_is_caught() => AssertCaught("3 evidence not later than the anchor");

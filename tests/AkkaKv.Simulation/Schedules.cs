@@ -12,7 +12,7 @@ namespace AkkaKv.Simulation;
 internal static class Schedules
 {
     private const int LinesShown = 60;
-    private const ulong SeedsPerMutant = 4_000;
+    private const ulong SeedsPerMutant = 2_000;
 
     /// <summary>Creates the cluster for a seed.</summary>
     /// <param name="seed">Determines the whole run.</param>
@@ -71,10 +71,10 @@ internal static class Schedules
         Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
     }
 
-    /// <summary>Returns the next seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
-    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant, ulong from)
+    /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant)
     {
-        for (var seed = from; seed < from + SeedsPerMutant; seed++)
+        for (var seed = 1UL; seed <= SeedsPerMutant; seed++)
         {
             if (Run(Create(seed, new() { Mutant = mutant })) is { } failure) return (seed, failure);
         }

@@ -16,9 +16,6 @@ internal sealed record Mutant(string Name)
     /// <summary>The unmodified product.</summary>
     public static Mutant None { get; } = new("none");
 
-    /// <summary>The seed at which the search for a violation begins.</summary>
-    public ulong FirstSeed => LateSeeds.GetValueOrDefault(Name, 1UL);
-
     /// <summary>Creates the rules for a replica or leader, given the cluster and the local time at which it starts.</summary>
     public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
 
@@ -51,9 +48,4 @@ internal sealed record Mutant(string Name)
 
     /// <summary>Adjusts the plan so that the bug is likely to show.</summary>
     public Func<Plan, Plan> AdjustPlan { get; init; } = static plan => plan;
-
-    /// <summary>Seeds that <c>--mutants</c> found only after a long search. A stale one costs time, but fails no test.</summary>
-    private static SortedDictionary<string, ulong> LateSeeds { get; } = new(StringComparer.Ordinal)
-    {
-    };
 }

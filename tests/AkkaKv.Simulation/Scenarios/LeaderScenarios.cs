@@ -59,6 +59,28 @@ internal static class LeaderScenarios
     }
 
     /// <summary>
+    /// Mutant 7. Server 1 is cut off with a long tail that it cannot commit. Server 2 commits a shorter log in a later epoch. Then server 1
+    /// takes over with the promise of server 3.
+    /// </summary>
+    public static void LongLogOfAnOldEpoch(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Filter = static envelope => envelope.IsFrom(0) || envelope.IsTo(0) ? Delivery.Lost : Delivery.Normal;
+        for (var i = 0; i < 3; i++)
+        {
+            driver.Put(0);
+            driver.Run(5);
+        }
+
+        driver.Lead(1);
+        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Slot == 1, "server 2 commits its barrier");
+        driver.Kill(1);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Slot == 0, "server 1 commits again");
+        driver.Finish();
+    }
+
+    /// <summary>
     /// Mutant 17, with five servers. Server 3 promises to a leader that is then paused, and loses its disk. It is reseeded in an epoch that
     /// the paused leader's server has not promised, and completes the majority for a write. Its promise from before the loss then completes
     /// the majority of the paused leader, which lacks that write.

@@ -8,6 +8,35 @@ namespace AkkaKv.Simulation.Scenarios;
 /// </summary>
 internal static class LeaseScenarios
 {
+    /// <summary>Mutant 1. A heartbeat with a grant arrives after the leader has waited out that lease and committed a write.</summary>
+    public static void LateGrant(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Filter = static envelope => !envelope.IsTo(2) ? Delivery.Normal
+            : envelope.Message is Message.Heartbeat { Grant.Sequence: > 0 } ? Delivery.Held : Delivery.Lost;
+        driver.RunUntil(() => driver.Held.Count > 0, "a grant is held back");
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.HasResult, "servers 1 and 2 commit");
+        driver.Release(static _ => true);
+        driver.Run(5);
+        driver.Finish();
+    }
+
+    /// <summary>Mutant 24. With option R, server 3 has a committed entry only in memory, and loses it in a restart.</summary>
+    public static void EntryInMemoryBeforeARestart(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Servers[2].HangDisk();
+        var write = driver.Put(0);
+        driver.RunUntil(() => write.HasResult, "the write commits");
+        driver.Kill(2);
+        driver.Filter = static envelope => envelope.IsTo(2) && envelope.Message is Message.Replicate ? Delivery.Lost : Delivery.Normal;
+        driver.Servers[2].Heal();
+        driver.Servers[2].Start();
+        driver.Run(500);
+        driver.Finish();
+    }
+
     /// <summary>
     /// Mutant 3. A majority acknowledges a heartbeat and then promises to another leader, while the same heartbeat reaches server 2 late.
     /// The old leader resumes from a pause, combines server 2's acknowledgement with the majority's older ones, and grants a lease that the

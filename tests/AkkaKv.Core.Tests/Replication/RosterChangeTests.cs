@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Changes of the servers (M1 to M10), in simulated time. A server's slot is its id minus one.</summary>
-public sealed class MembershipTests
+public sealed class RosterChangeTests
 {
     [Fact]
     public void Cluster_grows_and_moves_to_new_servers_without_a_failed_or_delayed_write()
