@@ -3,12 +3,15 @@ namespace AkkaKv.Hosting;
 /// <summary>The options of a <see cref="KeyValueLock"/>.</summary>
 public sealed record LockOptions
 {
-    private static readonly TimeSpan DurationMin = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(1);
+    /// <summary>The shortest <see cref="Duration"/>, 100 ms. A shorter one leaves no time for a renewal to reach the disks.</summary>
+    public static TimeSpan DurationMin { get; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The longest <see cref="Duration"/>, one day.</summary>
+    public static TimeSpan DurationMax { get; } = TimeSpan.FromDays(1);
 
     /// <summary>
-    /// How long the store retains the lock after its last renewal, from 100 ms to a day. The holder gives it up after three quarters of
-    /// this time. A longer duration outlasts longer outages, but delays the successor of a holder that has crashed.
+    /// How long the store retains the lock after its last renewal. The holder gives it up after three quarters of this time. A longer
+    /// duration outlasts longer outages, but delays the successor of a holder that has crashed.
     /// </summary>
     public TimeSpan Duration { get; init; } = TimeSpan.FromSeconds(15);
 

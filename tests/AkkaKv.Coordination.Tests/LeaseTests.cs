@@ -1,0 +1,75 @@
+using Akka.Coordination;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace AkkaKv.Coordination.Tests;
+
+/// <summary>The contract of Akka.Coordination, and the lease's configuration.</summary>
+[Collection(nameof(WithSeparateStore))]
+public sealed class LeaseTests(SeparateStore separate)
+{
+    [Fact]
+    public async Task Lease_has_one_owner_and_calls_take_effect_in_order()
+    {
+        await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(separate.LeaseOptions()));
+        var (mine, yours) = (LeaseOf(node, "ordered", "me"), LeaseOf(node, "ordered", "you"));
+        var losses = 0;
+
+        Assert.All(await Task.WhenAll(mine.Release(), mine.Acquire(_ => losses++), mine.Acquire()), Assert.True);
+        var token = mine.FencingToken;
+        Assert.Equal((false, true), (await yours.Acquire(), await yours.Release()));
+        Assert.Equal((true, false), (mine.CheckLease(), yours.CheckLease()));
+
+        await Task.WhenAll(mine.Release(), mine.Acquire(_ => losses++), mine.Release());
+        Assert.True(await yours.Acquire());
+        Assert.Equal((false, null, 0), (mine.CheckLease(), mine.FencingToken, losses));
+        Assert.True(yours.FencingToken > token);
+    }
+
+    [Fact]
+    public async Task Lost_lease_is_reported_with_its_cause_and_can_be_acquired_again()
+    {
+        await using var node = await TestNode.StartAsync(akka => akka
+            .AddHocon("akka.coordination.lease.akkakv.key-prefix = \"custom/\"", HoconAddMode.Prepend)
+            .WithAkkaKvLease(separate.LeaseOptions()));
+        var lease = LeaseOf(node, "deleted", "me");
+        var lost = new TaskCompletionSource<Exception?>();
+        Assert.True(await lease.Acquire(lost.SetResult));
+
+        Assert.True(await separate.Store.DeleteAsync("custom/deleted"));
+
+        Assert.Contains("was deleted", (await lost.Task.WaitAsync(TestNode.WaitMax))!.InnerException!.Message, StringComparison.Ordinal);
+        Assert.False(lease.CheckLease());
+        Assert.True(await lease.Acquire());
+    }
+
+    [Fact]
+    public async Task Wrong_password_fails_the_acquisition_and_names_the_cause()
+    {
+        var options = separate.LeaseOptions("password=wrong,connectTimeout=500,connectRetry=1", operationSeconds: 1);
+        await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(options));
+
+        // The cause is known once a handshake has failed, which may take longer than one acquisition.
+        using var timeout = new CancellationTokenSource(TestNode.WaitMax);
+        LeaseTimeoutException failure;
+        do failure = await Assert.ThrowsAsync<LeaseTimeoutException>(LeaseOf(node, "refused", "me").Acquire).WaitAsync(timeout.Token);
+        while (!failure.Message.Contains("password", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Invalid_options_are_rejected_when_they_are_added()
+    {
+        var akka = new AkkaConfigurationBuilder(new ServiceCollection(), TestNode.SystemName);
+        AkkaKvLeaseOptions[] invalid =
+        [
+            new() { ConnectionString = "" }, new() { ConnectionString = "password=x" }, new() { ConnectionString = "kv,serviceName=x" },
+            new() { HeartbeatTimeout = TimeSpan.Zero }, new() { HeartbeatInterval = TimeSpan.FromHours(1) },
+            new() { OperationTimeout = TimeSpan.Zero },
+        ];
+
+        Assert.All(invalid, options => Assert.ThrowsAny<ArgumentException>(() => akka.WithAkkaKvLease(options)));
+    }
+
+    private static AkkaKvLease LeaseOf(TestNode node, string name, string owner) =>
+        (AkkaKvLease)LeaseProvider.Get(node.System).GetLease(name, new AkkaKvLeaseOptions().ConfigPath, owner);
+}

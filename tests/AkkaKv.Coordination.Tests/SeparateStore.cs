@@ -1,0 +1,53 @@
+using AkkaKv.Hosting;
+using AkkaKv.TestSupport;
+
+namespace AkkaKv.Coordination.Tests;
+
+/// <summary>A cluster of three servers that requires TLS and a password. A test may stop the first server.</summary>
+public sealed class SeparateStore : IAsyncLifetime, IDisposable
+{
+    private readonly CertificateFolder _certificates = new();
+    private KeyValueStore[] _servers = [];
+    private TestNode[] _nodes = [];
+
+    public IKeyValueStore Store => _servers[^1];
+
+    private string Endpoints => string.Join(',', _servers[0].Options.Servers.Select(server => server.FormatAddress(server.ClientPort)));
+
+    public async Task InitializeAsync()
+    {
+        var (certificate, key) = _certificates.Write("server");
+        var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, Clients = true };
+        _servers =
+        [
+            .. TestNode.StoreOptions(_certificates.At("data"))
+                .Select(options => new KeyValueStore(options with { Tls = tls, Requirepass = "secret" })),
+        ];
+        _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
+        await TestNode.EventuallyAsync(() => _servers.All(server => server.View.Status.Ready));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
+        await Task.WhenAll(_servers.Select(server => server.WhenClosed));
+    }
+
+    public void Dispose() => _certificates.Dispose();
+
+    /// <summary>Returns options that list all servers. The default timeout is so long that no lease expires during a test.</summary>
+    public AkkaKvLeaseOptions LeaseOptions(string login = "password=secret", int heartbeatSeconds = 600, int operationSeconds = 60) => new()
+    {
+        ConnectionString = $"{Endpoints},ssl=true,{login}",
+        ConfigureConnection = options => options.TrustIssuer(_certificates.AuthorityFile),
+        HeartbeatTimeout = TimeSpan.FromSeconds(heartbeatSeconds),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(300),
+        OperationTimeout = TimeSpan.FromSeconds(operationSeconds),
+    };
+
+    /// <summary>Crashes the server that the leases use first, which is also the one that has started the cluster and leads it.</summary>
+    public async Task CrashFirstServerAsync() => await _nodes[0].DisposeAsync();
+}
+
+[CollectionDefinition(nameof(WithSeparateStore))]
+public sealed class WithSeparateStore : ICollectionFixture<SeparateStore>;

@@ -1,0 +1,61 @@
+using Akka.Actor;
+using Akka.Hosting;
+using AkkaKv.Hosting;
+using AkkaKv.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace AkkaKv.Coordination.Tests;
+
+/// <summary>An application with one actor system.</summary>
+internal sealed class TestNode(IHost host) : IAsyncDisposable
+{
+    public const string SystemName = "shop";
+
+    public static TimeSpan WaitMax { get; } = TimeSpan.FromSeconds(90);
+
+    public ExtendedActorSystem System { get; } = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();
+
+    public static async Task<TestNode> StartAsync(Action<AkkaConfigurationBuilder> configure)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        builder.Services.AddAkka(SystemName, akka => configure(akka.AddHocon("akka.loglevel = ERROR", HoconAddMode.Prepend)));
+        var host = builder.Build();
+        await host.StartAsync();
+        return new TestNode(host);
+    }
+
+    /// <summary>Returns the options of the three servers of a store.</summary>
+    public static KeyValueStoreOptions[] StoreOptions(string folder)
+    {
+        var options = new KeyValueStoreOptions
+        {
+            Servers =
+            [
+                .. FreePorts.Take(9).Chunk(3).Select((port, i) =>
+                    new ServerEndpoint(i + 1, "127.0.0.1", port[0], port[1]) { StreamPort = port[2] }),
+            ],
+            MaxValueSize = 64 * 1024,
+            LogSegmentSize = 8 * 1024 * 1024,
+            StartupTimeout = WaitMax,
+            InsecureCluster = true,
+        };
+        return [.. Enumerable.Range(1, 3).Select(id => options with { ServerId = id, DataDirectory = Path.Combine(folder, $"{id}") })];
+    }
+
+    public static async Task EventuallyAsync(Func<bool> condition)
+    {
+        using var timeout = new CancellationTokenSource(WaitMax);
+        while (!condition())
+            await Task.Delay(20, timeout.Token);
+    }
+
+    /// <summary>Stops the node as a crash does: it does not leave its cluster, and hands nothing over.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        System.Abort();
+        await System.WhenTerminated.WaitAsync(WaitMax);
+        host.Dispose();
+        Environment.ExitCode = 0; // Akka.Hosting reports the termination as a failure of the process.
+    }
+}
