@@ -4,13 +4,18 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
 
 jobs:
   test:
-    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-latest, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     env:
       CI: true
@@ -22,3 +27,4 @@ jobs:
       - run: dotnet build
       - run: dotnet test --no-build
       - run: dotnet format whitespace --verify-no-changes --no-restore
+      - run: .ci/packages

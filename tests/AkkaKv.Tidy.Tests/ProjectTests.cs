@@ -32,6 +32,7 @@ public sealed partial class ProjectTests
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
             "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
         ],
+        ["AkkaKv.Coordination"] = ["AkkaKv.Hosting", Akka, "StackExchange.Redis"],
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
     };
 
@@ -89,6 +90,16 @@ public sealed partial class ProjectTests
         from reference in Xml(file).Descendants("PackageReference")
         where reference.Attribute("Version") is not null || reference.Attribute("VersionOverride") is not null
         select $"{file.Path}: {reference.Attribute("Include")?.Value}");
+
+    [Fact]
+    public void Library_package_depends_on_every_package_that_its_projects_reference() => RuleAssert.NoViolations(
+        "Add these to the dependencies in AkkaKv.Hosting.nuspec:",
+        from file in ProjectFiles
+        where NameOf(file) == "AkkaKv.Hosting" || AllowedReferences["AkkaKv.Hosting"].Contains(NameOf(file))
+        from reference in Xml(file).Descendants("PackageReference")
+        let name = (string)reference.Attribute("Include")!
+        where name != Akka && !Repository.WithExtension(".nuspec").Single().Text.Contains($"id=\"{name}\"", StringComparison.Ordinal)
+        select $"{file.Path}: {name}");
 
     [Theory]
     [MemberData(nameof(Projects))]
