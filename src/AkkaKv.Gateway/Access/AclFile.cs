@@ -29,6 +29,8 @@ internal sealed partial record AclFile(string Text, ImmutableArray<string> Warni
 
         var lines = text.Replace('\t', ' ').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         var warnings = lines.Select(static (line, i) => FindDoubt(line) is { } doubt ? $"line {i + 1}: {doubt}" : null).OfType<string>();
+        if (string.IsNullOrWhiteSpace(text))
+            warnings = ["the file is empty, so every client has all permissions without a password"];
         return new AclFile(string.Join('\n', lines.Select(HashTrimmedPasswords)), [.. warnings]);
     }
 

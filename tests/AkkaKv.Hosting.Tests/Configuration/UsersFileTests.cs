@@ -44,6 +44,10 @@ public sealed class UsersFileTests : IDisposable
         Assert.DoesNotContain("hunter", warning, StringComparison.OrdinalIgnoreCase);
     }
 
+    [Fact]
+    public void Empty_file_gets_a_warning() =>
+        Assert.Contains("the file is empty", Assert.Single(Read([]).Source.Warnings), StringComparison.Ordinal);
+
     private static string PasswordHashOfAnn(KeyValueStoreOptions options) =>
         Assert.Single(InitialUsers.Read(options).Find("ann")!.Passwords);
 

@@ -114,6 +114,13 @@ public sealed class ValueSpellingTests
         Assert.Equal(password, ParseWithoutWarning($"requirepass = {text}").Requirepass);
 
     [Theory]
+    [InlineData("requirepass[] = abc")]
+    [InlineData("requirepass = \"abc\":")]
+    [InlineData("requirepass = {} abc")]
+    public void Stray_punctuation_that_earlier_releases_ignored_is_still_ignored(string setting) =>
+        Assert.Equal("abc", Parse(setting).Requirepass);
+
+    [Theory]
     [InlineData("requirepass hunter")]
     [InlineData("requirepass \"hunter\"\nlease = 1s")]
     [InlineData("requirepass = abc,hunter")]

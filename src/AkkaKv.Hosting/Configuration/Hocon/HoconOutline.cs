@@ -41,7 +41,7 @@ internal sealed class HoconOutline
     {
         var index = 0;
         for (SkipTrivia(); NextKind != HoconTokenKind.ListEnd; SkipTrivia())
-            ReadValue($"{path}[{index++}]", _next);
+            ReadValue($"{path}[{index++}]", _next, isBlock: false);
         _next++;
     }
 
@@ -52,7 +52,12 @@ internal sealed class HoconOutline
         var key = string.Concat(_tokens[start.._next].Select(static token => token.Value)).Trim();
         var path = parent.Length == 0 ? key : $"{parent}.{key}";
         var isAkkaSetting = HoconAssignment.IsWithin(path, "akka");
+
+        // Akka.NET's parser ignores the brackets in `servers[] = ...`.
+        if (NextKind == HoconTokenKind.ListStart && KindAt(_next + 1) == HoconTokenKind.ListEnd)
+            _next += 2;
         SkipTrivia();
+        var isBlock = NextKind == HoconTokenKind.ObjectStart;
         if (NextKind == HoconTokenKind.Separator)
         {
             var separator = _tokens[_next++];
@@ -64,14 +69,14 @@ internal sealed class HoconOutline
                 _next = valueStart;
             }
         }
-        else if (NextKind != HoconTokenKind.ObjectStart && !isAkkaSetting)
+        else if (!isBlock && !isAkkaSetting)
         {
             // The text is not repeated, because it may be part of a password.
             throw _tokens[start].Line.Problem("expected name = value; a value with a comma or other punctuation needs double quotes");
         }
 
-        ReadValue(path, start);
-        if (!isAkkaSetting && NextKind == HoconTokenKind.Separator)
+        ReadValue(path, start, isBlock);
+        if (!isAkkaSetting && NextKind == HoconTokenKind.Separator && KindAt(_next - 1) is HoconTokenKind.Word or HoconTokenKind.Space)
             throw _tokens[_next].Line.Problem($"'{_tokens[_next].Text}' in a value is allowed only in a quoted string");
     }
 
@@ -83,10 +88,12 @@ internal sealed class HoconOutline
         _ => false,
     };
 
-    private void ReadValue(string path, int start)
+    /// <param name="path">The value's path.</param>
+    /// <param name="start">The index of the assignment's first token.</param>
+    /// <param name="isBlock">Whether the value is a section whose braces follow its key without a separator.</param>
+    private void ReadValue(string path, int start, bool isBlock)
     {
         var parts = new List<HoconToken>();
-        var isBlock = KindAt(_next) == HoconTokenKind.ObjectStart;
         while (NextKind is HoconTokenKind.Word or HoconTokenKind.Quoted or HoconTokenKind.Verbatim or HoconTokenKind.Substitution
             or HoconTokenKind.Space or HoconTokenKind.ObjectStart or HoconTokenKind.ListStart)
         {
