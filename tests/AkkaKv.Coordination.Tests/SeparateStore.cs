@@ -45,7 +45,7 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
         OperationTimeout = TimeSpan.FromSeconds(operationSeconds),
     };
 
-    /// <summary>Crashes the server that the leases use first, which is also the one that has started the cluster and leads it.</summary>
+    /// <summary>Crashes the server that the leases use first.</summary>
     public async Task CrashFirstServerAsync() => await _nodes[0].DisposeAsync();
 }
 
