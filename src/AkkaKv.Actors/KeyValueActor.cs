@@ -259,7 +259,7 @@ internal sealed class KeyValueActor : ReplicationShell
         if (!replica.IsExecutingLargeEntry)
             Options.BetweenEntries?.Invoke(replica.State);
         if (replica.MustFlushAgain)
-            RequestFlush();
+            RequestFlushAfterOthers();
         TickAt(replica.NextWake);
     }
 

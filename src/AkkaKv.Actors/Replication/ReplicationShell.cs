@@ -16,6 +16,7 @@ internal abstract class ReplicationShell : UntypedActor
 {
     private readonly Part _part;
     private readonly ActorTimer _timer;
+    private readonly ActorTimer _flushTimer;
     private bool _flushing;
     private Instant? _tickAt;
 
@@ -27,6 +28,7 @@ internal abstract class ReplicationShell : UntypedActor
         options.View.Watch(thread);
         Peers = thread.Peers(options);
         _timer = thread.CreateTimer(Self, Tick.Instance);
+        _flushTimer = thread.CreateTimer(Self, Flush.Instance);
     }
 
     private protected ReplicaOptions Options { get; }
@@ -75,6 +77,12 @@ internal abstract class ReplicationShell : UntypedActor
         _flushing = true;
         Self.Tell(Flush.Instance, Self);
     }
+
+    /// <summary>
+    /// Requests a flush after the thread's other work. With <see cref="RequestFlush"/>, a series of long flushes would be one mailbox run,
+    /// during which the other actor and the streams are not served.
+    /// </summary>
+    private protected void RequestFlushAfterOthers() => _flushTimer.ScheduleAfterRun();
 
     private protected void Send(List<Outgoing> outgoing)
     {
