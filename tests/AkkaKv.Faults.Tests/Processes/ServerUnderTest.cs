@@ -193,6 +193,13 @@ internal sealed class ServerUnderTest : IDisposable
     public async Task<bool> IsLeaderAsync() =>
         await FetchAsync("metrics") is { } metrics && metrics.Contains("\nakkakv_leader 1\n", StringComparison.Ordinal);
 
+    /// <summary>Returns the lines that contain a text, from the output of all processes of this server.</summary>
+    public string[] LogLinesWith(string text)
+    {
+        using var log = new StreamReader(new FileStream(LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        return [.. log.ReadToEnd().Split('\n').Where(line => line.Contains(text, StringComparison.Ordinal))];
+    }
+
     /// <summary>Adds a line from the test to the server's log file.</summary>
     public void Annotate(string line) => RecordOutput($"---- {DateTime.UtcNow:HH:mm:ss.fff} {line}", isError: false);
 

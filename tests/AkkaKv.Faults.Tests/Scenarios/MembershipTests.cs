@@ -46,18 +46,12 @@ public sealed class MembershipTests
         await EventuallyAsync(() => Task.FromResult(cluster.Servers.Sum(server => Count(server, SingletonStarted)) >= starts));
 
         // Log lines begin with their time.
-        var host = cluster.Servers.MaxBy(server => LinesOf(server, SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
+        var host = cluster.Servers.MaxBy(server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
         await EventuallyAsync(host.IsLeaderAsync);
         return host;
     }
 
-    private static int Count(ServerUnderTest server, string text) => LinesOf(server, text).Length;
-
-    private static string[] LinesOf(ServerUnderTest server, string text)
-    {
-        using var log = new StreamReader(new FileStream(server.LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-        return [.. log.ReadToEnd().Split('\n').Where(line => line.Contains(text, StringComparison.Ordinal))];
-    }
+    private static int Count(ServerUnderTest server, string text) => server.LogLinesWith(text).Length;
 
     private static async Task EventuallyAsync(Func<Task<bool>> condition)
     {

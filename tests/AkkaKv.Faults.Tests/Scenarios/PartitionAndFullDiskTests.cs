@@ -35,8 +35,8 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     });
 
     /// <summary>
-    /// A server that reaches no peer may form its own Akka.NET cluster. Replication works regardless, so the test kills the leader to show
-    /// that the clusters have merged.
+    /// A server that reaches no peer must not form its own Akka.NET cluster. Replication and failover would work regardless, so only its
+    /// log shows when it joins.
     /// </summary>
     [Fact]
     public Task Server_that_started_while_isolated_joins_the_majority_later() => RunScenarioAsync(async () =>
@@ -47,10 +47,15 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
         var isolated = Cluster.Servers[0];
         isolated.Kill();
         Cluster.Network!.Isolate(isolated.Id);
+        var joins = CountJoins(isolated);
         isolated.Start();
         await Task.Delay(TimeSpan.FromSeconds(5)); // Long enough for the server's join attempts to time out.
         Assert.False(await isolated.IsReadyAsync());
+        Assert.Equal(joins, CountJoins(isolated));
         await Cluster.HealAsync();
+        using var timeout = new CancellationTokenSource(ProcessCluster.Timeout);
+        while (CountJoins(isolated) == joins)
+            await Task.Delay(100, timeout.Token);
 
         (await Cluster.LeaderAsync()).Kill();
         using var client = Connect(isolated);
@@ -87,6 +92,8 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
         await Cluster.HealAsync();
         await AssertEverywhereAsync(key, "after");
     });
+
+    private static int CountJoins(ServerUnderTest server) => server.LogLinesWith("has joined the Akka.NET cluster").Length;
 
     /// <summary>Writes until the reply is MISCONF. Writes just after the disks fill up may have any outcome.</summary>
     /// <returns>The number of keys that may exist.</returns>

@@ -1,6 +1,5 @@
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
-using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
