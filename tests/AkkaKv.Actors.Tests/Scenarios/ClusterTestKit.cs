@@ -5,7 +5,6 @@ using Akka.Actor;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway;
 using Server = AkkaKv.Actors.Tests.Clustering.InProcessCluster.Server;

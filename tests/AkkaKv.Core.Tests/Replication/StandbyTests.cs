@@ -1,5 +1,3 @@
-using AkkaKv.Core.Replication;
-
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Standby leaders (R29) and the hand-over to the singleton (R30). Server 1 starts as the leader under the singleton.</summary>
