@@ -15,7 +15,7 @@ internal sealed record SearchLimits(TimeSpan Time, long Bytes)
 /// <param name="Schedule">The steps from the initial state to the violation.</param>
 /// <param name="IsComplete">Whether every state within the bounds was visited.</param>
 internal sealed record SearchResult(
-    Bounds Bounds, string? Violation, IReadOnlyList<ModelStep> Schedule, bool IsComplete, long States, long Transitions, int Depth,
+    IModel Model, string? Violation, IReadOnlyList<ModelStep> Schedule, bool IsComplete, long States, long Transitions, int Depth,
     TimeSpan Elapsed)
 {
     /// <summary>Formats the result. For a violation, this includes the schedule and its final state.</summary>
@@ -23,39 +23,34 @@ internal sealed record SearchResult(
     {
         var outcome = Violation is not null ? $"{Violation} after {Schedule.Count} steps"
             : IsComplete ? "no violation, searched to completion" : "no violation so far, search not complete";
-        var text = $"{Bounds}\n{outcome}: {States:N0} states, {Transitions:N0} transitions, depth {Depth}, {Elapsed.TotalSeconds:F1} s";
+        var text = $"{Model}\n{outcome}: {States:N0} states, {Transitions:N0} transitions, depth {Depth}, {Elapsed.TotalSeconds:F1} s";
         if (Violation is null) return text;
 
-        var protocol = new Protocol(Bounds);
-        var state = protocol.Initial();
+        var state = Model.Initial();
         var number = 0;
-        if (Bounds.Established) text += "\n     (the first leader is established)";
         foreach (var step in Schedule)
         {
             text += $"\n{++number,4}. {step}";
-            protocol.Try(protocol.View(state), step);
-            protocol.Normalize(protocol.View(state));
+            Model.TryStep(state, step);
         }
 
-        return $"{text}\n{protocol.Describe(protocol.View(state))}";
+        return $"{text}\n{Model.Describe(state)}";
     }
 }
 
 /// <summary>Visits every state within the bounds, breadth first, so that a violation is found by a shortest schedule.</summary>
-internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Action<SearchResult>? progress = null)
+internal sealed class ExhaustiveSearch(IModel model, SearchLimits limits, Action<SearchResult>? progress = null)
 {
-    private readonly Protocol _protocol = new(bounds);
     private readonly StateSet _seen = new();
-    private readonly Frontier _frontier = new(ModelState.Size(bounds));
+    private readonly Frontier _frontier = new(model.Initial().Length);
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private long _transitions;
     private int _depth;
 
     public SearchResult Run()
     {
-        var current = _protocol.Initial();
+        var current = model.Initial();
         var next = new byte[current.Length];
-        _protocol.Normalize(_protocol.View(current));
         _seen.Add(StateSet.Fingerprint(current), -1);
         _frontier.Push(current);
 
@@ -85,15 +80,13 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
     private string? Expand(int id, byte[] current, byte[] next)
     {
         current.CopyTo(next, 0);
-        var view = _protocol.View(next);
-        foreach (var step in _protocol.Steps)
+        foreach (var step in model.StepsFrom(current))
         {
-            if (!_protocol.Try(view, step)) continue;
+            if (!model.TryStep(next, step)) continue;
             _transitions++;
-            _protocol.Normalize(view);
             if (_seen.Add(StateSet.Fingerprint(next), id))
             {
-                if (_protocol.FindViolation(view) is { } violation) return violation;
+                if (model.FindViolation(next) is { } violation) return violation;
                 _frontier.Push(next);
             }
 
@@ -110,8 +103,7 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
         for (var id = last; id > 0; id = _seen.Parent(id)) ids.Push(id);
 
         var schedule = new List<ModelStep>();
-        var state = _protocol.Initial();
-        _protocol.Normalize(_protocol.View(state));
+        var state = model.Initial();
         foreach (var id in ids) schedule.Add(StepTo(state, _seen[id]));
         schedule.Add(StepTo(state, StateSet.Fingerprint(violating)));
         return schedule;
@@ -120,12 +112,10 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
     private ModelStep StepTo(byte[] state, UInt128 fingerprint)
     {
         var next = new byte[state.Length];
-        foreach (var step in _protocol.Steps)
+        foreach (var step in model.StepsFrom(state))
         {
             state.CopyTo(next, 0);
-            if (!_protocol.Try(_protocol.View(next), step)) continue;
-            _protocol.Normalize(_protocol.View(next));
-            if (StateSet.Fingerprint(next) != fingerprint) continue;
+            if (!model.TryStep(next, step) || StateSet.Fingerprint(next) != fingerprint) continue;
             next.CopyTo(state, 0);
             return step;
         }
@@ -134,7 +124,7 @@ internal sealed class ExhaustiveSearch(Bounds bounds, SearchLimits limits, Actio
     }
 
     private SearchResult Result(string? violation, IReadOnlyList<ModelStep> schedule, bool isComplete) =>
-        new(bounds, violation, schedule, isComplete, _seen.Count, _transitions, _depth, _watch.Elapsed);
+        new(model, violation, schedule, isComplete, _seen.Count, _transitions, _depth, _watch.Elapsed);
 
     /// <summary>The FIFO queue of states that have not been expanded yet.</summary>
     private sealed class Frontier(int stateSize)

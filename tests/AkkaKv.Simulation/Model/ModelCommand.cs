@@ -25,6 +25,14 @@ public static class ModelCommand
           --walk STEPS        run random walks with this total number of steps instead of a search
           --length N          steps of one walk (80)
           --seed N            seed of the walks (1)
+        model --rosters [options]: searches the model of changing voters, on four servers. Sets of servers are digits, such as 013.
+          --mutant N          search the RosterMutant with this number (0 is the unmodified protocol)
+          --epochs N          epochs, including the established first one (4)
+          --voters SET        the first voters, which include server 0 (012)
+          --targets SET,..    the sets of voters that a change may lead to (all)
+          --owners A,B,..     the server of each epoch (any voter)
+          --settled N         first epochs that commit before the next begins (1)
+          --time, --memory    as above
         Exit code: 0 no violation and complete, 1 violation, 2 stopped by a limit, 64 invalid options.
         """;
 
@@ -36,9 +44,10 @@ public static class ModelCommand
         try
         {
             var options = Options.Parse(args);
+            IModel model = options.Rosters is { } rosters ? new RosterModel(rosters) : new Protocol(options.Bounds);
             var result = options.Walk > 0
                 ? new RandomWalk(options.Bounds, options.Seed, options.Length, options.Walk, options.Limits.Time).Run()
-                : new ExhaustiveSearch(options.Bounds, options.Limits, Report).Run();
+                : new ExhaustiveSearch(model, options.Limits, Report).Run();
             Console.WriteLine(result);
             if (result.Violation is not null) return 1;
             return result.IsComplete || options.Walk > 0 ? 0 : 2;
@@ -56,6 +65,9 @@ public static class ModelCommand
 
     private sealed record Options(Bounds Bounds, SearchLimits Limits, long Walk = 0, int Length = 80, ulong Seed = 1)
     {
+        /// <summary>Null unless the model of rosters is to be searched.</summary>
+        public RosterBounds? Rosters { get; private init; }
+
         public static Options Parse(string[] args)
         {
             var options = new Options(new Bounds(), new SearchLimits(TimeSpan.FromHours(1), 4L << 30));
@@ -63,6 +75,9 @@ public static class ModelCommand
             {
                 options = args[at] switch
                 {
+                    "--rosters" when at == 0 => options with { Rosters = new RosterBounds() },
+                    var name when options.Rosters is { } rosters && name is not ("--time" or "--memory") && at + 1 < args.Length =>
+                        options with { Rosters = With(rosters, name, args[++at]) },
                     "--received" => options with { Bounds = options.Bounds with { CountReceived = true } },
                     "--established" => options with { Bounds = options.Bounds with { Established = true } },
                     "--verbatim" => options with { Bounds = options.Bounds with { Verbatim = true } },
@@ -71,7 +86,6 @@ public static class ModelCommand
                 };
             }
 
-            options.Bounds.Validate();
             return options;
         }
 
@@ -93,6 +107,17 @@ public static class ModelCommand
             "--walk" => this with { Walk = long.Parse(value, CultureInfo.InvariantCulture) },
             "--length" => this with { Length = Number(value) },
             "--seed" => this with { Seed = ulong.Parse(value, CultureInfo.InvariantCulture) },
+            _ => throw new ArgumentException($"Unknown option or invalid value: {name} {value}."),
+        };
+
+        private static RosterBounds With(RosterBounds bounds, string name, string value) => name switch
+        {
+            "--mutant" when Enum.IsDefined((RosterMutant)Number(value)) => bounds with { Mutant = (RosterMutant)Number(value) },
+            "--epochs" => bounds with { Epochs = Number(value) },
+            "--settled" => bounds with { Settled = Number(value) },
+            "--voters" => bounds with { FirstVoters = value },
+            "--targets" => bounds with { Targets = value },
+            "--owners" => bounds with { Owners = Numbers(value) },
             _ => throw new ArgumentException($"Unknown option or invalid value: {name} {value}."),
         };
 

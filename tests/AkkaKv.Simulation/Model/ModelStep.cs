@@ -24,13 +24,15 @@ internal enum StepKind : byte
     Restart,
     LoseDisk,
     Seed,
+    TakeOver,
+    Wait,
 }
 
 /// <summary>One step of a schedule.</summary>
 /// <param name="Kind">The kind of step.</param>
 /// <param name="Epoch">The leader that acts or that sent the message; 0 if irrelevant.</param>
 /// <param name="Replica">The replica concerned.</param>
-/// <param name="Argument">An index, a heartbeat number or a set of slots, depending on the kind.</param>
+/// <param name="Argument">An index, a heartbeat number or sets of slots, depending on the kind.</param>
 internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Replica = 0, int Argument = 0)
 {
     public override string ToString() => Kind switch
@@ -57,8 +59,11 @@ internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Repl
         StepKind.Restart => $"server {Replica} crashes and restarts",
         StepKind.LoseDisk => $"server {Replica} crashes and restarts without its disk",
         StepKind.Seed => $"leader e{Epoch} seeds replica {Replica}",
+        StepKind.TakeOver =>
+            $"server {Replica} leads e{Epoch} with promises of {{{Slots(Argument & 0xFF)}}}; its barrier has {new Voters(Argument >> 8)}",
+        StepKind.Wait => $"leader e{Epoch} waits for older leases to expire",
         _ => Kind.ToString(),
     };
 
-    private static string Slots(int set) => string.Join(',', Enumerable.Range(0, 8).Where(slot => (set >> slot & 1) != 0));
+    public static string Slots(int set) => string.Join(',', Enumerable.Range(0, 8).Where(slot => (set >> slot & 1) != 0));
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Simulation.Model;
 /// Rules R1 to R8 and R10 to R12 for one register, as state transitions. <see cref="Try"/> checks that a step is enabled before it changes
 /// anything.
 /// </summary>
-internal sealed partial class Protocol
+internal sealed partial class Protocol : IModel
 {
     private readonly Bounds _bounds;
     private readonly ModelMutant _mutant;
@@ -31,15 +31,29 @@ internal sealed partial class Protocol
     public byte[] Initial()
     {
         var bytes = new byte[ModelState.Size(_bounds)];
-        if (!_bounds.Established) return bytes;
-        foreach (var step in StepsToEstablishLeader())
+        foreach (var step in _bounds.Established ? StepsToEstablishLeader() : [])
         {
-            if (!Try(View(bytes), step)) throw new InvalidOperationException($"The first leader cannot be established: {step}.");
-            Normalize(View(bytes));
+            if (!TryStep(bytes, step)) throw new InvalidOperationException($"The first leader cannot be established: {step}.");
         }
 
+        Normalize(View(bytes));
         return bytes;
     }
+
+    public ReadOnlySpan<ModelStep> StepsFrom(byte[] state) => _steps;
+
+    public bool TryStep(byte[] state, ModelStep step)
+    {
+        if (!Try(View(state), step)) return false;
+        Normalize(View(state));
+        return true;
+    }
+
+    string? IModel.FindViolation(byte[] state) => FindViolation(View(state));
+
+    string IModel.Describe(byte[] state) => Describe(View(state));
+
+    public override string ToString() => _bounds.ToString();
 
     /// <summary>Returns the steps that establish the first leader, with the promises of all replicas.</summary>
     public IEnumerable<ModelStep> StepsToEstablishLeader()

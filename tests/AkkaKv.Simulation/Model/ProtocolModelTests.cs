@@ -176,7 +176,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
 
     private static int[] Numbers(string text) => [.. text.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
 
-    private SearchResult Search(Bounds bounds) => Print(new ExhaustiveSearch(bounds, SearchLimits.None).Run());
+    private SearchResult Search(Bounds bounds) => Print(new ExhaustiveSearch(new Protocol(bounds), SearchLimits.None).Run());
 
     private SearchResult Walk(Bounds bounds, long steps) =>
         Print(new RandomWalk(bounds, seed: 1, length: 80, steps, TimeSpan.MaxValue).Run());

@@ -19,7 +19,6 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
         var watch = Stopwatch.StartNew();
         long walks = 0, steps = 0;
         var initial = _protocol.Initial();
-        _protocol.Normalize(_protocol.View(initial));
         var state = new byte[initial.Length];
         var scratch = new byte[initial.Length];
         while (steps < stepsMax && watch.Elapsed < time)
@@ -31,14 +30,13 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
             {
                 steps++;
                 _schedule.Add(step);
-                _protocol.Try(_protocol.View(state), step);
-                _protocol.Normalize(_protocol.View(state));
+                _protocol.TryStep(state, step);
                 if (_protocol.FindViolation(_protocol.View(state)) is { } violation)
-                    return new SearchResult(bounds, violation, [.. _schedule], false, walks, steps, length, watch.Elapsed);
+                    return new SearchResult(_protocol, violation, [.. _schedule], false, walks, steps, length, watch.Elapsed);
             }
         }
 
-        return new SearchResult(bounds, null, [], false, walks, steps, length, watch.Elapsed);
+        return new SearchResult(_protocol, null, [], false, walks, steps, length, watch.Elapsed);
     }
 
     private ModelStep? Draw(byte[] state, byte[] scratch)
