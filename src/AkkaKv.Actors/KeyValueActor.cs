@@ -18,6 +18,7 @@ namespace AkkaKv.Actors;
 internal sealed class KeyValueActor : ReplicationShell
 {
     private readonly SnapshotSchedule _schedule;
+    private readonly RosterFollower _rosters;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
     // Null until the store is recovered.
@@ -33,7 +34,8 @@ internal sealed class KeyValueActor : ReplicationShell
     public KeyValueActor(ReplicaOptions options)
         : base(options, Part.Replica)
     {
-        _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Servers.Length, options.Clock);
+        _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Peers.Roster.Slots, options.Clock);
+        _rosters = new RosterFollower(options, Peers, Log);
     }
 
     /// <summary>
@@ -61,7 +63,7 @@ internal sealed class KeyValueActor : ReplicationShell
         }
         catch (SocketException taken)
         {
-            var endpoint = Options.Streams[SelfId.Slot];
+            var endpoint = Options.Peers[SelfId]!.Stream;
             Fail(new IOException($"The stream port {endpoint.Host}:{endpoint.Port} cannot be used: {taken.Message}", taken));
             return;
         }
@@ -150,7 +152,7 @@ internal sealed class KeyValueActor : ReplicationShell
             case SnapshotRejected refused:
                 // The sender retries the transfer, so log each transfer only once.
                 if (_lastRejectedTransfer != refused.Transfer)
-                    NoticeLog.WriteSnapshotRejection(Log, Options.ServerIds, refused.Transfer.Peer, refused.Reason);
+                    NoticeLog.WriteSnapshotRejection(Log, Options.Peers.Roster, refused.Transfer.Peer, refused.Reason);
                 _lastRejectedTransfer = refused.Transfer;
                 replica.OnSnapshotFailed(refused.Transfer);
                 return true;
@@ -235,10 +237,12 @@ internal sealed class KeyValueActor : ReplicationShell
         {
             if (ready.Persist.Count > 0)
                 _writer!.Enqueue(CollectionsMarshal.AsSpan(ready.Persist));
+            if (_rosters.TryFollow(ready.Notices))
+                _schedule.Members = Options.Peers.Roster.Slots;
             Send(ready.Send);
             foreach (var effect in ready.Effects)
                 Start(effect);
-            NoticeLog.Write(Log, Options.ServerIds, ready.Notices);
+            NoticeLog.Write(Log, Options.Peers.Roster, ready.Notices);
             _schedule.Count(ready.Persist, replica.State.WorkDone);
             ready.Clear();
         }

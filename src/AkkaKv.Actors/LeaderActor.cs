@@ -90,7 +90,7 @@ internal sealed class LeaderActor : ReplicationShell
     private void ExecuteReady()
     {
         Send(_leader.Ready.Send);
-        NoticeLog.Write(Log, Options.ServerIds, _leader.Ready.Notices);
+        NoticeLog.Write(Log, Options.Peers.Roster, _leader.Ready.Notices);
         _leader.Ready.Clear();
         TickAt(_leader.NextWake);
     }

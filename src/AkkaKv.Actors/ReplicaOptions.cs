@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using System.Net;
-using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
@@ -13,14 +10,14 @@ internal sealed record ReplicaOptions
     /// <summary>The protocol settings, including this server's slot.</summary>
     public required ReplicationSettings Replication { get; init; }
 
-    /// <summary>The Akka.NET addresses of all servers, in slot order.</summary>
-    public required ImmutableArray<Address> Servers { get; init; }
+    /// <summary>The addresses of all servers, which the replica keeps up to date.</summary>
+    public required PeerAddresses Peers { get; init; }
 
-    /// <summary>The configured ids of all servers, in slot order, for log lines.</summary>
-    public required ImmutableArray<int> ServerIds { get; init; }
+    /// <summary>Called on the replication thread with each newly committed roster.</summary>
+    public Action<Roster>? OnRosterCommitted { get; init; }
 
-    /// <summary>The stream endpoints of all servers, in slot order.</summary>
-    public required ImmutableArray<DnsEndPoint> Streams { get; init; }
+    /// <summary>Called on the thread pool when this server has been removed (rule M10). The callback must shut the server down.</summary>
+    public Action? OnRemoved { get; init; }
 
     /// <summary>The certificate for mutual TLS between servers; null for unauthenticated plain TCP.</summary>
     public PeerCertificate? Certificate { get; init; }

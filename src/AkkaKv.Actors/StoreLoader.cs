@@ -18,10 +18,14 @@ internal sealed class StoreLoader : IAsyncDisposable
 
     private StoreLoader(IFileSystem files, StoreOptions options)
     {
+        Rosters = new RosterWriter(files);
         _recovered = Task.Factory.StartNew(
             () => Open(files, options), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
     }
+
+    /// <summary>Writes the roster file of the store's directory.</summary>
+    public RosterWriter Rosters { get; }
 
     /// <summary>Starts opening the store in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
@@ -40,6 +44,7 @@ internal sealed class StoreLoader : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _done.ConfigureAwait(false);
+        await Rosters.DisposeAsync().ConfigureAwait(false);
         _store?.Dispose();
     }
 

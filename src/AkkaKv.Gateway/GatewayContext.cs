@@ -218,7 +218,7 @@ internal sealed class GatewayContext
 
     /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
-        View.Status.Leader is { } leader && leader.Slot < Settings.Servers.Length ? Settings.Servers[leader.Slot].ClientEndpoint : null;
+        View.Status.Leader is { } leader ? Settings.Servers().FirstOrDefault(server => server.Slot == leader)?.ClientEndpoint : null;
 
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>

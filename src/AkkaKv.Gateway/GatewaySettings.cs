@@ -23,8 +23,11 @@ internal sealed record GatewaySettings
     /// <summary>The name under which Sentinel clients look up the cluster.</summary>
     public string SentinelName { get; init; } = DefaultSentinelName;
 
-    /// <summary>Every server of the cluster, in slot order.</summary>
-    public ImmutableArray<ServerListing> Servers { get; init; } = [];
+    /// <summary>Returns the current servers of the cluster, in slot order. Called from any thread.</summary>
+    public Func<ImmutableArray<ServerListing>> Servers { get; init; } = static () => [];
+
+    /// <summary>The settings that a joining server compares with its own.</summary>
+    public ImmutableArray<(string Name, string Value)> SharedSettings { get; init; } = [];
 
     /// <summary>The maximum number of connections. Further connections get an error and are closed.</summary>
     public int MaxClients { get; init; } = 10_000;

@@ -1,10 +1,18 @@
+using AkkaKv.Core;
+
 namespace AkkaKv.Gateway;
 
 /// <summary>One server of the cluster, as the gateway reports it to clients.</summary>
-/// <param name="Id">The configured ID.</param>
+/// <param name="Id">The server's ID.</param>
 /// <param name="ClientEndpoint">The <c>host:port</c> that the server binds for clients. INFO reports it.</param>
 /// <param name="AnnouncedHost">The host that Sentinel clients are sent to.</param>
 /// <param name="AnnouncedClientPort">The client port at <paramref name="AnnouncedHost"/>.</param>
 /// <param name="AnnouncedSentinelPort">The Sentinel port at <paramref name="AnnouncedHost"/>; 0 if the server has none.</param>
 internal sealed record ServerListing(
-    int Id, string ClientEndpoint, string AnnouncedHost, int AnnouncedClientPort, int AnnouncedSentinelPort);
+    int Id, string ClientEndpoint, string AnnouncedHost, int AnnouncedClientPort, int AnnouncedSentinelPort)
+{
+    public ReplicaId Slot { get; init; }
+
+    /// <summary>False for a learner, a read replica and a server that is leaving.</summary>
+    public bool IsVoter { get; init; } = true;
+}

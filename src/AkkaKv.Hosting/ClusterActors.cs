@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Akka.Actor;
 using AkkaKv.Actors;
-using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Hosting;
 
@@ -11,8 +10,7 @@ internal static class ClusterActors
     /// <summary>Returns what an actor system needs in its setup to form a cluster with the other servers.</summary>
     public static MembershipSetup MembershipOf(KeyValueStore store) => new()
     {
-        Servers = AkkaConfigFactory.AddressesOf(store.Options, "any"),
-        ServerIds = [.. store.Options.Servers.Select(server => server.Id)],
+        Peers = store.Peers,
         Self = store.Options.Self.Slot,
         DownAfter = store.Options.DownAfter,
         ReadStatus = () => store.View.HasReplica ? store.View.Status : null,
@@ -27,7 +25,16 @@ internal static class ClusterActors
         system.ActorOf(JoinActor.Props(membership), "akkakv-join");
         system.ActorOf(Props.Create<LeaveActor>(), "akkakv-leave");
         system.ActorOf(PresenceActor.Props(membership), PresenceActor.Name);
-        SingletonPlacement.InOwnCluster.Start(system, leader, membership.Servers.Length);
+        SingletonPlacement.InOwnCluster.Start(system, leader, membership.Peers.Members.Length);
+    }
+
+    /// <summary>Completes when a promotion or demotion has made the cluster roles of an actor system wrong for this server.</summary>
+    public static async Task WhenRoleIsOutdatedAsync(KeyValueStore store, ActorSystem system, CancellationToken cancellation)
+    {
+        var (self, isCandidate) = (store.Options.Self.Slot, SingletonPlacement.InOwnCluster.IsCandidate(system));
+        var servers = store.Servers;
+        while (servers.MayLead(self) == isCandidate || !(servers.Roster.Slots - servers.Roster.Leaving).Contains(self))
+            servers = await servers.Next.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>

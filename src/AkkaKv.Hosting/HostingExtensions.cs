@@ -50,8 +50,8 @@ public static class HostingExtensions
                 ClusterActors.RequireClusterPort(store.Options);
             store.Open();
             return isGuest
-                ? AkkaConfigFactory.ForApplicationCluster(store.Options, application)
-                : AkkaConfigFactory.ForOwnCluster(store.Options, application);
+                ? AkkaConfigFactory.ForApplicationCluster(store.Options, application, store.MayLead)
+                : AkkaConfigFactory.ForOwnCluster(store.Options, application, store.MayLead);
         });
         return akka.WithActors((system, _) =>
         {

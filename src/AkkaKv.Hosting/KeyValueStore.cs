@@ -48,6 +48,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private readonly GatewayClient _commands;
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
+    private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StoreLoader? _opening;
     private volatile ServerList _servers;
 
@@ -61,12 +62,14 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
-        Options = options.Validate();
+        // An invalid list of servers is the better explanation of an unknown server id.
+        Options = options = StartingRoster.Apply(RosterFile.ExistsIn(options.DataDirectory) ? options : options.Validate()).Validate();
         _servers = new ServerList(options.Roster);
+        Peers = new PeerAddresses(options.Roster, RosterAddress.ToPeer);
         PortGuard = new ClusterPortGuard(options);
         Certificate = options.Tls.Open();
         if (options.UsesPeerTls)
-            PeerCertificate = new PeerCertificate(Certificate!, [.. options.Servers.Select(static server => server.Host)]);
+            PeerCertificate = new PeerCertificate(Certificate!, Peers);
         View = new ReplicaView(options.Self.Slot);
         View.Changes.Add(_watches);
         _startup = new StartupGate(View, options.StartupTimeout);
@@ -83,8 +86,13 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public ReplicaView View { get; }
 
     /// <summary>The cluster's current servers: those of the newest roster that is known to be committed. Thread-safe.</summary>
-    internal ServerList Servers =>
-        View.Status.Roster is { } roster && roster.Version > _servers.Roster.Version ? _servers = new ServerList(roster) : _servers;
+    internal ServerList Servers => _servers;
+
+    /// <summary>False for a read replica, which must not host the leader singleton.</summary>
+    internal bool MayLead => _servers.MayLead(Options.Self.Slot);
+
+    /// <summary>Where the servers reach each other.</summary>
+    internal PeerAddresses Peers { get; }
 
     internal ClusterPortGuard PortGuard { get; }
 
@@ -107,6 +115,12 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public Exception? Failure { get; private set; }
 
     /// <summary>
+    /// Completes when this server has been removed from the cluster and has stopped serving. The actor system keeps running, and the
+    /// application should stop when it can. The data directory cannot be used again.
+    /// </summary>
+    public Task WhenRemoved => _removed.Task;
+
+    /// <summary>
     /// Completes when the actor system has terminated and the data files are closed, so that another actor system can open them.
     /// </summary>
     public Task WhenClosed { get; private set; } = Task.CompletedTask;
@@ -117,6 +131,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// </summary>
     public void Open()
     {
+        if (WhenRemoved.IsCompleted)
+            throw new ConfigurationProblemException($"Server {Options.ServerId} was removed from the cluster, and cannot start again");
         PortGuard.InspectData();
         _opening ??= StoreLoader.Begin(
             LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable),
@@ -222,6 +238,19 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
             await opening.DisposeAsync().ConfigureAwait(false);
             _opening = null;
         }
+    }
+
+    internal void OnRosterCommitted(Roster roster)
+    {
+        var previous = _servers;
+        _servers = new ServerList(roster);
+        previous.OnReplaced(_servers);
+    }
+
+    internal void OnRemoved()
+    {
+        _startup.OnStopped();
+        _removed.TrySetResult();
     }
 
     internal void Attach(IActorRef replica, IActorRef gateway) => _startup.OnStarted(new StoreActors(replica, gateway));

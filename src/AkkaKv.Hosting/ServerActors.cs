@@ -1,10 +1,8 @@
-using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Actors;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway;
-using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Hosting;
 
@@ -21,15 +19,22 @@ internal sealed class ServerActors
     private readonly IActorRef _keyValue;
     private readonly IActorRef _gateway;
 
+    // A removal and the actor system's shutdown both run these steps, in any order.
+    private readonly Lazy<Task<Akka.Done>> _drained;
+    private readonly Lazy<Task<Akka.Done>> _stopped;
+
     private ServerActors(KeyValueStore store, ActorSystem system)
     {
         (_store, _system) = (store, system);
-        var replica = OptionsFor(store, system);
+        (_drained, _stopped) = (new(DrainAsync), new(StopReplicaAsync));
+        var removed = new TaskCompletionSource();
+        var replica = OptionsFor(store, system) with { OnRemoved = removed.SetResult };
         _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
         _gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), store.View, _keyValue), "akkakv-gateway");
         store.Attach(_keyValue, _gateway);
         RegisterShutdownSteps();
+        _ = StopAfterRemovalAsync(removed.Task);
     }
 
     /// <summary>This server's <see cref="LeaderActor"/>.</summary>
@@ -37,7 +42,8 @@ internal sealed class ServerActors
 
     public static ServerActors Start(KeyValueStore store, ActorSystem system)
     {
-        foreach (var warning in store.Options.Source.Warnings.Append(store.PortGuard.Warning).OfType<string>())
+        string?[] warnings = [.. store.Options.Source.Warnings, store.Options.StaleServersWarning, store.PortGuard.Warning];
+        foreach (var warning in warnings.OfType<string>())
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
@@ -58,10 +64,9 @@ internal sealed class ServerActors
         var options = store.Options;
         return new ReplicaOptions
         {
-            Replication = options.Replication with { Times = store.WriteTimes },
-            Servers = AkkaConfigFactory.AddressesOf(options, system.Name),
-            ServerIds = [.. options.Servers.Select(server => server.Id)],
-            Streams = [.. options.Servers.Select(server => new DnsEndPoint(server.Host, server.StreamPort))],
+            Replication = options.Replication with { Roster = store.Servers.Roster, Times = store.WriteTimes },
+            Peers = store.Peers,
+            OnRosterCommitted = store.OnRosterCommitted,
             Certificate = store.PeerCertificate,
             Store = store.OpenFor(system),
             SnapshotAfter = options.SnapshotAfter,
@@ -84,7 +89,8 @@ internal sealed class ServerActors
             Endpoint = self.ResolveEndpoint(self.ClientPort),
             SentinelEndpoint = self.SentinelPort == 0 ? null : self.ResolveEndpoint(self.SentinelPort),
             SentinelName = options.SentinelName,
-            Servers = [.. options.Servers.Select(server => server.Listing)],
+            Servers = () => store.Servers.Listings,
+            SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
             Threads = options.ClientThreads,
@@ -116,16 +122,30 @@ internal sealed class ServerActors
             _store.View.SendClientsAway();
             return Task.FromResult(Akka.Done.Instance);
         });
-        shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-drain-gateway", async () =>
-        {
-            await _gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "akkakv-stop-replica", async () =>
-        {
-            await Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
-            await _keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceRequestsDone, "akkakv-drain-gateway", () => _drained.Value);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "akkakv-stop-replica", () => _stopped.Value);
+    }
+
+    /// <summary>Runs the shutdown steps once this server is removed (rule M10). An application's actor system keeps running.</summary>
+    private async Task StopAfterRemovalAsync(Task removed)
+    {
+        await removed.ConfigureAwait(false);
+        _store.View.SendClientsAway();
+        await ((Task)_drained.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_stopped.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _store.OnRemoved();
+    }
+
+    private async Task<Akka.Done> DrainAsync()
+    {
+        await _gateway.Ask<GatewayMessage.Drained>(new GatewayMessage.Drain(DrainTimeout), StepTimeout).ConfigureAwait(false);
+        return Akka.Done.Instance;
+    }
+
+    private async Task<Akka.Done> StopReplicaAsync()
+    {
+        await Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
+        await _keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
+        return Akka.Done.Instance;
     }
 }

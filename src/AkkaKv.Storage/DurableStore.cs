@@ -12,8 +12,8 @@ namespace AkkaKv.Storage;
 /// <summary>
 /// A server's persistent state. It is opened and recovered at startup, and stays locked until the server stops. The directory contains
 /// <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (the preallocated next segment),
-/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files, and <c>distrusted</c> if the store must not be used
-/// again.
+/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files, <c>roster</c> once the servers have changed, and
+/// <c>distrusted</c> if the store must not be used again.
 /// </summary>
 /// <remarks>
 /// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
@@ -273,7 +273,7 @@ internal sealed class DurableStore : IDisposable
     /// </summary>
     private static void Quarantine(IFileSystem files, string folder)
     {
-        var names = files.List().Where(name => name is not (FileNames.Lock or FileNames.Reserve)).ToList();
+        var names = files.List().Where(name => name is not (FileNames.Lock or FileNames.Reserve or FileNames.Roster)).ToList();
         if (names.Remove(FileNames.Identity)) names.Insert(0, FileNames.Identity);
         foreach (var name in names) files.Quarantine(name, folder);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using System.Net.Security;
@@ -29,7 +30,7 @@ internal sealed class GatewayFixture : IDisposable
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
-            Servers = [.. Enumerable.Range(1, 3).Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379))],
+            Servers = static () => Listings(3),
         };
         if (certificates?.Write("server") is var (certificate, key))
             settings = settings with { Certificate = new ServerCertificate(certificate, key, certificates.AuthorityFile) };
@@ -40,6 +41,13 @@ internal sealed class GatewayFixture : IDisposable
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;
         Context = settings.Statistics.Gateway!;
     }
+
+    /// <summary>Returns voters with the ids 1 to <paramref name="count"/>.</summary>
+    public static ImmutableArray<ServerListing> Listings(int count) =>
+    [
+        .. Enumerable.Range(1, count)
+            .Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379) { Slot = new ReplicaId((byte)(id - 1)) }),
+    ];
 
     /// <summary>Whether all clients use TLS. These tests are built twice, with and without it.</summary>
     public static bool IsSecure { get; } = typeof(GatewayFixture).Assembly.GetName().Name == "AkkaKv.Gateway.Tls.Tests";

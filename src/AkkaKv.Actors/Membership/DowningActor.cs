@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -17,13 +16,11 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly MembershipSetup _setup;
-    private readonly ImmutableArray<Address> _servers;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public DowningActor(MembershipSetup setup)
     {
         _setup = setup;
-        _servers = setup.AddressesIn(Context.System);
 
         Receive<ClusterEvent.UnreachableMember>(unreachable => Schedule(new Poll(unreachable.Member.UniqueAddress, TimeSpan.Zero)));
         Receive<ClusterEvent.ReachableMember>(reachable => Timers.Cancel(reachable.Member.UniqueAddress));
@@ -37,10 +34,10 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
 
     /// <summary>Returns whether a majority is working and none of its servers hears a member.</summary>
     /// <param name="status">The status of this server's replica.</param>
-    /// <param name="slot">The member's slot; negative if it is a node of an embedding application without a store.</param>
+    /// <param name="slot">The member's slot; negative if it is a former server, or a node of an application without a store.</param>
     public static bool IsSilent(ReplicaStatus? status, int slot) =>
         status is { Ready: true }
-        && (slot < 0 || (slot < status.Peers.Length && status.Peers[slot].Condition == PeerCondition.Unreachable));
+        && (slot < 0 || status.Peers.Any(peer => peer.Id.Slot == slot && peer.Condition == PeerCondition.Unreachable));
 
     /// <inheritdoc/>
     protected override void PreStart() =>
@@ -58,18 +55,22 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
 
         // Polls are counted instead of reading a clock, so that a pause of this server does not count against the member.
         var address = poll.Member.Address;
-        var slot = _servers.IndexOf(address);
-        var silentFor = IsSilent(_setup.ReadStatus(), slot) ? poll.SilentFor + PollInterval : TimeSpan.Zero;
+        var server = FindServer(address);
+        var silentFor = IsSilent(_setup.ReadStatus(), server?.Slot.Slot ?? -1) ? poll.SilentFor + PollInterval : TimeSpan.Zero;
         if (silentFor < _setup.DownAfter)
         {
             Schedule(poll with { SilentFor = silentFor });
             return;
         }
 
-        var name = slot < 0 ? "A member" : $"Server {_setup.ServerIds[slot]}";
+        var name = server is null ? "A member" : $"Server {server.Id}";
         _log.Warning("{0} ({1}:{2}) is removed from the cluster: it has been unreachable for too long", name, address.Host, address.Port);
         _cluster.Down(address);
     }
+
+    /// <summary>A replacement may have the address of the server that is leaving.</summary>
+    private PeerAddress? FindServer(Address address) => _setup.Peers.Members
+        .Where(server => server.In(Context.System.Name).Equals(address)).MinBy(server => _setup.Peers.Roster.Leaving.Contains(server.Slot));
 
     private sealed record Poll(UniqueAddress Member, TimeSpan SilentFor);
 }

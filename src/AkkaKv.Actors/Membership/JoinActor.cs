@@ -21,7 +21,7 @@ internal sealed class JoinActor(MembershipSetup setup) : UntypedActor, IWithTime
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromMinutes(1);
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly ImmutableArray<Address> _others = setup.AddressesIn(Context.System).RemoveAt(setup.Self.Slot);
+    private ImmutableArray<Address> _others = [];
     private TimeSpan _waited;
 
     /// <inheritdoc/>
@@ -32,16 +32,24 @@ internal sealed class JoinActor(MembershipSetup setup) : UntypedActor, IWithTime
     /// <summary>
     /// Returns whether a server that has found no cluster should start one. A standby leader should: a majority has chosen it, and the
     /// singleton then starts where the leader already is. A new store has no leader without the singleton, so its servers take turns.
+    /// Once the servers have changed, only initialized voters take turns (rule M9).
     /// </summary>
-    public static bool ShouldBeFirstSeed(ReplicaStatus status, TimeSpan waited) =>
-        status.Leader == status.Id
-        || waited >= (TurnInterval * status.Id.Slot) + (status.Mode == StoreMode.Voter ? LeaderTimeout : TimeSpan.Zero);
+    public static bool ShouldBeFirstSeed(ReplicaStatus status, TimeSpan waited)
+    {
+        var isInitialized = status.Mode == StoreMode.Voter;
+        if (status.Roster is { IsLogged: true } roster && !(isInitialized && roster.Voters.Contains(status.Id)))
+            return false;
+        var turn = status.Roster?.Voters.CountBefore(status.Id) ?? status.Id.Slot;
+        return status.Leader == status.Id || waited >= (TurnInterval * turn) + (isInitialized ? LeaderTimeout : TimeSpan.Zero);
+    }
 
     /// <inheritdoc/>
     protected override void PreStart()
     {
         _cluster.Subscribe(Self, ClusterEvent.SubscriptionInitialStateMode.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
-        _cluster.JoinSeedNodes(_others.IsEmpty ? [_cluster.SelfAddress] : _others);
+        if (setup.Peers.Roster.Members.Length == 1)
+            _cluster.JoinSeedNodes([_cluster.SelfAddress]);
+        FollowSeeds();
         Self.Tell(Poll.Instance);
     }
 
@@ -65,8 +73,17 @@ internal sealed class JoinActor(MembershipSetup setup) : UntypedActor, IWithTime
         Context.Stop(Self);
     }
 
+    private void FollowSeeds()
+    {
+        var others = setup.OthersIn(Context.System);
+        if (!others.IsEmpty && !others.SequenceEqual(_others))
+            _cluster.JoinSeedNodes(others);
+        _others = others;
+    }
+
     private void OnPoll()
     {
+        FollowSeeds();
         if (setup.ReadStatus() is { } status && ShouldBeFirstSeed(status, _waited))
             _cluster.JoinSeedNodes(_others.Insert(0, _cluster.SelfAddress));
         else

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Event;
@@ -23,21 +22,18 @@ internal sealed class PresenceActor : ReceiveActor, IWithTimers
     private readonly CoordinatedShutdown _shutdown = CoordinatedShutdown.Get(Context.System);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly BootClock _clock = new();
-    private readonly ImmutableArray<IActorRef> _peers;
+    private readonly MembershipSetup _setup;
     private readonly ReplicaId _self;
-    private readonly SplitDetector _split;
+    private readonly SplitDetector _split = new(Limits.ReplicasMax);
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
     public PresenceActor(MembershipSetup setup)
     {
-        var provider = ((ExtendedActorSystem)Context.System).Provider;
-        _peers = [.. setup.AddressesIn(Context.System).Select(peer => provider.ResolveActorRef(new RootActorPath(peer) / "user" / Name))];
-        _self = setup.Self;
-        _split = new SplitDetector(_peers.Length);
+        (_setup, _self) = (setup, setup.Self);
 
         Receive<byte[]>(bytes =>
         {
-            if (Presence.FromBytes(bytes, _peers.Length) is { } presence && presence.From != _self)
+            if (Presence.FromBytes(bytes, Limits.ReplicasMax) is { } presence && presence.From != _self)
                 OnPresence(presence);
         });
         Receive<Tick>(_ => OnTick());
@@ -81,23 +77,23 @@ internal sealed class PresenceActor : ReceiveActor, IWithTimers
             return;
 
         var members = _cluster.State.Members.Select(member => member.Address).ToHashSet();
-        foreach (var peer in _peers.RemoveAt(_self.Slot).Where(peer => !members.Contains(peer.Path.Address)))
+        foreach (var peer in _setup.OthersIn(Context.System).Where(peer => !members.Contains(peer)))
         {
-            peer.Tell(own.ToBytes(), Self);
+            Send(own, peer);
             ScheduleTick();
         }
     }
 
     private void OnPresence(Presence presence)
     {
-        if (Own is not { } own)
+        if (Own is not { } own || _setup.Peers.Members.FirstOrDefault(server => server.Slot == presence.From) is not { } sender)
             return;
 
         if (own.Outranks(presence))
         {
             // This server may list the sender as a member, if the member that admitted it died before gossiping that. No tick would then
             // send it a Presence.
-            _peers[presence.From.Slot].Tell(own.ToBytes(), Self);
+            Send(own, sender.In(Context.System.Name));
         }
         else if (_split.Confirms(presence.From, _clock.Now))
         {
@@ -105,6 +101,9 @@ internal sealed class PresenceActor : ReceiveActor, IWithTimers
             DownSelf();
         }
     }
+
+    private void Send(Presence own, Address peer) =>
+        ((ExtendedActorSystem)Context.System).Provider.ResolveActorRef(new RootActorPath(peer) / "user" / Name).Tell(own.ToBytes(), Self);
 
     /// <summary>
     /// Shuts the actor system down, so that the host can join with a new one. A graceful leave is impossible, because the other servers

@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 /// </summary>
 /// <param name="leader">This server's <see cref="LeaderActor"/>.</param>
 /// <param name="role">The cluster role of the members that host a server.</param>
-/// <param name="servers">The number of configured servers.</param>
+/// <param name="servers">The number of servers at the start.</param>
 internal sealed class SeniorityActor(IActorRef leader, string role, int servers) : UntypedActor
 {
     private readonly Cluster _cluster = Cluster.Get(Context.System);

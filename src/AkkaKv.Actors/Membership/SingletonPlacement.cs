@@ -1,10 +1,11 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Cluster.Tools.Singleton;
 
 namespace AkkaKv.Actors;
 
 /// <summary>Where the leader singleton runs. All servers of a cluster must agree on both names.</summary>
-/// <param name="Role">The cluster role of the members that host a server.</param>
+/// <param name="Role">The cluster role of the members that host a server other than a read replica.</param>
 /// <param name="ManagerName">The name of the singleton manager.</param>
 internal sealed record SingletonPlacement(string Role, string ManagerName)
 {
@@ -20,10 +21,16 @@ internal sealed record SingletonPlacement(string Role, string ManagerName)
     /// </summary>
     public void Start(ActorSystem system, IActorRef leader, int servers)
     {
+        system.ActorOf(SeniorityActor.Props(leader, Role, servers), "akkakv-seniority");
+        if (!IsCandidate(system))
+            return;
+
         var defaults = ClusterSingletonManagerSettings.Create(system);
         var settings = new ClusterSingletonManagerSettings(
             ActorPaths.LeaderName, Role, defaults.RemovalMargin, defaults.HandOverRetryInterval, considerAppVersion: false);
         system.ActorOf(ClusterSingletonManager.Props(LeaderSingleton.Props(leader), PoisonPill.Instance, settings), ManagerName);
-        system.ActorOf(SeniorityActor.Props(leader, Role, servers), "akkakv-seniority");
     }
+
+    /// <summary>Returns whether the singleton may run in an actor system. A system's roles never change.</summary>
+    public bool IsCandidate(ActorSystem system) => Cluster.Get(system).SelfRoles.Contains(Role);
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Event;
 using AkkaKv.Core;
@@ -8,19 +7,28 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Writes all log lines about replication. They name servers by their configured id and epochs by their round, because operators do not see
+/// Writes all log lines about replication. They name servers by their id and epochs by their round, because operators do not see
 /// slots or nonces.
 /// </summary>
 internal static class NoticeLog
 {
-    public static void Write(ILoggingAdapter log, ImmutableArray<int> serverIds, List<Notice> notices)
+    public static void Write(ILoggingAdapter log, Roster roster, List<Notice> notices)
     {
         foreach (var notice in notices)
-            Write(log, serverIds, notice);
+            Write(log, roster, notice);
     }
 
-    public static void WriteSnapshotRejection(ILoggingAdapter log, ImmutableArray<int> serverIds, ReplicaId peer, string reason) =>
-        log.Warning("The snapshot from server {0} could not be installed: {1}", serverIds[peer.Slot], reason);
+    public static void WriteSnapshotRejection(ILoggingAdapter log, Roster roster, ReplicaId peer, string reason) =>
+        log.Warning("The snapshot from server {0} could not be installed: {1}", roster.IdOf(peer), reason);
+
+    public static void WriteRoster(ILoggingAdapter log, ReplicaId self, Roster before, Roster now)
+    {
+        var roles = now.Members.GroupBy(member => now.RoleOf(member.Slot), static member => member.Id).OrderBy(static role => role.Key)
+            .Select(static role => $"{Describe(role.Key)} {string.Join(", ", role.Order())}");
+        log.Info("The servers have changed (roster {0}): {1}", now.Version, string.Join("; ", roles));
+        if (now.Find(self) is { } own && own.Address != before.Find(self)?.Address)
+            log.Warning("This server's address has changed to '{0}'. Restart it to use that address", own.Address);
+    }
 
     public static void WriteDiskSpace(ILoggingAdapter log, DiskRoom before, DiskRoom now)
     {
@@ -55,20 +63,20 @@ internal static class NoticeLog
         }
     }
 
-    private static void Write(ILoggingAdapter log, ImmutableArray<int> serverIds, Notice notice)
+    private static void Write(ILoggingAdapter log, Roster roster, Notice notice)
     {
         switch (notice)
         {
             case Notice.ConfigurationRefused n when n.TheirConfiguration == n.OurConfiguration:
                 log.Error(
                     "Server {0} is ignored because its data belongs to cluster {1}, not to cluster {2}. Check its data directory",
-                    serverIds[n.Other.Slot], n.TheirCluster, n.OurCluster);
+                    roster.IdOf(n.Other), n.TheirCluster, n.OurCluster);
                 break;
             case Notice.ConfigurationRefused n:
                 log.Error(
                     "Server {0} is ignored because its configuration differs. Use the same servers, lease and count-received "
                     + "settings on all servers",
-                    serverIds[n.Other.Slot]);
+                    roster.IdOf(n.Other));
                 break;
             case Notice.StateDiverged { Mismatch: var mismatch }:
                 log.Error(
@@ -82,7 +90,7 @@ internal static class NoticeLog
             case Notice.PeerDiverged n:
                 log.Warning(
                     "The data of server {0} differs from the majority's. It serves no clients until it is repaired",
-                    serverIds[n.Replica.Slot]);
+                    roster.IdOf(n.Replica));
                 break;
             case Notice.ChecksumsDisputed:
                 log.Error("The servers' data differs and no majority agrees. Nothing is repaired. Start any server that is down");
@@ -96,18 +104,18 @@ internal static class NoticeLog
             case Notice.StoreRejected n:
                 log.Warning(
                     "Server {0} does not count towards the majority: its data directory holds store {1}, but the cluster expects {2}",
-                    serverIds[n.Replica.Slot], n.Store, n.Known);
+                    roster.IdOf(n.Replica), n.Store, n.Known);
                 break;
             case Notice.StoodDown n:
                 log.Warning("Stepping down as leader (epoch {0}): {1}", n.Epoch.Round, Describe(n.Reason));
                 break;
             case Notice.BadRequests n:
-                log.Warning("Server {0} sent {1} bytes of malformed requests, which were ignored", serverIds[n.From.Slot], n.Length);
+                log.Warning("Server {0} sent {1} bytes of malformed requests, which were ignored", roster.IdOf(n.From), n.Length);
                 break;
             case Notice.HolderSuspended n:
                 log.Warning(
                     "Server {0} is delaying writes and loses its read lease for {1} s",
-                    serverIds[n.Replica.Slot], n.ReadmitAfter.TotalSeconds);
+                    roster.IdOf(n.Replica), n.ReadmitAfter.TotalSeconds);
                 break;
             case Notice.ClockSkewed n:
                 log.Warning(
@@ -115,25 +123,30 @@ internal static class NoticeLog
                     + "affected, but correct this clock",
                     FormatDuration(n.Ahead.Duration()), n.Ahead > TimeSpan.Zero ? "ahead of" : "behind");
                 break;
+            case Notice.RosterChanged:
+                break; // Only a committed change is logged, by WriteRoster.
+            case Notice.Removed:
+                log.Warning("This server has been removed from the cluster, and is shutting down");
+                break;
             default:
-                log.Info("{0}", Describe(serverIds, notice));
+                log.Info("{0}", Describe(roster, notice));
                 break;
         }
     }
 
-    private static string Describe(ImmutableArray<int> serverIds, Notice notice) => notice switch
+    private static string Describe(Roster roster, Notice notice) => notice switch
     {
         Notice.StoreSeeded n => $"This server's store is filled up to entry {n.Position.Index} and can vote again",
-        Notice.EpochPromised n => $"Server {serverIds[n.Epoch.Leader.Slot]} is the leader (epoch {n.Epoch.Round})",
+        Notice.EpochPromised n => $"Server {roster.IdOf(n.Epoch.Leader)} is the leader (epoch {n.Epoch.Round})",
         Notice.LogTruncated n => $"Dropped uncommitted entries {n.From} to {n.Last}",
         Notice.SnapshotInstalled n => $"Installed another server's snapshot at entry {n.Position.Index}",
         Notice.TakeoverStarted n => $"Requesting promises from all replicas to become the leader (epoch {n.Epoch.Round})",
         Notice.Leading n => $"This server now leads (epoch {n.Epoch.Round}), continuing the log after entry {n.Adopted.Index}",
         Notice.BarrierCommitted n => $"Committed entry {n.Barrier}, the first of epoch {n.Epoch.Round}, and all earlier entries",
         Notice.Deposed n => $"Abandoning epoch {n.Epoch.Round}: it is superseded by epoch {n.By.Round}",
-        Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {serverIds[n.Replica.Slot]}",
-        Notice.HolderReadmitted n => $"Server {serverIds[n.Replica.Slot]} may hold a read lease again",
-        Notice.SnapshotOrdered n => $"Server {serverIds[n.Replica.Slot]} needs a snapshot; server {serverIds[n.Source.Slot]} sends it",
+        Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {roster.IdOf(n.Replica)}",
+        Notice.HolderReadmitted n => $"Server {roster.IdOf(n.Replica)} may hold a read lease again",
+        Notice.SnapshotOrdered n => $"Server {roster.IdOf(n.Replica)} needs a snapshot; server {roster.IdOf(n.Source)} sends it",
         Notice.LevelRaised n => $"Feature level {n.Level} is now active: all servers support it",
         Notice.ChecksumsAgree => "A majority of the servers agrees on the data again",
         Notice.ClockRecovered => "This machine's clock agrees with the cluster time again",
@@ -146,6 +159,14 @@ internal static class NoticeLog
         StandDownReason.DiskStalled => "this server's disk does not respond",
         StandDownReason.Diverged => "this server's data has diverged",
         _ => "lost contact with the majority or the local replica",
+    };
+
+    private static string Describe(RosterRole role) => role switch
+    {
+        RosterRole.Voter => "voters",
+        RosterRole.Learner => "learners",
+        RosterRole.ReadReplica => "read replicas",
+        _ => "leaving",
     };
 
     private static string FormatDuration(TimeSpan time)

@@ -8,7 +8,7 @@ namespace AkkaKv.Actors;
 
 /// <summary>
 /// Provides actor references to the replica and leader of each server. A remote one is an ordinary <see cref="IActorRef"/> whose messages
-/// travel over a dedicated TCP stream. Endpoints are fixed by configuration, so a reference reaches whichever incarnation of the server is
+/// travel over a dedicated TCP stream. Endpoints come from the roster, so a reference reaches whichever incarnation of the server is
 /// running; the protocol discards stale messages.
 /// </summary>
 /// <remarks>
@@ -19,12 +19,17 @@ internal sealed class PeerDirectory : IDisposable
     /// <summary>The maximum bytes of broadcasts queued for the local gateway. A single larger broadcast is still accepted.</summary>
     private const long BroadcastBytesMax = 64 * 1024 * 1024;
 
+    private readonly ActorSystem _system;
     private readonly ReplicaId _self;
+    private readonly PeerAddresses _addresses;
+    private readonly PeerCertificate? _certificate;
     private readonly IncomingStreams _incoming;
-    private readonly OutgoingStream?[] _outgoing;
-    private readonly IActorRef[] _replicas;
-    private readonly IActorRef[] _leaders;
     private readonly MailboxRunQueue _runQueue;
+
+    // Indexed by slot.
+    private readonly (PeerAddress Address, OutgoingStream Stream)?[] _outgoing = new (PeerAddress, OutgoingStream)?[Limits.ReplicasMax];
+    private readonly IActorRef[] _replicas = [.. Enumerable.Repeat(ActorRefs.Nobody, Limits.ReplicasMax)];
+    private readonly IActorRef[] _leaders = [.. Enumerable.Repeat(ActorRefs.Nobody, Limits.ReplicasMax)];
     private IActorRef _gateway = ActorRefs.Nobody;
 
     /// <summary>The bytes of broadcasts that the local gateway has not processed yet.</summary>
@@ -36,33 +41,39 @@ internal sealed class PeerDirectory : IDisposable
     /// <param name="options">The servers' addresses and certificate.</param>
     public PeerDirectory(ActorSystem system, EventLoop loop, MailboxRunQueue runQueue, ReplicaOptions options)
     {
-        _self = options.Replication.Self;
-        _runQueue = runQueue;
-        _incoming = new IncomingStreams(loop, _self, options.Streams, Deliver, options.Certificate, system.Log);
-        _outgoing = new OutgoingStream?[options.Streams.Length];
-        _replicas = new IActorRef[options.Streams.Length];
-        _leaders = new IActorRef[options.Streams.Length];
-        var provider = ((ExtendedActorSystem)system).Provider;
-        for (var slot = 0; slot < options.Streams.Length; slot++)
-        {
-            if (slot == _self.Slot)
-            {
-                _replicas[slot] = _leaders[slot] = ActorRefs.Nobody;
-                continue;
-            }
-
-            var stream = _outgoing[slot] =
-                new OutgoingStream(loop, _self, new ReplicaId((byte)slot), options.Streams[slot], options.Certificate, system.Log);
-            var user = new RootActorPath(options.Servers[slot]) / "user";
-            _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, runQueue, Part.Replica);
-            _leaders[slot] = new RemotePeerRef(user / ActorPaths.LeaderActorName, provider, stream, runQueue, Part.Leader);
-        }
+        (_system, _runQueue) = (system, runQueue);
+        (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
+        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log);
+        FollowAddresses();
     }
 
     /// <summary>
-    /// Returns a server's replica or leader. For this server, returns <see cref="ActorRefs.Nobody"/> if that actor is not running.
+    /// Returns a server's replica or leader. Returns <see cref="ActorRefs.Nobody"/> for a server without a known address, and for a local
+    /// actor that is not running.
     /// </summary>
-    public IActorRef this[ReplicaId server, Part part] => RefsOf(part)[server.Slot];
+    public IActorRef this[ReplicaId server, Part part] => server.Slot < Limits.ReplicasMax ? RefsOf(part)[server.Slot] : ActorRefs.Nobody;
+
+    /// <summary>
+    /// Replaces the streams of the servers whose address has changed. A stream connects only when it has a message, so a former member is
+    /// contacted only to answer it.
+    /// </summary>
+    public void FollowAddresses()
+    {
+        for (var slot = 0; slot < Limits.ReplicasMax; slot++)
+        {
+            var server = new ReplicaId((byte)slot);
+            var address = _addresses[server];
+            if (server == _self || address == _outgoing[slot]?.Address)
+                continue;
+
+            _incoming.Close(server);
+            _outgoing[slot]?.Stream.Retire();
+            _outgoing[slot] = null;
+            _replicas[slot] = _leaders[slot] = ActorRefs.Nobody;
+            if (address is not null)
+                Add(address);
+        }
+    }
 
     /// <summary>Registers a local actor, or <see cref="ActorRefs.Nobody"/> when it stops.</summary>
     public void SetLocal(Part part, IActorRef actor) => RefsOf(part)[_self.Slot] = actor;
@@ -88,15 +99,25 @@ internal sealed class PeerDirectory : IDisposable
     public void Dispose()
     {
         _incoming.Dispose();
-        foreach (var stream in _outgoing)
-            stream?.Dispose();
+        foreach (var peer in _outgoing)
+            peer?.Stream.Dispose();
+    }
+
+    private void Add(PeerAddress address)
+    {
+        var (slot, provider) = (address.Slot.Slot, ((ExtendedActorSystem)_system).Provider);
+        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _system.Log);
+        var user = new RootActorPath(address.In(_system.Name)) / "user";
+        _outgoing[slot] = (address, stream);
+        _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, _runQueue, Part.Replica);
+        _leaders[slot] = new RemotePeerRef(user / ActorPaths.LeaderActorName, provider, stream, _runQueue, Part.Leader);
     }
 
     private void SendBroadcast(Broadcast broadcast)
     {
-        foreach (var stream in _outgoing)
+        foreach (var member in _addresses.Members)
         {
-            if (stream is null)
+            if (_outgoing[member.Slot.Slot]?.Stream is not { } stream)
                 continue;
             stream.AddBroadcast(broadcast.Bytes);
             _runQueue.FlushAfterRun(stream);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
@@ -8,12 +7,12 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Mutual TLS between servers. Each server presents a certificate that the CA issued for its configured host. Another certificate from the
+/// Mutual TLS between servers. Each server presents a certificate that the CA issued for its host. Another certificate from the
 /// same CA, such as a client's, is not accepted as a server's.
 /// </summary>
 /// <param name="certificate">This server's certificate.</param>
-/// <param name="hosts">The configured hosts of all servers.</param>
-internal sealed class PeerCertificate(ServerCertificate certificate, ImmutableArray<string> hosts) : Setup
+/// <param name="servers">The addresses of the current servers.</param>
+internal sealed class PeerCertificate(ServerCertificate certificate, PeerAddresses servers) : Setup
 {
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1";
 
@@ -27,8 +26,8 @@ internal sealed class PeerCertificate(ServerCertificate certificate, ImmutableAr
     internal static bool MatchesHost(X509Certificate? certificate, string host) =>
         certificate is X509Certificate2 known && known.MatchesHostname(host);
 
-    /// <summary>Returns whether a certificate was issued for any configured server.</summary>
-    internal bool MatchesAnyServer(X509Certificate? certificate) => hosts.Any(host => MatchesHost(certificate, host));
+    /// <summary>Returns whether a certificate was issued for any member of the cluster.</summary>
+    internal bool MatchesAnyServer(X509Certificate? certificate) => servers.Members.Any(server => MatchesHost(certificate, server.Host));
 
     /// <summary>Starts the handshake on an inbound connection.</summary>
     internal TlsConnection Accept(LoopMember member, Socket socket) =>

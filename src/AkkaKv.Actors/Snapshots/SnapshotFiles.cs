@@ -112,6 +112,9 @@ internal sealed class SnapshotFiles(DurableStore store)
     /// <summary>Loads the state from a snapshot file.</summary>
     public static KeyValueState Load(SnapshotFileReader file) => Read(file, includeItems: true);
 
+    /// <summary>Loads the state without its items.</summary>
+    public static KeyValueState LoadMetadata(SnapshotFileReader file) => Read(file, includeItems: false);
+
     private static KeyValueState Read(SnapshotFileReader file, bool includeItems)
     {
         var reader = new SnapshotReader(includeItems);

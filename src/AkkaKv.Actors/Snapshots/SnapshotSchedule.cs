@@ -9,10 +9,10 @@ namespace AkkaKv.Actors;
 /// (auto-aof-rewrite-percentage 100). The work of applying entries counts too, because recovery repeats it.
 /// </summary>
 /// <remarks>
-/// All servers write the same log, so their snapshots are staggered to avoid slowing all of them at once. Slot s of n takes its first
+/// All servers write the same log, so their snapshots are staggered to avoid slowing all of them at once. Server s of n takes its first
 /// snapshot after (s + 1)/n of the interval. A restart preserves the offset. After installing a peer's snapshot, a server offsets itself by
-/// its slot distance from that peer. A requested snapshot is an extra one and does not shift the schedule. Staggering never delays a
-/// snapshot.
+/// its distance in slot order from that peer. A requested snapshot is an extra one and does not shift the schedule. Staggering never
+/// delays a snapshot.
 /// <para>
 /// A snapshot also frees disk space by making log segments obsolete. It is due sooner when space is low, and after every change when the
 /// disk is full, because a deletion may have made it small enough to fit.
@@ -20,9 +20,9 @@ namespace AkkaKv.Actors;
 /// </remarks>
 /// <param name="bytesMin">The setting <c>snapshot-after</c>.</param>
 /// <param name="self">This server's slot.</param>
-/// <param name="servers">The number of servers.</param>
+/// <param name="members">The initial value of <see cref="Members"/>.</param>
 /// <param name="clock">This machine's clock.</param>
-internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int servers, IClock clock)
+internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet members, IClock clock)
 {
     private const int LowSpaceDivisor = 8;
     private const int DoublingsMax = 5;
@@ -37,7 +37,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     private static readonly TimeSpan BackoffMin = TimeSpan.FromSeconds(2);
 
     // Progress towards the next scheduled snapshot. The initial value staggers the servers.
-    private long _bytes = bytesMin / servers * (servers - 1 - self.Slot);
+    private long _bytes = bytesMin / members.Count * (members.Count - 1 - members.CountBefore(self));
     private long _bytesAtStart;
     private long _workDone;
     private long _lastLength;
@@ -49,6 +49,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     private int _failures;
     private Instant _startedAt;
     private Instant _backoffUntil = clock.Now;
+
+    /// <summary>The slots of the current servers.</summary>
+    public ReplicaSet Members { get; set; } = members;
 
     public bool IsDue => !_running && (_isRequested || IsIntervalReached || (IsShort && _isChanged)) && _backoffUntil <= clock.Now;
 
@@ -124,9 +127,11 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, int server
     {
         _lastLength = length;
         _bytesAtStart = 0; // A snapshot of the previous state may still be in progress.
-        var distance = (self.Slot - sender.Slot + servers) % servers;
+        var servers = Members.Count;
+        var distance = (Members.CountBefore(self) - Members.CountBefore(sender) + servers) % servers;
         _bytes = distance == 0 ? 0 : IntervalBytes / servers * (servers - distance);
     }
+
     private void Finish(bool backOff)
     {
         _running = false;

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Serialization;
 using Akka.Event;
@@ -30,17 +28,17 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     private readonly ReplicaId _self;
     private readonly Action<ReplicaId, Part, byte[]> _deliver;
-    private readonly ImmutableArray<DnsEndPoint> _endpoints;
-    private readonly IncomingStream?[] _peers;
+    private readonly PeerAddresses _addresses;
+    private readonly IncomingStream?[] _peers = new IncomingStream?[Limits.ReplicasMax];
     private readonly List<IncomingStream> _pendingHandshakes = [];
-    private readonly long[] _nextWarningAt;
+    private readonly long[] _nextWarningAt = new long[Limits.ReplicasMax];
     private long _nextAuthenticationWarningAt;
     private PolledSocket? _listener;
     private Socket? _socket;
 
     /// <param name="loop">The event loop that owns the sockets.</param>
     /// <param name="self">This server's slot.</param>
-    /// <param name="endpoints">The stream endpoints of all servers, in slot order.</param>
+    /// <param name="addresses">The servers that may connect, and this server's own address.</param>
     /// <param name="deliver">
     /// Receives each message with its sender and recipient. Throwing a <see cref="SerializationException"/> closes the stream.
     /// </param>
@@ -49,7 +47,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public IncomingStreams(
         EventLoop loop,
         ReplicaId self,
-        ImmutableArray<DnsEndPoint> endpoints,
+        PeerAddresses addresses,
         Action<ReplicaId, Part, byte[]> deliver,
         PeerCertificate? certificate,
         ILoggingAdapter log)
@@ -57,9 +55,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     {
         _self = self;
         _deliver = deliver;
-        _endpoints = endpoints;
-        _peers = new IncomingStream?[endpoints.Length];
-        _nextWarningAt = new long[endpoints.Length];
+        _addresses = addresses;
         Certificate = certificate;
         Log = log;
     }
@@ -74,7 +70,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     {
         if (_listener is not null)
             return;
-        _socket = StreamSocket.Listen(_endpoints[_self.Slot]);
+        _socket = StreamSocket.Listen(_addresses[_self]!.Stream);
         _listener = new PolledSocket(this, _socket, NativeSocket.In);
     }
 
@@ -91,10 +87,10 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public void Warn(ReplicaId server, string problem)
     {
         var now = EventLoop.Clock;
-        if (now < _nextWarningAt[server.Slot])
+        if (_addresses[server] is not { } address || now < _nextWarningAt[server.Slot])
             return;
         _nextWarningAt[server.Slot] = now + WarningIntervalMilliseconds;
-        Log.Warning("{0}:{1} {2}; closing its stream", _endpoints[server.Slot].Host, _endpoints[server.Slot].Port, problem);
+        Log.Warning("{0}:{1} {2}; closing its stream", address.Host, address.StreamPort, problem);
     }
 
     /// <summary>Logs a connection that failed TLS authentication. Rate-limited.</summary>
@@ -110,12 +106,11 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
 
     /// <summary>Validates a stream's greeting. A new stream from a server replaces its previous one, which may be half-open.</summary>
-    /// <returns>True if the sender is another configured server with the same stream version.</returns>
+    /// <returns>True if the sender is another known server with the same stream version.</returns>
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
-        var slot = greeting.From.Slot;
-        if (connection is TlsConnection secure && slot < _peers.Length
-            && !PeerCertificate.MatchesHost(secure.PeerCertificate, _endpoints[slot].Host))
+        var (slot, address) = (greeting.From.Slot, _addresses[greeting.From]);
+        if (connection is TlsConnection secure && address is not null && !PeerCertificate.MatchesHost(secure.PeerCertificate, address.Host))
         {
             Warn(greeting.From, "presented a certificate for another host");
             return false;
@@ -126,7 +121,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         StreamFormat.WriteGreeting(reply, _self, greeting.From);
         _ = connection.Send(reply);
 
-        if (slot >= _peers.Length || greeting.From == _self || greeting.To != _self)
+        if (address is null || greeting.From == _self || greeting.To != _self)
             return false;
         if (greeting.Version != StreamFormat.Version)
         {
@@ -139,6 +134,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         _peers[slot] = stream;
         return true;
     }
+
+    /// <summary>Closes a server's stream, so that its next one is checked against its current address.</summary>
+    public void Close(ReplicaId server) => _peers[server.Slot]?.Dispose();
 
     public void Remove(IncomingStream stream)
     {

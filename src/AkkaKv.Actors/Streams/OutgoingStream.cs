@@ -119,6 +119,13 @@ internal sealed class OutgoingStream(
         _connection = null;
     }
 
+    /// <summary>Closes the connection for good, because the peer has another address or has left the cluster.</summary>
+    public void Retire()
+    {
+        Dispose();
+        _until = long.MaxValue;
+    }
+
     /// <inheritdoc/>
     public override void OnReady(int ready)
     {

@@ -4,6 +4,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
+using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Statistics;
@@ -28,6 +29,7 @@ internal static class CommandTable
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
+        .. RosterCommand.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =

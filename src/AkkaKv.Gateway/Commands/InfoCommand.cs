@@ -175,7 +175,8 @@ internal static class InfoCommand
     private static void AkkaKv(GatewayContext gateway, StringBuilder text)
     {
         var status = gateway.View.Status;
-        int IdOf(ReplicaId server) => gateway.Settings.Servers is { Length: > 0 } servers ? servers[server.Slot].Id : server.Slot + 1;
+        var servers = gateway.Settings.Servers();
+        int IdOf(ReplicaId slot) => servers.FirstOrDefault(server => server.Slot == slot)?.Id ?? status.Roster?.IdOf(slot) ?? 0;
 
         Field(text, "server", IdOf(status.Id));
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
@@ -191,9 +192,9 @@ internal static class InfoCommand
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);
         Field(text, "snapshot_index", status.Snapshot.Value);
-        foreach (var server in gateway.Settings.Servers)
+        foreach (var server in servers)
             Field(text, string.Create(CultureInfo.InvariantCulture, $"member{server.Id}"), server.ClientEndpoint);
-        foreach (var peer in status.Peers)
+        foreach (var peer in status.Peers.Where(peer => IdOf(peer.Id) != 0)) // The leader may report a roster that is uncommitted.
         {
             Field(text, string.Create(CultureInfo.InvariantCulture, $"peer{IdOf(peer.Id)}"), string.Create(
                 CultureInfo.InvariantCulture,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Sentinel;
@@ -8,28 +9,34 @@ namespace AkkaKv.Gateway.Sentinel;
 /// </summary>
 internal sealed class SentinelInstances(GatewaySettings settings, SentinelView view)
 {
+    private readonly ImmutableArray<ServerListing> _servers = settings.Servers();
+
     /// <summary>True if this sentinel knows a server that serves clients.</summary>
-    public bool HasPrimary => view.Primary is not null;
+    public bool HasPrimary => Find(view.Primary) is not null;
 
     /// <summary>The announced server. If there is none, this server stands in for it, and is flagged as down.</summary>
-    public ServerListing Primary => settings.Servers[(view.Primary ?? view.Self).Slot];
+    public ServerListing Primary => Find(view.Primary) ?? Self;
 
     /// <summary>The ID of this sentinel.</summary>
-    public string OwnId => RunIdOf(settings.Servers[view.Self.Slot]);
+    public string OwnId => RunIdOf(Self);
 
-    public int ReplicaCount => settings.Servers.Length - 1;
+    public int ReplicaCount => _servers.Length - 1;
 
     /// <summary>The number of sentinels, including this one.</summary>
     public int SentinelCount => OtherSentinels.Count() + 1;
 
     /// <summary>The number of servers that serve clients, as far as this sentinel knows.</summary>
-    public int ServingCount => HasPrimary ? settings.Servers.Length - view.Down.Count : 0;
+    public int ServingCount => HasPrimary ? All.Count(static other => !other.IsDown) : 0;
 
-    private IEnumerable<(ServerListing Server, bool IsDown)> All =>
-        settings.Servers.Select((server, slot) => (server, view.Down.Contains(new ReplicaId((byte)slot))));
+    /// <summary>This server. While it shuts down after its removal, another one stands in for it.</summary>
+    private ServerListing Self => Find(view.Self) ?? _servers[0];
+
+    private int Quorum => (_servers.Count(static server => server.IsVoter) / 2) + 1;
+
+    private IEnumerable<(ServerListing Server, bool IsDown)> All => _servers.Select(server => (server, view.Down.Contains(server.Slot)));
 
     private IEnumerable<(ServerListing Server, bool IsDown)> OtherSentinels =>
-        All.Where((other, slot) => slot != view.Self.Slot && other.Server.AnnouncedSentinelPort != 0);
+        All.Where(other => other.Server.Slot != view.Self && other.Server.AnnouncedSentinelPort != 0);
 
     /// <summary>Returns the <c>host:port</c> by which Sentinel names a data server.</summary>
     public static string NameOf(ServerListing server) => FormatAddress(server.AnnouncedHost, server.AnnouncedClientPort);
@@ -38,7 +45,7 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
     [
         .. Describe(settings.SentinelName, Primary, Primary.AnnouncedClientPort, HasPrimary ? "master" : "s_down,o_down,master"),
         ("role-reported", "master"), ("config-epoch", $"{view.Epoch}"), ("num-slaves", $"{ReplicaCount}"),
-        ("num-other-sentinels", $"{SentinelCount - 1}"), ("quorum", $"{(settings.Servers.Length / 2) + 1}"),
+        ("num-other-sentinels", $"{SentinelCount - 1}"), ("quorum", $"{Quorum}"),
     ];
 
     /// <param name="flags">The flags of a replica that is not down.</param>
@@ -47,6 +54,8 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
 
     public IEnumerable<(string Name, string Value)[]> DescribeSentinels() =>
         OtherSentinels.Select(static other => DescribeSentinel(other.Server, other.IsDown));
+
+    private ServerListing? Find(ReplicaId? slot) => _servers.FirstOrDefault(server => server.Slot == slot);
 
     /// <summary>The name is an address, not an ID as in Redis, because go-redis 5 connects to it.</summary>
     private static (string Name, string Value)[] DescribeSentinel(ServerListing server, bool isDown) => Describe(

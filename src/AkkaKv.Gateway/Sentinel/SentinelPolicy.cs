@@ -1,9 +1,10 @@
+using System.Collections.Immutable;
 using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Sentinel;
 
 /// <summary>
-/// Decides which server a sentinel announces as the primary, and which events follow from the replica's status. Pure: the caller supplies
+/// Decides which voter a sentinel announces as the primary, and which events follow from the replica's status. Pure: the caller supplies
 /// the status and the time.
 /// </summary>
 /// <remarks>
@@ -32,20 +33,25 @@ internal sealed class SentinelPolicy(ReplicaId self)
 
     /// <summary>Updates <see cref="View"/>, and returns the events in the order in which they must be published.</summary>
     /// <param name="status">The current status of this server's replica.</param>
+    /// <param name="servers">The current servers.</param>
     /// <param name="now">A monotonic time in milliseconds.</param>
-    public IReadOnlyList<SentinelEvent> Observe(ReplicaStatus status, long now)
+    public IReadOnlyList<SentinelEvent> Observe(ReplicaStatus status, ImmutableArray<ServerListing> servers, long now)
     {
         // Only a ready server is in contact with a leader that has a majority. Any other has a stale or partial report.
-        var serving = status.Ready ? status.Peers.Where(peer => IsServing(peer, status)).Select(static peer => peer.Id).ToList() : [];
-        if (serving.Count == 0)
+        var members = servers.Select(static server => server.Slot).ToList();
+        var serving = members.FindAll(slot => status.Ready && status.Peers.Any(peer => peer.Id == slot && IsServing(peer, status)));
+        var candidates = serving.FindAll(slot => servers.Any(server => server.Slot == slot && server.IsVoter));
+        if (candidates.Count == 0)
+            candidates = serving.FindAll(slot => status.Roster?.Voters.Contains(slot) == true); // All voters are being replaced.
+        if (candidates.Count == 0)
             return ObserveUnready(now);
 
         _unreadySince = null;
         foreach (var server in serving)
             _servingAt[server] = now;
-        var primary = status.Leader is { } leader && serving.Contains(leader) ? leader : serving.Min();
-        var down = status.Peers.Select(static peer => peer.Id)
-            .Where(server => !_servingAt.TryGetValue(server, out var servingAt) || now - servingAt >= DownAfterMilliseconds);
+        var primary = status.Leader is { } leader && candidates.Contains(leader) ? leader : candidates.Min();
+        var down = members.Where(server => !_servingAt.TryGetValue(server, out var servingAt) || now - servingAt >= DownAfterMilliseconds)
+            .Concat(_announced.Except(members));
         var before = View;
         View = new SentinelView(self, primary, [.. down], status.Epoch.Round);
         _announced.Add(primary);
@@ -63,10 +69,10 @@ internal sealed class SentinelPolicy(ReplicaId self)
         return events;
     }
 
-    /// <summary>A slow follower or one with a full disk still forwards writes and serves reads.</summary>
+    /// <summary>A slow follower or one with a full disk still forwards writes and serves reads. A dismissed one stops.</summary>
     private static bool IsServing(PeerStatus peer, ReplicaStatus status) =>
         peer is { Reachable: true, Condition: PeerCondition.Healthy or PeerCondition.Slow or PeerCondition.DiskFull }
-        && !status.DivergedPeers.Contains(peer.Id);
+        && !status.DivergedPeers.Contains(peer.Id) && status.Roster?.Dismissed.Contains(peer.Id) != true;
 
     private IReadOnlyList<SentinelEvent> ObserveUnready(long now)
     {

@@ -14,6 +14,9 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
     private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
     private volatile bool _hasDisconnectedClients;
 
+    /// <summary>The last listing of each slot. An event may name a server that has just left the cluster.</summary>
+    private readonly Dictionary<ReplicaId, ServerListing> _listings = [];
+
     /// <summary>The endpoint that the Sentinel port is bound to.</summary>
     public IPEndPoint Endpoint => endpoint;
 
@@ -28,7 +31,10 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
     {
         lock (_lock)
         {
-            foreach (var change in _policy.Observe(gateway.View.Status, EventLoop.Clock))
+            var servers = gateway.Settings.Servers();
+            foreach (var server in servers)
+                _listings[server.Slot] = server;
+            foreach (var change in _policy.Observe(gateway.View.Status, servers, EventLoop.Clock))
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
@@ -78,12 +84,12 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
         Channels.Publish(ChannelKind.Channel, channel, Encoding.UTF8.GetBytes(message));
 
     private string DescribeReplica(ReplicaId replica) =>
-        $"slave {SentinelInstances.NameOf(gateway.Settings.Servers[replica.Slot])} {AddressOf(replica)} "
+        $"slave {SentinelInstances.NameOf(_listings[replica])} {AddressOf(replica)} "
         + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
 
     private string AddressOf(ReplicaId server)
     {
-        var listing = gateway.Settings.Servers[server.Slot];
+        var listing = _listings[server];
         return $"{listing.AnnouncedHost} {listing.AnnouncedClientPort}";
     }
 }

@@ -14,20 +14,20 @@ internal static class AkkaConfigFactory
     /// Returns the configuration for a cluster that the servers form themselves. In order of precedence: the addresses from
     /// <c>akkakv.servers</c>, the application's settings, the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
     /// </summary>
-    public static Config ForOwnCluster(KeyValueStoreOptions options, Config application) => WithRole(
+    public static Config ForOwnCluster(KeyValueStoreOptions options, Config application, bool mayLead = true) => WithRoles(
         Fixed(options).WithFallback(application).WithFallback(options.AkkaConfig).WithFallback(LoadEmbedded("akka.conf")),
-        SingletonPlacement.InOwnCluster.Role);
+        mayLead ? [SingletonPlacement.InOwnCluster.Role] : []);
 
     /// <summary>Returns the application's configuration with the store's role and dispatcher, and the user's <c>akka</c> section.</summary>
-    public static Config ForApplicationCluster(KeyValueStoreOptions options, Config application) => WithRole(
+    public static Config ForApplicationCluster(KeyValueStoreOptions options, Config application, bool mayLead = true) => WithRoles(
         application.WithFallback(options.AkkaConfig).WithFallback(Extract(LoadEmbedded("akka.conf"), ReplicationThread.Dispatcher)),
-        SingletonPlacement.InApplicationCluster.Role);
+        mayLead ? [SingletonPlacement.InApplicationCluster.Role] : []);
 
     /// <summary>Returns the Akka.NET addresses of all servers, in slot order.</summary>
     /// <param name="options">The options that list the servers.</param>
     /// <param name="system">The name of the actor system, which is the same on every server.</param>
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>
-        [.. options.Servers.Select(server => Address.Parse($"akka.tcp://{system}@{server.FormatAddress(server.ClusterPort)}"))];
+        [.. options.Roster.Members.Select(RosterAddress.ToPeer).OfType<PeerAddress>().Select(server => server.In(system))];
 
     /// <summary>Parses one of the <c>hocon/</c> files that are embedded in this assembly.</summary>
     public static Config LoadEmbedded(string name) => ConfigurationFactory.ParseString(ReadEmbeddedText(name));
@@ -61,10 +61,10 @@ internal static class AkkaConfigFactory
             """));
     }
 
-    /// <summary>Adds a role to the configured ones, and the defaults of the singleton that runs on that role.</summary>
-    private static Config WithRole(Config config, string role)
+    /// <summary>Adds roles to the configured ones, and the defaults of the singleton.</summary>
+    private static Config WithRoles(Config config, string[] added)
     {
-        var roles = config.GetStringList("akka.cluster.roles", []).Append(role).Distinct().Select(name => $"\"{name}\"");
+        var roles = config.GetStringList("akka.cluster.roles", []).Concat(added).Distinct().Select(name => $"\"{name}\"");
         return ConfigurationFactory.ParseString($"akka.cluster.roles = [{string.Join(", ", roles)}]")
             .WithFallback(config)
             .WithFallback(ClusterSingleton.DefaultConfig());

@@ -37,8 +37,10 @@ public static class SettingsReader
 
     /// <param name="source">The user's file.</param>
     /// <param name="environment">The variables that override it; null for none.</param>
+    /// <param name="hasRoster">Returns true if the server does not need <c>akkakv.servers</c>, which may then have any length.</param>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    internal static KeyValueStoreOptions Load(ConfigurationText source, IReadOnlyDictionary<string, string>? environment)
+    internal static KeyValueStoreOptions Load(
+        ConfigurationText source, IReadOnlyDictionary<string, string>? environment, Func<KeyValueStoreOptions, bool>? hasRoster = null)
     {
         var warnings = new ConfigurationWarnings();
         var variables = new SettingVariables(environment, warnings);
@@ -51,7 +53,7 @@ public static class SettingsReader
             var section = new SettingsSection(Section, document.Values.GetValue(Section)?.GetObject(), defaults, origins);
             var options = Build(section, document.Values);
             variables.WarnOfUnknown();
-            return options.Validate() with
+            return (hasRoster?.Invoke(options) == true ? options.ValidateSettings() : options.Validate()) with
             {
                 Source = new()
                 {

@@ -17,10 +17,13 @@ public sealed record KeyValueStoreOptions
 {
     private readonly ImmutableArray<ServerEndpoint> _servers = [];
 
-    /// <summary>All servers of the cluster: 1, 3, 5 or 7, in any order. Every server must have the same list.</summary>
+    /// <summary>
+    /// The servers with which the cluster begins: 1, 3, 5 or 7, in any order. Every server must have the same list. Once servers have been
+    /// added or removed, the list in the data directory replaces it.
+    /// </summary>
     public required ImmutableArray<ServerEndpoint> Servers
     {
-        get => _servers;
+        get => StoredRoster is { } roster ? [.. roster.Members.Select(RosterAddress.ToEndpoint)] : _servers;
         init => _servers =
             [.. value.OrderBy(server => server.Id).Select((server, slot) => server with { Slot = new ReplicaId((byte)slot) })];
     }
@@ -160,19 +163,55 @@ public sealed record KeyValueStoreOptions
     public ServerEndpoint Server(int id) =>
         Servers.FirstOrDefault(server => server.Id == id)
         ?? throw new ConfigurationProblemException(
-            $"--server {id}: unknown server id; akkakv.servers lists {string.Join(", ", Servers.Select(server => server.Id))}");
+            $"--server {id}: unknown server id; akkakv.servers lists "
+            + (Servers.IsEmpty ? "no servers" : string.Join(", ", Servers.Select(server => server.Id))));
 
     /// <summary>Returns a copy of these options for one server.</summary>
     /// <param name="id">The server's id.</param>
     /// <param name="directory">
     /// The server's data directory; null for the subdirectory of <see cref="DataDirectory"/> that is named after the id.
     /// </param>
-    /// <exception cref="ConfigurationProblemException">No server has that id.</exception>
-    public KeyValueStoreOptions For(int id, string? directory = null) => this with
+    /// <exception cref="ConfigurationProblemException">No server has that id, or the server was removed from the cluster.</exception>
+    public KeyValueStoreOptions For(int id, string? directory = null) => StartingRoster.Apply(Select(id, directory));
+
+    /// <summary>
+    /// Like <see cref="For"/>, for a server that joins a running cluster and need not be in <see cref="Servers"/>. Waits until the server
+    /// has been added to the cluster, and stores the cluster's list of servers in the data directory. If the server has joined before, that
+    /// list is only refreshed, and the cluster need not be reachable.
+    /// </summary>
+    /// <param name="id">The server's id.</param>
+    /// <param name="join">How to reach the cluster.</param>
+    /// <param name="directory">As for <see cref="For"/>.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="ConfigurationProblemException">
+    /// The login is refused, the settings differ from the cluster's, or the directory belongs to another cluster or a removed server.
+    /// </exception>
+    public async Task<KeyValueStoreOptions> JoinAsync(
+        int id, JoinOptions join, string? directory = null, CancellationToken cancellation = default)
     {
-        ServerId = Server(id).Id,
+        OptionsValidator.RequireInRange(id, 1, byte.MaxValue, "--server");
+        if (join.Servers.IsDefaultOrEmpty)
+            throw new ConfigurationProblemException("Cannot join: JoinOptions.Servers is empty");
+        await new ClusterJoin(Select(id, directory), join).RunAsync(cancellation).ConfigureAwait(false);
+        return For(id, directory);
+    }
+
+    /// <summary>Returns the options of one server, without reading its data directory.</summary>
+    internal KeyValueStoreOptions Select(int id, string? directory) => this with
+    {
+        ServerId = id,
         DataDirectory = Path.GetFullPath(directory ?? Path.Combine(DataDirectory, $"{id}")),
+        StoredRoster = null,
     };
+
+    /// <summary>The roster in the data directory, which replaces the configured servers (see <see cref="StartingRoster"/>).</summary>
+    internal Roster? StoredRoster { get; init; }
+
+    /// <summary>The warning to log if the configured servers differ from the actual ones; otherwise null.</summary>
+    internal string? StaleServersWarning =>
+        _servers.IsEmpty || _servers.Select(Describe).ToHashSet().SetEquals(Servers.Select(Describe))
+            ? null
+            : "akkakv.servers differs from the cluster's current servers, and is ignored. 'akkakv member list' shows them";
 
     /// <summary>What <see cref="SettingsReader"/> found out about these options.</summary>
     internal SettingsSource Source { get; init; } = SettingsSource.Code;
@@ -183,7 +222,11 @@ public sealed record KeyValueStoreOptions
     public override string ToString() => $"server {ServerId} of {Servers.Length} in {DataDirectory}";
 
     /// <summary>The roster with which this server starts.</summary>
-    internal Roster Roster => Roster.Configured(Servers.Select(server => (server.Id, RosterAddress.Format(server))));
+    internal Roster Roster => StoredRoster ?? Roster.Configured(Servers.Select(server => (server.Id, RosterAddress.Format(server))));
+
+    /// <inheritdoc cref="ReplicationSettings.Configuration"/>
+    internal ulong ConfigurationHash => ReplicationSettings.HashConfiguration(
+        [.. _servers.Select(server => server.ClusterAddress)], Lease, CountReceived, WireFormat.Version);
 
     /// <summary>The settings of this server's replication core.</summary>
     internal ReplicationSettings Replication => new()
@@ -191,8 +234,7 @@ public sealed record KeyValueStoreOptions
         Self = Self.Slot,
         Roster = Roster,
         SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
-        Configuration = ReplicationSettings.HashConfiguration(
-            [.. Servers.Select(server => server.ClusterAddress)], Lease, CountReceived, WireFormat.Version),
+        Configuration = ConfigurationHash,
         Lease = Lease,
         HeartbeatInterval = HeartbeatInterval,
         Reads = Reads,
@@ -210,6 +252,8 @@ public sealed record KeyValueStoreOptions
     internal long CommandMemoryBytesMax => MaxCommandMemory > 0
         ? MaxCommandMemory
         : Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Limits.CommandMemoryBytesMax);
+
+    private static (int, string) Describe(ServerEndpoint server) => (server.Id, RosterAddress.Format(server));
 
     /// <summary>The protocol version in the configuration hash. It changes only when two builds cannot interoperate.</summary>
     private static class WireFormat

@@ -20,7 +20,15 @@ internal static class OptionsValidator
     /// <exception cref="ConfigurationProblemException">The options are invalid; the message names the setting.</exception>
     public static KeyValueStoreOptions Validate(this KeyValueStoreOptions options)
     {
-        ValidateServers(options);
+        if (options.StoredRoster is null)
+            ValidateServers(options);
+        return options.ValidateSettings();
+    }
+
+    /// <summary>Validates everything but the list of servers.</summary>
+    /// <exception cref="ConfigurationProblemException">The options are invalid; the message names the setting.</exception>
+    public static KeyValueStoreOptions ValidateSettings(this KeyValueStoreOptions options)
+    {
         if (options.DataDirectory.Length == 0)
             throw ConfigurationProblemException.ForKey($"{Section}.data-directory", "must not be empty");
         RequireDurationInRange(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");

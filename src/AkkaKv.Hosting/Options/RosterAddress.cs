@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Actors;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Hosting;
@@ -9,6 +10,8 @@ namespace AkkaKv.Hosting;
 /// </summary>
 internal static class RosterAddress
 {
+    private const int HostLengthMax = 253;
+
     public static string Format(ServerEndpoint server)
     {
         (string Key, object? Value)[] pairs =
@@ -24,6 +27,11 @@ internal static class RosterAddress
     /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
     public static ServerEndpoint ToEndpoint(this RosterMember member) =>
         (Parse(member.Id, member.Address, out _) ?? new ServerEndpoint(member.Id, "", 0, 0) { StreamPort = 0 }) with { Slot = member.Slot };
+
+    /// <summary>Returns where the other servers reach a member; null if its address is invalid.</summary>
+    public static PeerAddress? ToPeer(RosterMember member) => Parse(member.Id, member.Address, out _) is { } server
+        ? new PeerAddress(member.Slot, member.Id, server.Host, server.ClusterPort, server.StreamPort)
+        : null;
 
     /// <summary>Parses an address. The result has no slot.</summary>
     /// <param name="id">The server's id.</param>
@@ -54,7 +62,7 @@ internal static class RosterAddress
         }
 
         var host = values.GetValueOrDefault("host", "");
-        if (Uri.CheckHostName(host) == UriHostNameType.Unknown)
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host.Length > HostLengthMax)
             throw ConfigurationProblemException.ForKey($"{Path}.host", $"invalid host '{host}'");
         var server = new ServerEndpoint(id, host, Port("cluster-port"), Port("client-port"))
         {

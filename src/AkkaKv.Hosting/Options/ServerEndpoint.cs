@@ -40,7 +40,10 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <summary>The port at which Sentinel clients reach <see cref="SentinelPort"/>, if it is mapped to another one; otherwise 0.</summary>
     public int AnnounceSentinelPort { get; init; }
 
-    /// <summary>The zero-based position of the server when sorted by id. The replication protocol identifies servers by slot.</summary>
+    /// <summary>
+    /// The number by which the replication protocol identifies the server: its zero-based position when the configured servers are sorted
+    /// by id, or the slot that it was given when it was added.
+    /// </summary>
     public ReplicaId Slot { get; internal init; }
 
     /// <summary>All ports that the server listens on.</summary>
@@ -49,7 +52,10 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <summary>This server's addresses as the gateway reports them.</summary>
     internal ServerListing Listing => new(
         Id, FormatAddress(ClientPort), AnnounceHost ?? Host, AnnounceClientPort == 0 ? ClientPort : AnnounceClientPort,
-        AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort);
+        AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort)
+    {
+        Slot = Slot,
+    };
 
     /// <summary>This server's part of the configuration hash that servers compare.</summary>
     internal string ClusterAddress => $"{Id}={Host}:{ClusterPort}:{StreamPort}";

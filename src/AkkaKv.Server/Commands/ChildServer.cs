@@ -19,6 +19,9 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
 
     public string DataDirectory { get; } = dataDirectory;
 
+    /// <summary>Whether the server has been removed from the cluster, and so cannot start again.</summary>
+    public bool WasRemoved => StartingRoster.WasRemoved(Server.Id, DataDirectory);
+
     /// <summary>Completes when the server is ready for the first time. A restart does not reset it.</summary>
     public Task Ready => _ready.Task;
 

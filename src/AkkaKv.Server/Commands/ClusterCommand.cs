@@ -41,6 +41,14 @@ internal static class ClusterCommand
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
         var children = settings.Servers.Select(server => new ChildServer(server, config, Path.Combine(data, $"{server.Id}"))).ToList();
+        foreach (var removed in children.FindAll(static child => child.WasRemoved))
+        {
+            writer.WriteLine($"server {removed.Server.Id} was removed from the cluster and is not started");
+            children.Remove(removed);
+        }
+
+        if (children.Count == 0)
+            return ExitCode.BadConfiguration;
         writer.WriteLine($"Starting {children.Count} servers with their data in {data}");
         try
         {
@@ -67,6 +75,12 @@ internal static class ClusterCommand
             try
             {
                 var code = await child.WaitForExitAsync(stop.Token).ConfigureAwait(false);
+                if (child.WasRemoved)
+                {
+                    output.WriteLine($"{name} was removed from the cluster and will not be restarted");
+                    return ExitCode.Success;
+                }
+
                 // A restart cannot fix damaged data or a bad configuration. The other servers continue.
                 if (code == ExitCode.DamagedData || (code == ExitCode.BadConfiguration && child.Ready.IsCompleted))
                 {

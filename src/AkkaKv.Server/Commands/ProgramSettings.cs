@@ -12,13 +12,15 @@ internal static class ProgramSettings
 
     /// <summary>Returns null if there is neither a file nor a list of servers in the environment.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is unreadable or invalid.</exception>
-    public static KeyValueStoreOptions? Read(string? file, IReadOnlyDictionary<string, string> environment) =>
-        file is not null ? Read(ConfigurationText.Read(file), environment)
+    public static KeyValueStoreOptions? Read(
+        string? file, IReadOnlyDictionary<string, string> environment, Func<KeyValueStoreOptions, bool>? hasRoster = null) =>
+        file is not null ? Read(ConfigurationText.Read(file), environment, hasRoster)
         : environment.ContainsKey(ServersVariable) || environment.ContainsKey($"{ServersVariable}_FILE")
-            ? Read(ConfigurationText.None, environment)
+            ? Read(ConfigurationText.None, environment, hasRoster)
         : null;
 
-    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    public static KeyValueStoreOptions Read(ConfigurationText source, IReadOnlyDictionary<string, string> environment) =>
-        ProcessLimits.Current.ApplyTo(SettingsReader.Load(source, environment));
+    /// <inheritdoc cref="SettingsReader.Load"/>
+    public static KeyValueStoreOptions Read(
+        ConfigurationText source, IReadOnlyDictionary<string, string> environment, Func<KeyValueStoreOptions, bool>? hasRoster = null) =>
+        ProcessLimits.Current.ApplyTo(SettingsReader.Load(source, environment, hasRoster));
 }

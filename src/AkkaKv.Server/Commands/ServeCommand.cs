@@ -21,11 +21,14 @@ internal static class ServeCommand
         }
         """;
 
-    public static Task<int> RunAsync(string? config, int? server, string? data, bool discardDamaged)
+    public static async Task<int> RunAsync(string? config, int? server, string? data, bool discardDamaged, JoinOptions? join)
     {
-        var options = ResolveOptions(config, server, data, SettingVariables.OfProcess());
+        var environment = SettingVariables.OfProcess();
+        var options = join is null
+            ? ResolveOptions(config, server, data, environment)
+            : await JoinAsync(config, server, data, environment, join).ConfigureAwait(false);
         RequireOwnAddress(options.Self);
-        return ServerRunner.RunAsync(options with { DiscardDamaged = discardDamaged });
+        return await ServerRunner.RunAsync(options with { DiscardDamaged = discardDamaged }).ConfigureAwait(false);
     }
 
     /// <summary>Combines the command line, the environment and the configuration file into the options of one server.</summary>
@@ -34,13 +37,28 @@ internal static class ServeCommand
         string? config, int? server, string? data, IReadOnlyDictionary<string, string> environment)
     {
         var id = server ?? ReadServerVariable(environment);
+        bool HasRoster(KeyValueStoreOptions all) => id is { } known && StartingRoster.MayExistIn(all.Select(known, data).DataDirectory);
+
+        var options = ProgramSettings.Read(config, environment, HasRoster) ?? (id is null
+            ? ProgramSettings.Read(ConfigurationText.From(LocalConfiguration, "environment"), environment)
+            : ProgramSettings.Read(ConfigurationText.None, environment, static _ => true));
 
         // An id without a list of servers is a forgotten --config. A new, empty store would hide that mistake.
-        var options = ProgramSettings.Read(config, environment) ?? (id is null
-            ? ProgramSettings.Read(ConfigurationText.From(LocalConfiguration, "environment"), environment)
-            : throw new ConfigurationProblemException(
-                $"A server id requires a list of servers: pass --config, or set {ProgramSettings.ServersVariable}"));
-        return options.For(id ?? OnlyServerOf(options), data);
+        return options.Servers.IsEmpty && !HasRoster(options)
+            ? throw new ConfigurationProblemException(
+                $"A server id requires a list of servers: pass --config, or set {ProgramSettings.ServersVariable}. A new server of a "
+                + "running cluster needs --join")
+            : options.For(id ?? OnlyServerOf(options), data);
+    }
+
+    private static Task<KeyValueStoreOptions> JoinAsync(
+        string? config, int? server, string? data, IReadOnlyDictionary<string, string> environment, JoinOptions join)
+    {
+        var id = server ?? ReadServerVariable(environment)
+            ?? throw new ConfigurationProblemException($"--join requires this server's id: pass --server, or set {ServerVariable}");
+        var source = config is null ? ConfigurationText.None : ConfigurationText.Read(config);
+        var options = ProgramSettings.Read(source, environment, static _ => true);
+        return options.JoinAsync(id, join with { OnProgress = Console.WriteLine }, data);
     }
 
     private static int? ReadServerVariable(IReadOnlyDictionary<string, string> environment) =>

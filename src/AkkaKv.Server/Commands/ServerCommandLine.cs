@@ -102,9 +102,10 @@ internal static class ServerCommandLine
         {
             config, server, data, discard,
         };
+        var join = new JoinOption();
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
-            parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard)));
-        return command;
+            parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard), join.Read(parsed)));
+        return join.AddTo(command);
     }
 
     private static Command CreateStatus()

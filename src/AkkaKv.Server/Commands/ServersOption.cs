@@ -8,19 +8,7 @@ namespace AkkaKv.Server.Commands;
 /// <summary>The options with which a subcommand reaches running servers: addresses, login and TLS, named as in the console.</summary>
 internal sealed class ServersOption
 {
-    private readonly Option<ImmutableArray<ServerAddress>> _servers = new("--servers", "-s")
-    {
-        Description = "The client addresses of the servers.",
-        HelpName = "HOST:PORT,...",
-        Arity = ArgumentArity.ExactlyOne,
-        DefaultValueFactory = _ => ServerAddress.Local,
-        CustomParser = argument =>
-        {
-            if (!ServerAddress.TryParseList(argument.Tokens[0].Value, out var servers))
-                argument.AddError($"--servers: invalid list '{argument.Tokens[0].Value}' (example: 127.0.0.1:7001,127.0.0.1:7002)");
-            return servers;
-        },
-    };
+    private readonly Option<ImmutableArray<ServerAddress>> _servers;
 
     private readonly Option<Uri?> _uri = new("-u")
     {
@@ -45,6 +33,24 @@ internal sealed class ServersOption
     private readonly Option<string?> _certificate = File("--cert", "A client certificate, for servers that require one (PEM).");
 
     private readonly Option<string?> _key = File("--key", "The private key of the client certificate (PEM).");
+
+    public ServersOption()
+        : this(new("--servers", "-s") { Description = "The client addresses of the servers." }) =>
+        _servers.DefaultValueFactory = _ => ServerAddress.Local;
+
+    /// <param name="servers">The option that lists the addresses, with its name and description. It has no default.</param>
+    public ServersOption(Option<ImmutableArray<ServerAddress>> servers)
+    {
+        _servers = servers;
+        servers.HelpName = "HOST:PORT,...";
+        servers.Arity = ArgumentArity.ExactlyOne;
+        servers.CustomParser = argument =>
+        {
+            if (!ServerAddress.TryParseList(argument.Tokens[0].Value, out var list))
+                argument.AddError($"{servers.Name}: invalid list '{argument.Tokens[0].Value}' (example: 127.0.0.1:7001,127.0.0.1:7002)");
+            return list;
+        };
+    }
 
     /// <summary>Adds the options to a subcommand.</summary>
     public Command AddTo(Command command)
@@ -76,7 +82,9 @@ internal sealed class ServersOption
             KeyFile = parsed.GetValue(_key),
         };
         var usesTls = parsed.GetValue(_tls) || uri?.Scheme == "rediss" || tls != new Tls();
-        return [.. servers.Select(server => server with { Tls = usesTls ? tls : null, Credentials = credentials })];
+        return servers.IsDefault
+            ? []
+            : [.. servers.Select(server => server with { Tls = usesTls ? tls : null, Credentials = credentials })];
     }
 
     /// <summary>The errors do not repeat the URI, because it may contain a password.</summary>

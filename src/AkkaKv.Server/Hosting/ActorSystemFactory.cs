@@ -36,8 +36,6 @@ internal sealed class ActorSystemFactory(KeyValueStore store, ILoggerFactory log
     /// <summary>No timer of Akka.NET's cluster is shorter than this, so all of them share a wake-up.</summary>
     private const string Clustered = "akka.scheduler.tick-duration = 500ms";
 
-    private readonly Config _config = AkkaConfigFactory.ForOwnCluster(store.Options, Logging);
-
     /// <summary>Creates the system of the replica, the leader and the gateway. It has no remoting and no timers of its own.</summary>
     public ActorSystem CreateLocal() => ActorSystem.Create(SystemName, SetupFor(Local));
 
@@ -48,6 +46,7 @@ internal sealed class ActorSystemFactory(KeyValueStore store, ILoggerFactory log
         return ActorSystem.Create(SystemName, store.PeerCertificate is { } certificate ? setup.And(certificate) : setup);
     }
 
-    private ActorSystemSetup SetupFor(Config overrides) =>
-        BootstrapSetup.Create().WithConfig(overrides.WithFallback(_config)).And(new LoggerFactorySetup(loggers));
+    private ActorSystemSetup SetupFor(Config overrides) => BootstrapSetup.Create()
+        .WithConfig(overrides.WithFallback(AkkaConfigFactory.ForOwnCluster(store.Options, Logging, store.MayLead)))
+        .And(new LoggerFactorySetup(loggers));
 }

@@ -16,6 +16,10 @@ internal sealed class ClusterMembership(Func<ActorSystem> createSystem, Action<A
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Returns a task that completes when a system must be replaced by one with other roles, or is cancelled.</summary>
+    public Func<ActorSystem, CancellationToken, Task> WhenOutdated { get; init; } =
+        static (_, cancellation) => Task.Delay(Timeout.Infinite, cancellation);
+
     /// <summary>Runs one actor system after another, and leaves the cluster on cancellation. The task never fails.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
@@ -23,8 +27,9 @@ internal sealed class ClusterMembership(Func<ActorSystem> createSystem, Action<A
         {
             try
             {
-                await RunOnceAsync(stop).ConfigureAwait(false);
-                if (!stop.IsCancellationRequested)
+                if (await RunOnceAsync(stop).ConfigureAwait(false))
+                    log.LogInformation("This server's role has changed, so it is rejoining the Akka.NET cluster");
+                else if (!stop.IsCancellationRequested)
                     log.LogWarning("This server was removed from the cluster and is rejoining");
             }
             catch (Exception failure)
@@ -36,18 +41,24 @@ internal sealed class ClusterMembership(Func<ActorSystem> createSystem, Action<A
         }
     }
 
-    private async Task RunOnceAsync(CancellationToken stop)
+    /// <returns>True if the system was ended because of its roles.</returns>
+    private async Task<bool> RunOnceAsync(CancellationToken stop)
     {
         // Akka.NET blocks while it starts, and waits for the thread pool.
         var system = await Task.Factory.StartNew(
             createSystem, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).ConfigureAwait(false);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         try
         {
             startActors(system);
-            await system.WhenTerminated.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var outdated = WhenOutdated(system, ended.Token);
+            await Task.WhenAny(system.WhenTerminated, outdated).ConfigureAwait(false);
+            return outdated.IsCompletedSuccessfully;
         }
         finally
         {
+            await ended.CancelAsync().ConfigureAwait(false);
+
             // A downed member lingers for seconds. A stopping process need not wait for that, but a new system needs the port.
             var shutdown = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClrExitReason.Instance);
             while (!shutdown.IsCompleted && !(stop.IsCancellationRequested && IsDown(system)))

@@ -29,7 +29,7 @@ internal sealed class ServerRunner
     private ServerRunner(KeyValueStore store, RecentEvents events, ILoggerFactory loggers) =>
         (_store, _events, _loggers) = (store, events, loggers);
 
-    /// <summary>Runs until a signal requests shutdown.</summary>
+    /// <summary>Runs until a signal requests shutdown, or the server is removed from the cluster.</summary>
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(KeyValueStoreOptions options)
     {
@@ -90,7 +90,7 @@ internal sealed class ServerRunner
         }
     }
 
-    /// <summary>Runs the actors until cancellation. Their shutdown does not wait for the leave of the cluster.</summary>
+    /// <summary>Runs the actors until cancellation or removal. Their shutdown does not wait for the leave of the cluster.</summary>
     /// <exception cref="IOException">The cluster port is in use.</exception>
     private async Task RunActorsAsync(ILogger log, CancellationToken stop)
     {
@@ -99,11 +99,17 @@ internal sealed class ServerRunner
         var systems = new ActorSystemFactory(_store, _loggers);
         var local = systems.CreateLocal();
         var actors = ServerActors.Start(_store, local);
+        using var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var membership = new ClusterMembership(
-            systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), log).RunAsync(stop);
+            systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), log)
+        {
+            WhenOutdated = (system, cancellation) => ClusterActors.WhenRoleIsOutdatedAsync(_store, system, cancellation),
+        }.RunAsync(leave.Token);
         await actors.RequireGatewayAsync().ConfigureAwait(false);
 
-        await local.WhenTerminated.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Task ended = Task.WhenAny(local.WhenTerminated, _store.WhenRemoved);
+        await ended.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await leave.CancelAsync().ConfigureAwait(false);
         await CoordinatedShutdown.Get(local).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         await _store.WhenClosed.ConfigureAwait(false);
         await membership.WaitAsync(LeaveTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -13,6 +13,9 @@ internal static class FileNames
     /// <summary>See <see cref="InsecureClusterExemption"/>.</summary>
     public const string InsecureCluster = "insecure-cluster";
 
+    /// <summary>See <see cref="RosterFile"/>.</summary>
+    public const string Roster = "roster";
+
     /// <summary>See <see cref="DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 

@@ -192,9 +192,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 Lease = TimeSpan.FromSeconds(1),
                 RequestTimeout = TimeSpan.FromSeconds(30),
             },
-            Servers = servers._addresses,
-            ServerIds = [.. Enumerable.Range(1, servers._addresses.Length)],
-            Streams = servers._streams,
+            Peers = LoopbackPeers.Of(
+                servers._addresses.Length, slot => servers._addresses[slot].Port!.Value, slot => servers._streams[slot].Port),
             Store = Open(owner, wrap),
             SnapshotAfter = 64 * 1024,
             Clock = new BootClock(),

@@ -39,8 +39,7 @@ internal sealed class MembershipCluster : IAsyncDisposable
         var system = ActorSystem.Create("AkkaKv", BootstrapSetup.Create().WithConfig(config.WithFallback(InProcessCluster.ShippedConfig))
             .And(new MembershipSetup
             {
-                Servers = Addresses,
-                ServerIds = [1, 2, 3],
+                Peers = LoopbackPeers.Of(Addresses.Length, server => Addresses[server].Port!.Value),
                 Self = new ReplicaId(slot),
                 DownAfter = TimeSpan.FromSeconds(1),
                 ReadStatus = readStatus ?? (() => null),

@@ -12,7 +12,8 @@ public sealed class NoticeLogTests
         var log = new RecordingLog();
         var epoch = new Epoch(3, 1, 0x99ac60cba4cfcf75);
 
-        NoticeLog.Write(log, [10, 20, 30], [new Notice.EpochPromised(epoch), new Notice.SnapshotOrdered(new(2), new(0))]);
+        var roster = Roster.Configured([(10, ""), (20, ""), (30, "")]);
+        NoticeLog.Write(log, roster, [new Notice.EpochPromised(epoch), new Notice.SnapshotOrdered(new(2), new(0))]);
 
         Assert.Equal(["Server 20 is the leader (epoch 3)", "Server 30 needs a snapshot; server 10 sends it"], log.Lines);
     }

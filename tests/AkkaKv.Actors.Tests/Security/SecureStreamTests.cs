@@ -48,7 +48,8 @@ public sealed class SecureStreamTests : IDisposable
         {
             "expired" => CertificateOf(_certificates, isExpired: true),
             "from another CA" => new PeerCertificate(
-                new ServerCertificate(_others.Write("b").Certificate, _others.At("b.key"), _certificates.AuthorityFile), ["127.0.0.1"]),
+                new ServerCertificate(_others.Write("b").Certificate, _others.At("b.key"), _certificates.AuthorityFile),
+                LoopbackPeers.Of(1)),
             "for another host" => CertificateOf(_certificates, IPAddress.Parse("127.0.0.9")),
             _ => null,
         });
@@ -85,6 +86,6 @@ public sealed class SecureStreamTests : IDisposable
     private static PeerCertificate CertificateOf(CertificateFolder folder, IPAddress? address = null, bool isExpired = false)
     {
         var (certificate, key) = folder.Write($"{Guid.NewGuid()}", isExpired: isExpired, address: address);
-        return new PeerCertificate(new ServerCertificate(certificate, key, folder.AuthorityFile), ["127.0.0.1"]);
+        return new PeerCertificate(new ServerCertificate(certificate, key, folder.AuthorityFile), LoopbackPeers.Of(1));
     }
 }

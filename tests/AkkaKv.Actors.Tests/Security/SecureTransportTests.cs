@@ -108,7 +108,7 @@ public sealed class SecureTransportTests : IDisposable
               }
             }
             """);
-        var trust = new PeerCertificate(new ServerCertificate(certificate, key, _certificates.AuthorityFile), ["127.0.0.1"]);
+        var trust = new PeerCertificate(new ServerCertificate(certificate, key, _certificates.AuthorityFile), LoopbackPeers.Of(1));
         var system = ActorSystem.Create("test", ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), trust));
         _systems.Add(system);
         system.ActorOf(Props.Create(() => new Echo()), "echo");

@@ -182,7 +182,9 @@ public sealed class SnapshotScheduleTests
     {
         const int cycle = 105; // In entries; divisible by every cluster size.
         var schedules = Enumerable.Range(0, servers)
-            .Select(slot => new SnapshotSchedule(cycle * EntryBytes, new ReplicaId((byte)slot), servers, new SettableClock())).ToArray();
+            .Select(slot => new SnapshotSchedule(
+                cycle * EntryBytes, new ReplicaId((byte)slot), Roster.Configured(servers).Slots, new SettableClock()))
+            .ToArray();
         var turns = schedules.Select(_ => new List<int>()).ToArray();
 
         for (var logged = 1; logged <= 4 * cycle; logged++)
@@ -217,7 +219,7 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void Restart_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), 3, new SettableClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Slots, new SettableClock());
         schedule.OnRecovered(snapshotLength: 10 * EntryBytes, Entries(8));
 
         // The snapshot is larger than the setting, so its size is the interval.
@@ -227,7 +229,7 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), 3, new SettableClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Slots, new SettableClock());
         schedule.OnRecovered(snapshotLength: null, Entries(5));
 
         AssertDueAfter(1, schedule);
@@ -240,7 +242,7 @@ public sealed class SnapshotScheduleTests
     [InlineData(1, 0, 12)]
     public void Installed_snapshot_staggers_the_schedule_relative_to_the_sender(byte sender, byte receiver, int entries)
     {
-        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), 3, new SettableClock());
+        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), Roster.Configured(3).Slots, new SettableClock());
         schedule.OnInstalled(length: 18 * EntryBytes, new ReplicaId(sender));
 
         AssertDueAfter(entries, schedule);
@@ -260,7 +262,7 @@ public sealed class SnapshotScheduleTests
     }
 
     private static SnapshotSchedule ForSingleServer(long bytesMin, SettableClock? clock = null) =>
-        new(bytesMin, new ReplicaId(0), servers: 1, clock ?? new SettableClock());
+        new(bytesMin, new ReplicaId(0), Roster.Configured(1).Slots, clock ?? new SettableClock());
 
     private static void AssertDueAfter(int entries, SnapshotSchedule schedule)
     {

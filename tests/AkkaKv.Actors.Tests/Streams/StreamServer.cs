@@ -33,7 +33,8 @@ internal sealed class StreamServer : IDisposable
         _outgoing =
             [.. endpoints.Select((endpoint, to) => new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log))];
         Incoming = new IncomingStreams(
-            _loop, Id, endpoints, (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
+            _loop, Id, LoopbackPeers.Of(endpoints.Length, streamPort: to => endpoints[to].Port),
+            (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
             certificate, Log);
         Do(Incoming.Listen);
     }

@@ -5,8 +5,11 @@ namespace AkkaKv.Gateway.Tests.Health;
 
 public sealed class DiagnosisTests : IDisposable
 {
-    private readonly GatewayFixture _fixture = new(
-        settings => settings with { Threads = 1, Servers = [.. settings.Servers.Select(server => server with { Id = server.Id * 10 })] });
+    private readonly GatewayFixture _fixture = new(settings => settings with
+    {
+        Threads = 1,
+        Servers = () => [.. settings.Servers().Select(server => server with { Id = server.Id * 10 })],
+    });
 
     public static TheoryData<PeerCondition> SickConditions =>
         [.. Enum.GetValues<PeerCondition>().Where(condition => condition != PeerCondition.Healthy)];

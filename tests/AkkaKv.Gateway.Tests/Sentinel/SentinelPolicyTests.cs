@@ -59,7 +59,7 @@ public sealed class SentinelPolicyTests
     {
         var status = StatusOf("Lff");
 
-        _policy.Observe(status with { Peers = status.Peers.SetItem(1, status.Peers[1] with { Condition = condition }) }, 0);
+        Observe(status with { Peers = status.Peers.SetItem(1, status.Peers[1] with { Condition = condition }) }, 0);
 
         Assert.Equal(isDown, _policy.View.Down.Contains(new ReplicaId(1)));
     }
@@ -69,16 +69,19 @@ public sealed class SentinelPolicyTests
     {
         Run(["0 fLf => b"]);
 
-        Assert.Empty(_policy.Observe(StatusOf("ffL") with { Peers = [] }, 500));
+        Assert.Empty(Observe(StatusOf("ffL") with { Peers = [] }, 500));
         Assert.Equal(new ReplicaId(1), _policy.View.Primary);
     }
+
+    private IReadOnlyList<SentinelEvent> Observe(ReplicaStatus status, long now) =>
+        _policy.Observe(status, GatewayFixture.Listings(Math.Max(3, status.Peers.Length)), now);
 
     private void Run(string[] steps)
     {
         foreach (var step in steps)
         {
             var (time, servers) = (step.Split(' ')[0], step.Split(' ')[1]);
-            var events = _policy.Observe(StatusOf(servers), long.Parse(time, CultureInfo.InvariantCulture));
+            var events = Observe(StatusOf(servers), long.Parse(time, CultureInfo.InvariantCulture));
             Assert.Equal(step, string.Join(' ', [time, servers, "=>", NameOf(_policy.View.Primary), .. events.Select(Describe)]));
         }
     }

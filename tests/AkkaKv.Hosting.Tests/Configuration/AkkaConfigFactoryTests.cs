@@ -19,8 +19,10 @@ public sealed class AkkaConfigFactoryTests
         using var store = new KeyValueStore(settings.For(2));
         var membership = ClusterActors.MembershipOf(store);
         Assert.Equal(TimeSpan.FromMilliseconds(1700), membership.DownAfter);
-        Assert.Equal(["127.0.0.1:4051", "127.0.0.1:4052", "127.0.0.1:4053"], membership.Servers.Select(peer => $"{peer.Host}:{peer.Port}"));
-        Assert.Equal<int>([1, 2, 3], membership.ServerIds);
+        Assert.Equal(
+            ["127.0.0.1:4051", "127.0.0.1:4052", "127.0.0.1:4053"],
+            membership.Peers.Members.Select(peer => $"{peer.Host}:{peer.ClusterPort}"));
+        Assert.Equal<int>([1, 2, 3], membership.Peers.Members.Select(server => server.Id));
     }
 
     [Fact]

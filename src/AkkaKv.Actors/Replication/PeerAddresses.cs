@@ -1,0 +1,54 @@
+using System.Collections.Immutable;
+using System.Net;
+using Akka.Actor;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Actors;
+
+/// <summary>Where the other servers reach a server.</summary>
+internal sealed record PeerAddress(ReplicaId Slot, int Id, string Host, int ClusterPort, int StreamPort)
+{
+    public DnsEndPoint Stream => new(Host, StreamPort);
+
+    /// <summary>Returns the Akka.NET address. The actor system has the same name on every server.</summary>
+    public Address In(string system) => new("akka.tcp", system, UriHost, ClusterPort);
+
+    /// <summary>The host as Akka.NET has it in the addresses that it parses.</summary>
+    private string UriHost => new UriBuilder("tcp", Host).Uri.Host;
+}
+
+/// <summary>The addresses in the newest roster. The replica updates them, and any thread may read them.</summary>
+/// <param name="roster">The roster with which the server starts.</param>
+/// <param name="parse">Returns a member's address; null if it is invalid, which makes that server unreachable.</param>
+internal sealed class PeerAddresses(Roster roster, Func<RosterMember, PeerAddress?> parse)
+{
+    private volatile Parsed _current = new(roster, parse);
+
+    /// <summary>The newest roster, which may be uncommitted.</summary>
+    public Roster Roster => _current.Roster;
+
+    /// <summary>The members that have a valid address, in slot order.</summary>
+    public ImmutableArray<PeerAddress> Members => _current.Members;
+
+    /// <summary>Returns the address of the member or former member in a slot, or null. Any slot may be passed.</summary>
+    public PeerAddress? this[ReplicaId slot] => _current.BySlot.GetValueOrDefault(slot);
+
+    public void Update(Roster newest) => _current = new Parsed(newest, parse);
+
+    private sealed class Parsed
+    {
+        public Parsed(Roster roster, Func<RosterMember, PeerAddress?> parse)
+        {
+            Roster = roster;
+            Members = [.. roster.Members.Select(parse).OfType<PeerAddress>()];
+            BySlot = Members.Concat(roster.Former.Select(parse).OfType<PeerAddress>()).ToDictionary(static peer => peer.Slot);
+        }
+
+        public Roster Roster { get; }
+
+        public ImmutableArray<PeerAddress> Members { get; }
+
+        public Dictionary<ReplicaId, PeerAddress> BySlot { get; }
+    }
+}

@@ -1,0 +1,139 @@
+using AkkaKv.Actors;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Polling;
+using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>
+/// Decides with which roster a server starts. Once the cluster's servers have changed, that is the one in its data directory, and
+/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's slot.
+/// </summary>
+internal static class StartingRoster
+{
+    private const int BytesPerRead = 4 * 1024 * 1024;
+
+    /// <summary>Returns the options with the roster of their data directory, if it has one.</summary>
+    /// <exception cref="ConfigurationProblemException">The server is unknown or was removed, or the directory is another's.</exception>
+    public static KeyValueStoreOptions Apply(KeyValueStoreOptions options)
+    {
+        options = options with { StoredRoster = null };
+        return Read(options) is var (roster, slot) ? Apply(options, roster, slot) : options with { ServerId = options.Self.Id };
+    }
+
+    /// <summary>Returns the options with a roster.</summary>
+    /// <param name="options">The options of one server.</param>
+    /// <param name="roster">A committed roster.</param>
+    /// <param name="slot">The slot of the server's store; null if there is no store yet.</param>
+    /// <exception cref="ConfigurationProblemException">The server cannot start with that roster.</exception>
+    public static KeyValueStoreOptions Apply(KeyValueStoreOptions options, Roster roster, ReplicaId? slot) =>
+        FindProblem(roster, slot, options) is { } problem
+            ? throw new ConfigurationProblemException(problem)
+            : options with { StoredRoster = roster };
+
+    /// <summary>Returns false if a directory is known to have no roster, without reading any file.</summary>
+    public static bool MayExistIn(string directory) =>
+        RosterFile.ExistsIn(directory) || File.Exists(Path.Combine(directory, FileNames.Identity));
+
+    /// <summary>Returns whether a directory shows that its server was removed from the cluster.</summary>
+    public static bool WasRemoved(int id, string directory) =>
+        RosterFile.ExistsIn(directory) && RosterFile.Read(LocalFiles.In(directory, EventLoop.IsPortable)) is { } roster
+        && FindRemaining(roster, id) is null;
+
+    /// <summary>Returns the owner of a store; null if there is none. Recovery reports a damaged identity file, or discards it.</summary>
+    public static StoreIdentity? ReadIdentity(IFileSystem files)
+    {
+        try
+        {
+            return files.List().Contains(FileNames.Identity) ? StoreIdentity.Read(files) : null;
+        }
+        catch (DamagedDataException)
+        {
+            return null;
+        }
+    }
+
+    private static RosterMember? FindRemaining(Roster roster, int id) =>
+        roster.Members.FirstOrDefault(member => member.Id == id && !roster.Excludes(member));
+
+    private static string? FindProblem(Roster roster, ReplicaId? slot, KeyValueStoreOptions options)
+    {
+        var (id, directory) = (options.ServerId, options.DataDirectory);
+        var member = FindRemaining(roster, id);
+        if (member is not null && (slot ?? member.Slot) == member.Slot)
+        {
+            return RosterAddress.Parse(id, member.Address, out var problem) is null
+                ? $"The cluster has an invalid address for server {id} ({problem}). Change it, then start this server with --join"
+                : null;
+        }
+
+        return slot is { } owner && roster.Find(owner) is { } other && other.Id != id
+            ? $"The data in {directory} belongs to server {other.Id}, not to server {id}"
+            : $"Server {id} was removed from the cluster, so the data in {directory} cannot be used any more. To bring the server back, "
+                + "add it again, and start it with --join and an empty data directory";
+    }
+
+    private static (Roster Roster, ReplicaId? Slot)? Read(KeyValueStoreOptions options)
+    {
+        if (!Directory.Exists(options.DataDirectory)) return null;
+        try
+        {
+            var files = LocalFiles.In(options.DataDirectory, EventLoop.IsPortable);
+            var slot = ReadIdentity(files)?.Server;
+            var isConfigured = options.Servers.Any(server => server.Id == options.ServerId && server.Slot == slot);
+            var roster = RosterFile.Read(files);
+
+            // A configured server without the file starts as configured, and its replica finds any roster in the log.
+            if (roster is null && slot is { } owner && (RosterFile.ExistsIn(options.DataDirectory) || !isConfigured))
+                roster = Rebuild(files, owner);
+            return roster is null ? null : (roster, slot);
+        }
+        catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
+        {
+            // Recovery reports such a directory as well, unless the server cannot get that far without its roster.
+            if (options.Servers.Any(server => server.Id == options.ServerId)) return null;
+            throw new ConfigurationProblemException(e.Message, e);
+        }
+    }
+
+    /// <summary>Restores a lost roster file from the snapshot and the log. Returns null if they have no committed roster.</summary>
+    private static Roster? Rebuild(IFileSystem files, ReplicaId slot)
+    {
+        try
+        {
+            using var store = StoppedStore.Open(files);
+            if (ReadCommitted(store, slot) is not { } roster) return null;
+            RosterFile.Write(files, roster);
+            return roster;
+        }
+        catch (Exception e) when (e is DamagedDataException or SnapshotDamagedException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// A roster in the log is committed if a later one follows it (M3), or if it has added this server, whose store is filled only
+    /// afterwards (M8).
+    /// </summary>
+    private static Roster? ReadCommitted(StoppedStore store, ReplicaId slot)
+    {
+        using var snapshot = store.OpenSnapshot();
+        var committed = snapshot is null ? null : SnapshotFiles.LoadMetadata(snapshot).Stores.Roster;
+        var newest = committed;
+        for (var next = store.Snapshot.Index.Next; store.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
+        {
+            foreach (var barrier in entries.Where(static entry => entry.Kind == EntryKind.Barrier))
+            {
+                if (StoreRegistry.TryDecode(barrier.Payload.Span, out var stores) && stores.Roster?.Version > (newest?.Version ?? 0))
+                    (committed, newest) = (newest, stores.Roster);
+            }
+        }
+
+        var hasAdded = committed is null ? newest?.Voters.Contains(slot) == false : committed.Find(slot) is null;
+        return hasAdded ? newest : committed;
+    }
+}
