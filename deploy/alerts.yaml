@@ -24,7 +24,7 @@ groups:
           summary: AkkaKv cluster {{ $labels.job }} has reached max-memory and rejects writes
           description: Delete keys, raise max-memory, or enable eviction with max-memory-policy.
       - alert: AkkaKvFrequentLeaderChanges
-        expr: min by (job) (changes(akkakv_epoch_round[30m])) > 5
+        expr: min by (job) (changes(akkakv_epoch_round[30m])) > 5 unless on (job) changes(akkakv_roster_version[30m]) > 0
         labels: { severity: warning }
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} has changed its leader more than five times in 30 minutes
@@ -41,7 +41,9 @@ groups:
   - name: akkakv-peers
     rules:
       - alert: AkkaKvPeerUnreachable
-        expr: max by (job, peer) (akkakv_peer_condition{condition="unreachable"}) == 1
+        expr: >-
+          max by (job, peer) (akkakv_peer_condition{condition="unreachable"}) == 1
+          unless on (job, peer) akkakv_peer_role{role="learner"} == 1
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -75,6 +77,13 @@ groups:
         annotations:
           summary: AkkaKv server {{ $labels.peer }} has been catching up for 30 minutes
           description: If akkakv_peer_lag does not shrink, check its log, its disk and its network.
+      - alert: AkkaKvMembershipChangeStalled
+        expr: max by (job, peer) (akkakv_peer_role{role=~"learner|leaving"}) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv server {{ $labels.peer }} has been joining or leaving for an hour
+          description: Run `akkakv member list` to see what the change waits for.
 
   - name: akkakv-servers
     rules:

@@ -3,6 +3,8 @@ using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
@@ -31,6 +33,9 @@ internal sealed record GatewaySettings
 
     /// <summary>The maximum number of connections. Further connections get an error and are closed.</summary>
     public int MaxClients { get; init; } = 10_000;
+
+    /// <summary>Returns what is wrong with the addresses in a membership change, or null. Only the host knows their format.</summary>
+    public Func<MemberListing, MembershipChange, string?> FindAddressProblem { get; init; } = static (_, _) => null;
 
     /// <summary>The maximum number of connections from one IPv4 address or one IPv6 /64 network; 0 for no limit.</summary>
     public int MaxClientsPerAddress { get; init; }

@@ -76,6 +76,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         _client = new LocalClient(_startup, options, View);
         _commands = new GatewayClient(_startup, options.RequestTimeout);
         _meter = new StoreMeter(this);
+        Members = new StoreMembers(new LocalMemberChannel(this));
         _onFatal = onFatal;
         _initialUsers = InitialUsers.Read(options);
     }
@@ -93,6 +94,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     /// <summary>Where the servers reach each other.</summary>
     internal PeerAddresses Peers { get; }
+
+    /// <summary>Lists, adds, removes and replaces the cluster's servers.</summary>
+    public StoreMembers Members { get; }
 
     internal ClusterPortGuard PortGuard { get; }
 

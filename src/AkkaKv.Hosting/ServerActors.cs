@@ -91,6 +91,7 @@ internal sealed class ServerActors
             SentinelName = options.SentinelName,
             Servers = () => store.Servers.Listings,
             SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
+            FindAddressProblem = MemberAddressRules.FindProblem,
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
             Threads = options.ClientThreads,

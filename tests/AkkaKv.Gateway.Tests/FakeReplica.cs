@@ -83,6 +83,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>The status of every server, as reported by the leader.</summary>
     public ImmutableArray<PeerStatus> Peers { get; set; } = [];
 
+    public Roster? Roster { get; set; }
+
     public bool IsReady { get; set; } = true;
 
     public Stall Stall { get; set; }
@@ -135,6 +137,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         PendingRequests = 0,
         ParkedReads = 0,
         Peers = Peers,
+        Roster = Roster,
     };
 
     public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0)
@@ -212,6 +215,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             Receive<ClientRequest>(OnRequest);
             Receive<ClientRead>(OnRead);
             Receive<KillScripts>(kill => kill.Done(replica.ScriptsToKill.Killed, replica.ScriptsToKill.Left));
+            Receive<ChangeMembers>(
+                request => request.Done(request.Change.FindProblem(replica.Roster!, ReplicaSet.Empty.With(replica.Status.Id))));
             Receive<SubscribeToBroadcasts>(_ => replica.Gateway = Sender);
             Receive<Broadcast>(broadcast =>
             {

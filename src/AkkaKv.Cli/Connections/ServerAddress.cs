@@ -18,6 +18,10 @@ internal sealed record ServerAddress(string Host, int Port)
     /// </summary>
     public static ImmutableArray<ServerAddress> Local { get; } = [new("127.0.0.1", 7001), new("127.0.0.1", 7002), new("127.0.0.1", 7003)];
 
+    /// <summary>Returns true if these are the addresses of <see cref="Local"/>, whatever their TLS settings and credentials.</summary>
+    public static bool IsLocal(IEnumerable<ServerAddress> servers) =>
+        servers.Select(static server => new ServerAddress(server.Host, server.Port)).SequenceEqual(Local);
+
     /// <summary>Parses a list such as <c>127.0.0.1:7001,[::1]:7002</c>.</summary>
     public static bool TryParseList(string list, out ImmutableArray<ServerAddress> servers)
     {

@@ -29,7 +29,7 @@ internal static class CommandTable
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
-        .. RosterCommand.Commands,
+        .. MemberCommands.Commands, .. RosterCommand.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =

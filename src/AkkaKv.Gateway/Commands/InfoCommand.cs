@@ -188,6 +188,9 @@ internal static class InfoCommand
         Field(text, "checksum_disputed", status.IsChecksumDisputed ? 1 : 0);
         Field(text, "leader", gateway.LeaderEndpoint ?? "");
         Field(text, "leader_standby", status.IsLeaderStandby ? 1 : 0);
+        Field(text, "roster_version", status.Roster?.Version ?? 0);
+        foreach (var member in status.Roster?.Members ?? [])
+            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{member.Id}_role"), status.RoleOf(member.Slot).ToName());
         Field(text, "epoch", status.Epoch.ToString());
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);

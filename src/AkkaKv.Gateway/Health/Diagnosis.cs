@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Gateway.Health;
 
@@ -18,7 +19,7 @@ internal static class Diagnosis
     /// </summary>
     /// <param name="status">The status of this server's replica.</param>
     /// <param name="stall">The longest stall of this server.</param>
-    /// <param name="idOf">Returns a replica's id in the configuration.</param>
+    /// <param name="idOf">Returns a replica's id; 0 if the committed roster does not have it yet.</param>
     public static IEnumerable<ServerProblem> Of(ReplicaStatus status, Stall stall, Func<ReplicaId, int> idOf)
     {
         var own = OfSelf(idOf(status.Id), status, stall);
@@ -26,8 +27,10 @@ internal static class Diagnosis
             yield return own;
         foreach (var peer in status.Peers)
         {
-            if (peer.Condition != PeerCondition.Healthy && (own is null || peer.Id != status.Id))
-                yield return OfPeer(idOf(peer.Id), peer, status.LagOf(peer));
+            // A server that has been dismissed is expected to stop.
+            var isMember = idOf(peer.Id) != 0 && status.Roster?.Dismissed.Contains(peer.Id) != true;
+            if (isMember && peer.Condition != PeerCondition.Healthy && (own is null || peer.Id != status.Id))
+                yield return OfPeer(idOf(peer.Id), peer, status.RoleOf(peer.Id), status.LagOf(peer));
         }
     }
 
@@ -40,7 +43,7 @@ internal static class Diagnosis
             : new(id, Stuck, Liveness.Describe(stall), "Check its machine for swapping and CPU limits. If it stays stuck, restart it.");
     }
 
-    private static ServerProblem OfPeer(int id, PeerStatus peer, long lag)
+    private static ServerProblem OfPeer(int id, PeerStatus peer, RosterRole role, long lag)
     {
         var name = peer.Condition.ToName();
         return peer.Condition switch
@@ -59,6 +62,11 @@ internal static class Diagnosis
             PeerCondition.CatchingUp => new(
                 id, name, $"it is catching up and is {lag} entries behind",
                 "Wait. If the lag does not shrink, check its disk and network."),
+            PeerCondition.Unreachable when role == RosterRole.Learner => new(
+                id, name, "it has been added, but does not answer the leader yet",
+                "Start it with `serve --join`, or cancel the change with `member remove`."),
+            PeerCondition.Uninitialized when role is RosterRole.Learner or RosterRole.ReadReplica => new(
+                id, name, "it is copying the data", "Wait. If this lasts, check its log, its disk and its network."),
             PeerCondition.Uninitialized => new(
                 id, name, "its data directory was empty, and it does not vote until it has copied the data",
                 "Keep the other servers running until it is ready. If it had data, check that its volume is mounted."),

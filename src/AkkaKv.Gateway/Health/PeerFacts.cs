@@ -1,5 +1,6 @@
 using System.Text.Json;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Gateway.Health;
 
@@ -8,6 +9,13 @@ internal static class PeerFacts
 {
     /// <summary>Returns the name of a condition in INFO, JSON and metric labels, such as <c>disk_stalled</c>.</summary>
     public static string ToName(this PeerCondition condition) => JsonNamingPolicy.SnakeCaseLower.ConvertName(condition.ToString());
+
+    /// <summary>Returns the name of a role in INFO, JSON and metric labels, such as <c>read_replica</c>.</summary>
+    public static string ToName(this RosterRole role) => JsonNamingPolicy.SnakeCaseLower.ConvertName(role.ToString());
+
+    /// <summary>Returns a member's role in the committed roster.</summary>
+    public static RosterRole RoleOf(this ReplicaStatus status, ReplicaId member) =>
+        status.Roster?.Find(member) is null ? RosterRole.Voter : status.Roster.RoleOf(member);
 
     /// <summary>
     /// Returns the entries that a replica lacks compared with the most advanced one. The local commit index is newer than the leader's

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Gateway.Health;
 
@@ -24,13 +25,15 @@ internal sealed record PeerMetric(string Name, string Unit, string Help, Func<Re
         Gauge("ack", "Smoothed time until the peer acknowledges an entry.", (_, peer) => peer.AckTime.TotalSeconds, "s"),
         Gauge("disk.wait", "Age of the peer's oldest outstanding log write.", (_, peer) => peer.DiskWait.TotalSeconds, "s"),
         new("akkakv.peer.condition", "", "1 for the peer's current condition, 0 for the others.", ReadCondition),
+        new("akkakv.peer.role", "", "1 for the peer's current role, 0 for the others.", ReadRole),
     ];
 
     public string PrometheusName => Name.Replace('.', '_') + (Unit == "s" ? "_seconds" : "");
 
-    /// <summary>Returns the values for all servers, labelled <c>peer</c> with the configured id; none while there is no leader.</summary>
+    /// <summary>Returns the values for all servers, labelled <c>peer</c> with their ids; none while there is no leader.</summary>
     public IEnumerable<PeerSample> ReadAll(ReplicaStatus status, Func<ReplicaId, int> idOf) =>
         from peer in status.Peers
+        where idOf(peer.Id) != 0 // The leader may report on a server whose addition is not committed yet.
         from sample in Read(status, peer)
         select sample with { Labels = [new("peer", idOf(peer.Id)), .. sample.Labels] };
 
@@ -39,4 +42,7 @@ internal sealed record PeerMetric(string Name, string Unit, string Help, Func<Re
 
     private static IEnumerable<PeerSample> ReadCondition(ReplicaStatus _, PeerStatus peer) => Enum.GetValues<PeerCondition>()
         .Select(condition => new PeerSample(peer.Condition == condition ? 1 : 0, [new("condition", condition.ToName())]));
+
+    private static IEnumerable<PeerSample> ReadRole(ReplicaStatus status, PeerStatus peer) => Enum.GetValues<RosterRole>()
+        .Select(role => new PeerSample(status.RoleOf(peer.Id) == role ? 1 : 0, [new("role", role.ToName())]));
 }

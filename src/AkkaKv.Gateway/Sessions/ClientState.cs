@@ -6,7 +6,6 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
-using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
 using AkkaKv.Polling;
@@ -112,8 +111,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The tracker that records the keys of the current read; null if they are not tracked.</summary>
     public Tracker? ActiveTracker => Tracker is { TracksNextRead: true } tracker ? tracker : null;
 
-    /// <summary>The pending SCRIPT KILL request; null if there is none.</summary>
-    public ScriptKill? ScriptKill { get; set; }
+    /// <summary>The verdict that the current command, such as SCRIPT KILL, waits for; null if there is none.</summary>
+    public ReplicaVerdict? Verdict { get; set; }
 
     /// <summary>
     /// True for a subscribed RESP2 client. RESP2 cannot distinguish messages from replies, so such a client may send only a few commands.

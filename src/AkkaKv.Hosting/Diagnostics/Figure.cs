@@ -24,6 +24,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("diverged", "1 while this server's data differs from the majority's.", m => m.Status.Divergence == Divergence.None ? 0 : 1),
         Gauge("checksum.disputed", "1 while the servers' data differs and no majority agrees.", m => m.Status.IsChecksumDisputed ? 1 : 0),
         Gauge("epoch.round", "Round of the epoch that this replica follows.", m => m.Status.Epoch.Round),
+        Gauge("roster.version", "Steps of membership changes so far. Each step begins an epoch.", m => m.Status.Roster?.Version ?? 0),
         Gauge("commit.index", "Last committed and applied log index.", m => m.Status.Commit.Value),
         Gauge("last.index", "Last index in this replica's log.", m => m.Status.Last.Index.Value),
         Gauge("snapshot.index", "Index of the newest snapshot.", m => m.Status.Snapshot.Value),

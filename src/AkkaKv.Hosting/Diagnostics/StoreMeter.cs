@@ -37,7 +37,7 @@ internal sealed class StoreMeter : IDisposable
     public void Dispose() => _meter.Dispose();
 
     private IEnumerable<Measurement<double>> Measure(PeerMetric metric) => metric
-        .ReadAll(GetStatistics().Status, peer => _store.Options.Servers[peer.Slot].Id)
+        .ReadAll(GetStatistics().Status, _store.Servers.IdOf)
         .Select(static sample => new Measurement<double>(sample.Value, sample.Labels));
 
     private Moment GetStatistics()

@@ -1,6 +1,7 @@
 using System.Globalization;
 using AkkaKv.Actors;
 using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Members;
 
 namespace AkkaKv.Hosting;
 
@@ -32,6 +33,9 @@ internal static class RosterAddress
     public static PeerAddress? ToPeer(RosterMember member) => Parse(member.Id, member.Address, out _) is { } server
         ? new PeerAddress(member.Slot, member.Id, server.Host, server.ClusterPort, server.StreamPort)
         : null;
+
+    /// <summary>Returns a listed member's endpoint, which has no slot.</summary>
+    public static ServerEndpoint ToEndpoint(this ListedMember member) => new RosterMember(default, member.Id, member.Address).ToEndpoint();
 
     /// <summary>Parses an address. The result has no slot.</summary>
     /// <param name="id">The server's id.</param>

@@ -1,12 +1,22 @@
 using AkkaKv.Cli;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Server.Commands;
 
 /// <summary>A server of the cluster, as another server lists it in INFO.</summary>
-/// <param name="Id">Its id in the configuration.</param>
+/// <param name="Id">Its id.</param>
 /// <param name="Address">Its client address; null when the listing server is too old to report addresses.</param>
 internal sealed record ClusterMember(int Id, ServerAddress? Address)
 {
+    public RosterRole Role { get; init; } = RosterRole.Voter;
+
+    /// <summary>Whether a membership change is adding or removing the server, which is then not expected to serve.</summary>
+    public bool IsInTransition => Role is RosterRole.Learner or RosterRole.Leaving;
+
+    /// <summary>The role for a table; null for a voter, whose role needs no mention.</summary>
+    public string? RoleLabel => Role == RosterRole.Voter ? null : Role.ToName().Replace('_', ' ');
+
     public string ShortName => Address?.ToString() ?? $"server {Id}";
 
     public override string ToString() => Address is null ? ShortName : $"{Address} (server {Id})";

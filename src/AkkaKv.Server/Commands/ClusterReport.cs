@@ -14,6 +14,12 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// <summary>The sick servers in the order of their ids, whether or not they answered.</summary>
     public ImmutableArray<SickServer> Sick { get; init; } = [];
 
+    /// <summary>The members, as the best informed server lists them; empty if no server answered.</summary>
+    public ImmutableArray<ClusterMember> Members { get; init; } = [];
+
+    /// <summary>The named addresses that no member has, because the cluster's servers have changed. They are not in the report.</summary>
+    public ImmutableArray<ServerAddress> Obsolete { get; init; } = [];
+
     /// <summary>A remark on a leader that is a standby; null if the leader is not one.</summary>
     public Finding? StandbyLeader => !Servers.Any(static server => server.IsReady && server.Text("leader_standby") == "1") ? null : new(
         Severity.Warning, "The leader is a standby: it does not run on the cluster singleton's server",
@@ -40,9 +46,11 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
             return new ClusterReport([.. servers], []);
 
         // Of the default addresses, `serve` without arguments uses only the first.
-        var addresses = named.Select(static server => new ServerAddress(server.Host, server.Port));
-        if (witness.Members.Count() == 1 && addresses.SequenceEqual(ServerAddress.Local))
+        if (witness.Members.Count() == 1 && ServerAddress.IsLocal(named))
             servers.RemoveAll(static report => report.Problem is not null);
+
+        var obsolete = witness.HasRosterChanged ? servers.FindAll(report => IsObsolete(report, witness)) : [];
+        servers.RemoveAll(obsolete.Contains);
 
         var unnamed = UnnamedMembers(witness, servers);
         var probes = await query([.. unnamed.Select(static member => member.Address).OfType<ServerAddress>()]).ConfigureAwait(false);
@@ -71,8 +79,23 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
         var judged = unreached.Select(
             server => new UnreachedServer(server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)));
-        return new ClusterReport([.. servers], [.. judged]) { Sick = [.. FindSick(servers, witness)] };
+        return new ClusterReport([.. servers], [.. judged])
+        {
+            Sick = [.. FindSick(servers, witness)],
+            Members = [.. witness.Members],
+            Obsolete = [.. obsolete.Select(static report => report.Server)],
+        };
     }
+
+    /// <summary>Returns the member that a report is from, or that has the address at which no server answered; null if unknown.</summary>
+    public ClusterMember? MemberOf(ServerReport report) => Members.FirstOrDefault(member => IsOf(report, member));
+
+    private static bool IsOf(ServerReport report, ClusterMember member) =>
+        report.Problem is null ? report.Id == member.Id : report.Server == member.Address;
+
+    /// <summary>An unresponsive address may also be an alias of a member, which is then queried as an unnamed one.</summary>
+    private static bool IsObsolete(ServerReport report, ServerReport witness) =>
+        report != witness && witness.IsReady && !report.IsReady && !witness.Members.Any(member => IsOf(report, member));
 
     /// <summary>A server's diagnosis of itself takes precedence: only the server knows that one of its threads is stuck.</summary>
     private static IEnumerable<SickServer> FindSick(List<ServerReport> reports, ServerReport witness) => reports
@@ -82,7 +105,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     private static ServerReport? FindBestInformed(List<ServerReport> reports) => reports
         .Where(static report => report.Problem is null)
-        .MaxBy(static report => (report.IsReady, report.Members.Count(static member => member.Address is not null)));
+        .MaxBy(static report =>
+            (report.IsReady, report.Number("roster_version"), report.Members.Count(static member => member.Address is not null)));
 
     private static List<ClusterMember> UnnamedMembers(ServerReport witness, List<ServerReport> named)
     {

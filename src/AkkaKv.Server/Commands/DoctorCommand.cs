@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
+using AkkaKv.Server.Commands.Members;
 
 namespace AkkaKv.Server.Commands;
 
@@ -36,6 +37,7 @@ internal static class DoctorCommand
         var configuration = ConfigurationChecks.Run(config);
         var options = configuration.Options;
         Print(configuration.Findings);
+        var named = servers;
         if (options is not null)
         {
             Print(CheckCertificate(options.Tls.CertificateFile));
@@ -45,6 +47,10 @@ internal static class DoctorCommand
 
         // An invalid configuration provides no server addresses.
         var cluster = configuration.IsInvalid ? new([], []) : await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
+
+        // The configuration lists the first servers of a cluster, and all of them may have been replaced since.
+        if (options is not null && cluster.Members.IsEmpty && !ServerAddress.IsLocal(named))
+            cluster = await ClusterReport.CollectAsync(named).ConfigureAwait(false);
         Print(CheckCluster(cluster));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
@@ -58,13 +64,15 @@ internal static class DoctorCommand
 
     /// <summary>
     /// Checks the servers that answered, then those that only the leader can report on. A server that neither this machine nor the leader
-    /// reaches gets one finding.
+    /// reaches gets one finding, and so does one that is joining or leaving.
     /// </summary>
-    public static IEnumerable<Finding> CheckCluster(ClusterReport cluster) => CheckServers(cluster.Servers, cluster.Sick)
-        .Concat(cluster.Unreached.Select(CheckUnreached))
+    public static IEnumerable<Finding> CheckCluster(ClusterReport cluster) =>
+        CheckServers([.. cluster.Servers.Where(report => report.IsReady || cluster.MemberOf(report)?.IsInTransition != true)], cluster.Sick)
+        .Concat(cluster.Unreached.Where(static server => !server.Member.IsInTransition).Select(CheckUnreached))
         .Concat(cluster.Sick
-            .Where(sick => !sick.Is(PeerCondition.Unreachable) && !cluster.Servers.Any(report => report.Id == sick.Member.Id))
-            .Select(static sick => sick.Finding))
+            .Where(static sick => !sick.Is(PeerCondition.Unreachable) && !sick.Member.IsInTransition)
+            .Where(sick => !cluster.Servers.Any(report => report.Id == sick.Member.Id)).Select(static sick => sick.Finding))
+        .Concat(MemberChecks.Run(cluster))
         .Append(cluster.StandbyLeader).OfType<Finding>();
 
     /// <summary>Checks each server's INFO report, and compares the servers' versions.</summary>

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Cli;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Server.Commands;
 
@@ -20,10 +21,15 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
     /// <returns>0 if all servers were restarted and are serving, otherwise 1.</returns>
     public async Task<int> RunAsync()
     {
-        var clusterSize = 0;
+        var (clusterSize, restarted) = (0, 0);
         for (var remaining = servers.ToList(); remaining.Count > 0;)
         {
             var cluster = await WaitAsync(() => ClusterReport.CollectAsync(servers), ListUnavailable).ConfigureAwait(false);
+            foreach (var obsolete in (cluster?.Obsolete ?? []).Where(remaining.Remove))
+                output.WriteLine($"Skipping {obsolete}, which is not the address of a member.");
+            if (remaining.Count == 0)
+                break;
+
             var next = cluster?.Servers.Where(report => remaining.Contains(report.Server))
                 .MinBy(static report => report.Text("state") == "leader");
             var problem = next is null
@@ -36,11 +42,11 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
             }
 
             remaining.Remove(next!.Server);
-            clusterSize = cluster!.Count;
+            (clusterSize, restarted) = (cluster!.Count, restarted + 1);
         }
 
-        output.WriteLine(servers.Length < clusterSize
-            ? $"Restarted {servers.Length} of {clusterSize} servers; --servers does not name the others."
+        output.WriteLine(restarted < clusterSize
+            ? $"Restarted {restarted} of {clusterSize} servers; --servers does not name the others."
             : "All servers were restarted.");
         return ExitCode.Success;
     }
@@ -116,11 +122,17 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         }
     }
 
-    /// <summary>Names the servers, named on the command line or not, that do not serve or that the leader does not reach.</summary>
-    private static string[] ListUnavailable(ClusterReport cluster) =>
+    /// <summary>
+    /// Names the servers that do not serve or that the leader does not reach. Of those that the command line does not name, a read replica
+    /// does not matter, because no majority depends on it.
+    /// </summary>
+    private string[] ListUnavailable(ClusterReport cluster) =>
     [
-        .. cluster.Servers.Where(report => !report.IsReady || IsCutOff(report, cluster)).Select(static report => $"{report.Server}"),
-        .. cluster.Unreached.Where(static server => !server.IsServing).Select(static server => $"{server.Member}"),
+        .. cluster.Servers.Where(report => !report.IsReady || IsCutOff(report, cluster))
+            .Where(report => servers.Contains(report.Server) || cluster.MemberOf(report)?.Role != RosterRole.ReadReplica)
+            .Select(static report => $"{report.Server}"),
+        .. cluster.Unreached.Where(static server => !server.IsServing && server.Member.Role != RosterRole.ReadReplica)
+            .Select(static server => $"{server.Member}"),
     ];
 
     private static bool IsCutOff(ServerReport server, ClusterReport cluster) =>

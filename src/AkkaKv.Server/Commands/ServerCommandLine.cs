@@ -2,6 +2,7 @@ using System.CommandLine;
 using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
+using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 using AkkaKv.Verification.Load;
@@ -70,7 +71,7 @@ internal static class ServerCommandLine
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
         CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
-        CreateDoctor(), CreateVerify(), CreateBench(),
+        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(),
     };
 
     private static Command CreateCluster()
@@ -231,7 +232,7 @@ internal static class ServerCommandLine
 
     private static Command CreateDoctor()
     {
-        var (servers, config) = (new ServersOption(), Config("A configuration file to check. Its servers replace --servers."));
+        var (servers, config) = (new ServersOption(), Config("A configuration file to check. Its servers are tried before --servers."));
         var data = Data("The data directory whose disk is checked. Default: the working directory.");
         var command = new Command("doctor", "Checks the servers, this machine and a configuration, and suggests fixes.")
         {

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Server.Commands;
@@ -18,17 +19,18 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>The servers' data differs, and no majority agrees.</summary>
     public bool IsChecksumDisputed => Text("checksum_disputed") == "1";
 
-    /// <summary>The server's id in the configuration; null when it did not answer.</summary>
+    /// <summary>The cluster's servers are no longer those with which it was configured.</summary>
+    public bool HasRosterChanged => Number("roster_version") > 0;
+
+    /// <summary>The server's id; null when it did not answer.</summary>
     public int? Id => int.TryParse(Text("server"), CultureInfo.InvariantCulture, out var id) ? id : null;
 
     /// <summary>All servers of its cluster. Older releases list only the peers of a leader, and without addresses.</summary>
-    public IEnumerable<ClusterMember> Members =>
-        IdsAfter("member").Union(IdsAfter("peer")).Order().Select(id => new ClusterMember(id, AddressOf(id)));
+    public IEnumerable<ClusterMember> Members => IdsAfter("member").Union(IdsAfter("peer")).Order().Select(MemberOf);
 
     /// <summary>The sick servers that this server knows of, itself included. Older releases report none.</summary>
     public IEnumerable<SickServer> SickServers => IdsAfter("problem").Select(id => new SickServer(
-        new ClusterMember(id, AddressOf(id)),
-        new ServerProblem(id, Text($"problem{id}"), Text($"problem{id}_cause"), Text($"problem{id}_advice"))));
+        MemberOf(id), new ServerProblem(id, Text($"problem{id}"), Text($"problem{id}_cause"), Text($"problem{id}_advice"))));
 
     /// <summary>How far the server's clock is ahead of this machine's; null if the server does not report its time.</summary>
     public TimeSpan? ClockAhead { get; init; }
@@ -96,6 +98,12 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
                 yield return id;
         }
     }
+
+    /// <summary>Older releases have only voters, and report no roles.</summary>
+    private ClusterMember MemberOf(int id) => new(id, AddressOf(id))
+    {
+        Role = Enum.GetValues<RosterRole>().FirstOrDefault(role => role.ToName() == Text($"member{id}_role"), RosterRole.Voter),
+    };
 
     /// <summary>The member is reached with the same TLS settings and credentials as this server.</summary>
     private ServerAddress? AddressOf(int id) => ServerAddress.TryParseList(Text($"member{id}"), out var listed)

@@ -12,9 +12,10 @@ internal sealed record SickServer(ClusterMember Member, ServerProblem Problem)
     /// <summary>True for a problem that a server observes by itself. For the others it only repeats the leader's last report.</summary>
     public bool IsLocal => Problem.Condition == Diagnosis.Stuck || Is(PeerCondition.DiskStalled) || Is(PeerCondition.DiskFull);
 
-    /// <summary>A slow server still serves reads and writes, so it is only a warning.</summary>
-    public Finding Finding =>
-        new(Is(PeerCondition.Slow) ? Severity.Warning : Severity.Problem, $"{Member}: {Problem.Cause}", Problem.Advice);
+    /// <summary>A slow server still serves, and one that joins or leaves is not expected to, so these are only warnings.</summary>
+    public Finding Finding => new(
+        Is(PeerCondition.Slow) || Member.IsInTransition ? Severity.Warning : Severity.Problem,
+        $"{Member}: {Problem.Cause}", Problem.Advice);
 
     public bool Is(PeerCondition condition) => Problem.Condition == condition.ToName();
 }

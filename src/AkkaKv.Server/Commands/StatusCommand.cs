@@ -26,12 +26,13 @@ internal static class StatusCommand
         string[][] rows =
         [
             Headers,
-            .. cluster.Servers.Select(report => FormatRow(report, index, cluster.Sick.FirstOrDefault(s => s.Member.Id == report.Id))),
-            .. cluster.Unreached.Select(static server => (string[])[server.Member.ShortName, server.Summary]),
+            .. cluster.Servers.Select(report => FormatRow(report, index, cluster)),
+            .. cluster.Unreached.Select(FormatRow),
         ];
         var notes = cluster.Servers.Where(report => report.Problem is not null)
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
+            .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
             .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>()
                 .Select(static finding => $"{finding.Message}.\n  {finding.Advice}\n"));
         if (cluster.IsChecksumDisputed)
@@ -40,13 +41,17 @@ internal static class StatusCommand
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} servers serve reads and writes.\n";
     }
 
-    private static string[] FormatRow(ServerReport report, long index, SickServer? sick)
-    {
-        if (report.Problem is not null)
-            return [report.Server.ToString(), "unreachable"];
+    private static string[] FormatRow(UnreachedServer server) => [server.Member.ShortName, Join(server.Member.RoleLabel, server.Summary)];
 
+    private static string[] FormatRow(ServerReport report, long index, ClusterReport cluster)
+    {
+        var label = cluster.MemberOf(report)?.RoleLabel;
+        if (report.Problem is not null)
+            return [report.Server.ToString(), Join(label, "unreachable")];
+
+        var sick = cluster.Sick.FirstOrDefault(server => server.Member.Id == report.Id);
         var condition = report.IsDiverged ? "diverged" : sick?.Summary ?? (report.IsReady ? null : "not ready");
-        var role = report.Text("state") + (condition is null ? "" : $", {condition}");
+        var role = Join(label is null || report.Text("state") == "leader" ? report.Text("state") : null, label, condition);
         return
         [
             report.Server.ToString(), role, report.Text("epoch").Split('.')[0].TrimStart('e'), FormatCount(report.Number("commit_index")),
@@ -57,6 +62,8 @@ internal static class StatusCommand
             FormatCount(report.Number("connected_clients")), report.Text("akkakv_version"), FormatClock(report),
         ];
     }
+
+    private static string Join(params string?[] parts) => string.Join(", ", parts.OfType<string>());
 
     private static string FormatClock(ServerReport report) => report.ClockAhead is { } ahead
         ? string.Create(CultureInfo.InvariantCulture, $"{ahead.TotalSeconds:+0.000;-0.000;0.000} s")

@@ -7,9 +7,9 @@ internal static class SubcommandArguments
 {
     /// <summary>The names are case-sensitive, because some are also server commands.</summary>
     private static readonly string[] Subcommands =
-        ["cluster", "serve", "status", "restart", "backup", "restore", "import", "export", "doctor", "verify", "bench"];
+        ["cluster", "serve", "status", "member", "restart", "backup", "restore", "import", "export", "doctor", "verify", "bench"];
 
-    private static readonly string[] ServerCommands = ["cluster", "restore"];
+    private static readonly string[] ServerCommands = ["cluster", "restore", "member"];
 
     /// <summary>These imply <c>serve</c>, for compatibility with releases that had no subcommands.</summary>
     private static readonly string[] ServeOptions = ["--config", "--server", "--data", "--discard-damaged"];
@@ -34,7 +34,8 @@ internal static class SubcommandArguments
             return impliesServe ? ["serve", .. args] : null;
 
         // `akkakv -p 7001 cluster info` is a server command, as it is for redis-cli.
-        string[] arranged = [args[index], .. WithServersOption(args[..index]), .. args[(index + 1)..]];
+        var end = Math.Min(args.Length, index + (args[index] == "member" ? 2 : 1));
+        string[] arranged = [.. args[index..end], .. WithServersOption(args[..index]), .. args[end..]];
         return index == 0 || impliesServe || !ServerCommands.Contains(args[index]) || ServerCommandLine.IsValid(arranged) ? arranged : null;
     }
 

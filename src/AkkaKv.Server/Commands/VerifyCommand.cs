@@ -23,13 +23,9 @@ internal static class VerifyCommand
                 throw new IOException(error);
         }
 
-        var targets = servers.Select((server, i) => new ClientEndpoint(i + 1, server.Host, server.Port)
-        {
-            AuthCommand = server.Credentials?.ToAuthCommand(),
-            StartTls = server.Tls is { } tls ? tls.AuthenticateAsync : null,
-        }).ToList();
+        servers = await FollowRosterAsync(servers).ConfigureAwait(false);
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
-        await using var workload = new RegisterWorkload(targets, name, clients, Environment.ProcessId);
+        await using var workload = new RegisterWorkload(ToTargets(servers), name, clients, Environment.ProcessId);
         var started = Stopwatch.GetTimestamp();
         output.WriteLine(
             $"Running {clients} clients on a few shared keys for {duration.TotalSeconds:0} s. The keys are deleted afterwards.");
@@ -40,7 +36,8 @@ internal static class VerifyCommand
         output.WriteLine(
             $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
-        var violations = await HistoryCheck.CheckAsync(targets, workload, isOnlyWriter: false).ConfigureAwait(false);
+        servers = await FollowRosterAsync(servers).ConfigureAwait(false);
+        var violations = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
         DeleteKeys(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
         foreach (var violation in violations)
             output.WriteLine(violation);
@@ -49,6 +46,29 @@ internal static class VerifyCommand
             : "NOT linearizable, or the check was incomplete: see above.");
         return violations.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
+
+    /// <summary>Once the cluster's servers have changed, drops the former members and adds the other members that serve.</summary>
+    private static async Task<ImmutableArray<ServerAddress>> FollowRosterAsync(ImmutableArray<ServerAddress> named)
+    {
+        var cluster = await ClusterReport.CollectAsync(named).ConfigureAwait(false);
+        if (!cluster.Servers.Any(static report => report.HasRosterChanged))
+            return named;
+        return
+        [
+            .. cluster.Servers
+                .Where(report => report.IsReady || (named.Contains(report.Server) && cluster.MemberOf(report)?.IsInTransition != true))
+                .Select(static report => report.Server),
+        ];
+    }
+
+    private static List<ClientEndpoint> ToTargets(ImmutableArray<ServerAddress> servers) =>
+    [
+        .. servers.Select((server, i) => new ClientEndpoint(i + 1, server.Host, server.Port)
+        {
+            AuthCommand = server.Credentials?.ToAuthCommand(),
+            StartTls = server.Tls is { } tls ? tls.AuthenticateAsync : null,
+        }),
+    ];
 
     private static void DeleteKeys(ImmutableArray<ServerAddress> servers, string[] keys)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
 
@@ -42,12 +43,13 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
 
     private async Task<string> QueryAllAsync(string authorization)
     {
-        var servers = await Task.WhenAll(store.Options.Servers.Select(server => QueryAsync(server, authorization))).ConfigureAwait(false);
+        var servers = await Task.WhenAll(store.Servers.Members.Select(member => QueryAsync(member, authorization))).ConfigureAwait(false);
         return new JsonObject { ["self"] = store.Options.ServerId, ["servers"] = new JsonArray(servers) }.ToJsonString();
     }
 
-    private async Task<JsonNode> QueryAsync(ServerEndpoint server, string authorization)
+    private async Task<JsonNode> QueryAsync(ListedServer member, string authorization)
     {
+        var server = member.Endpoint;
         JsonNode status;
         try
         {
@@ -65,12 +67,15 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
         }
 
         status["address"] = server.FormatAddress(server.ClientPort);
+        status["role"] = member.Role.ToName();
         status["page"] = server.HttpPort == 0 ? null : $"http://{server.HttpAddress}/";
         return status;
     }
 
     private async Task<JsonNode> FetchAsync(ServerEndpoint server, string authorization)
     {
+        if (server.HttpPort == 0)
+            throw new HttpRequestException("it has no HTTP port");
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{server.HttpAddress}/status");
         if (authorization.Length > 0)
             request.Headers.TryAddWithoutValidation("Authorization", authorization);

@@ -83,7 +83,7 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
     /// Prevents DNS rebinding: a foreign page can point its own host name at this server and read the replies, but not an IP address.
     /// </summary>
     private bool IsKnownHost(string host) => IPAddress.TryParse(host.Trim('[', ']'), out _) || host == "localhost"
-        || store.Options.Servers.Any(server => server.Host == host);
+        || store.Servers.Endpoints.Any(server => server.Host == host);
 
     private static bool IsReadOnly(string[] command) => command.Length > 0 && OperationTable.All.Any(operation =>
         operation.Is(CommandFlags.ReadOnly) && !operation.Is(CommandFlags.Blocking | CommandFlags.Internal)

@@ -21,7 +21,7 @@ internal static class PrometheusWriter
             WriteMetric(text, metric.PrometheusName, metric.IsCounter, metric.Help, metric.Read(statistics));
         WriteMetric(text, "akkakv_server_id", false, "This server's id, as in the label peer.", store.Options.ServerId);
         foreach (var metric in PeerMetric.All)
-            WritePeerMetric(text, metric, metric.ReadAll(statistics.Status, peer => store.Options.Servers[peer.Slot].Id));
+            WritePeerMetric(text, metric, metric.ReadAll(statistics.Status, store.Servers.IdOf));
         WriteHistograms(
             text, "akkakv_command_seconds", "Latency of commands that read or write data.", "kind",
             ("read", statistics.Gateway.Times(ofWrites: false)), ("write", statistics.Gateway.Times(ofWrites: true)));

@@ -14,7 +14,7 @@ internal static class ServerStatus
     {
         var (options, statistics) = (store.Options, store.ReadStatistics());
         var status = statistics.Status;
-        var problems = Diagnosis.Of(status, Liveness.LongestStall(store.View, store.Gateway), peer => options.Servers[peer.Slot].Id);
+        var problems = Diagnosis.Of(status, Liveness.LongestStall(store.View, store.Gateway), store.Servers.IdOf);
         using var process = Process.GetCurrentProcess();
         return new JsonObject
         {
@@ -24,7 +24,7 @@ internal static class ServerStatus
             ["time"] = store.View.UnixMicroseconds / 1000,
             ["ready"] = status.Ready,
             ["state"] = status.Role.ToString().ToLowerInvariant(),
-            ["leader"] = status.Leader is { } leader ? options.Servers[leader.Slot].Id : null,
+            ["leader"] = status.Leader is { } leader ? store.Servers.IdOf(leader) : null,
             ["leaderStandby"] = status.IsLeaderStandby,
             ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,

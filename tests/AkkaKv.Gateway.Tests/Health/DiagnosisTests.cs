@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Gateway.Tests.Health;
@@ -41,6 +42,19 @@ public sealed class DiagnosisTests : IDisposable
         Assert.Matches("^[a-z][^:=]+[^.]$", info["problem20_cause"]);
         Assert.Matches(@"^[A-Z][^:=]+\.$", info["problem20_advice"]);
         Assert.Equal(condition == PeerCondition.Unreachable, info["problem20_cause"].StartsWith("no other", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Learner_that_has_not_started_gets_its_own_advice_and_a_dismissed_server_is_not_sick()
+    {
+        SetPeer(PeerCondition.Unreachable);
+        _fixture.Replica.Roster = new MembershipChange(0, [new(10, "", true), new(20, "", true)]).Begin(Roster.Configured([(10, "")]));
+        var info = ReadInfo();
+        Assert.Equal(("1", "voter", "learner"), (info["roster_version"], info["member10_role"], info["member20_role"]));
+        Assert.Contains("serve --join", info["problem20_advice"], StringComparison.Ordinal);
+
+        _fixture.Replica.Roster = new MembershipChange(1, [new(10, "", true)]).Begin(_fixture.Replica.Roster);
+        Assert.DoesNotContain("problem20", ReadInfo().Keys);
     }
 
     [Fact]

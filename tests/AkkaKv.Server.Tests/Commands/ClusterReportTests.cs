@@ -145,6 +145,50 @@ public sealed class ClusterReportTests
         Assert.Empty((await CollectAsync("a")).Sick);
     }
 
+    [Fact]
+    public async Task Address_of_a_removed_server_does_not_stand_in_for_its_successor()
+    {
+        foreach (var (id, host) in new[] { (1, "a"), (2, "b"), (3, "c") })
+            SetReplies(host, Info(id) + "roster_version:4");
+
+        var cluster = await CollectAsync("removed", "a", "b");
+
+        Assert.Matches("(?s)c:1 .*removed:1 is not the address of a member.*All servers serve", StatusCommand.Format(cluster));
+        Assert.All(DoctorCommand.CheckCluster(cluster), finding => Assert.Equal(Severity.Good, finding.Severity));
+    }
+
+    [Fact]
+    public async Task Read_replica_without_a_lease_is_healthy_and_an_even_number_of_voters_is_a_warning()
+    {
+        const string roles = "roster_version:1\nmember3_role:read_replica\nstate:follower\nlease:0\n";
+        foreach (var (id, host) in new[] { (1, "a"), (2, "b"), (3, "c") })
+            SetReplies(host, Info(id) + roles);
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Matches("(?s)c:1 +read replica .*All servers serve", StatusCommand.Format(cluster));
+        Assert.Equal(
+            "2 voters tolerate no more failures than 1",
+            Assert.Single(DoctorCommand.CheckCluster(cluster), finding => finding.Severity != Severity.Good).Message);
+    }
+
+    [Theory]
+    [InlineData("learner", "c:1 (server 3): cause of unreachable")]
+    [InlineData("leaving", "c:1 (server 3) is leaving the cluster")]
+    public async Task Server_that_is_down_while_it_joins_or_leaves_is_one_warning(string role, string message)
+    {
+        var info = $"roster_version:1\nmember3_role:{role}\n{Problem(3, "unreachable")}";
+        SetReplies("a", Info(1, "match=0,reachable=0") + info);
+        SetReplies("b", Info(2, "match=0,reachable=0") + info);
+
+        foreach (var cluster in new[] { await CollectAsync("a"), await CollectAsync("a", "c") })
+        {
+            Assert.Matches($"c:1 +{role}, unreachable", StatusCommand.Format(cluster));
+            var finding = Assert.Single(DoctorCommand.CheckCluster(cluster), found => found.Message.StartsWith('c'));
+            Assert.Equal((Severity.Warning, message), (finding.Severity, finding.Message));
+        }
+    }
+
     private static string Problem(int id, string condition) =>
         $"problem{id}:{condition}\nproblem{id}_cause:cause of {condition}\nproblem{id}_advice:Advice.\n";
 

@@ -17,6 +17,10 @@ public sealed class ServerCommandLineTests
     [InlineData("cluster", "--discard-damaged")]
     [InlineData("cluster", "--data")]
     [InlineData("backup")]
+    [InlineData("member")]
+    [InlineData("member", "remove", "256", "--servers", "127.0.0.1:1")]
+    [InlineData("member", "add", "4", "--host", "kv4", "--client-port", "6379", "--servers", "127.0.0.1:1")]
+    [InlineData("member", "replace", "1", "4", "--host", "a b", "--cluster-port", "1", "--client-port", "2", "--servers", "127.0.0.1:1")]
     [InlineData("status", "--servers", "here")]
     public async Task Invalid_arguments_exit_with_2(params string[] args) =>
         Assert.Equal(ExitCode.BadConfiguration, await ServerCommandLine.RunAsync(SubcommandArguments.Arrange(args)!));
@@ -38,6 +42,8 @@ public sealed class ServerCommandLineTests
     [InlineData("--data status --config a.conf", "serve --data status --config a.conf")]
     [InlineData("--config=a.conf", "serve --config=a.conf")]
     [InlineData("-s a:1 restore key 0 payload", null)]
+    [InlineData("-p 2 member remove 3", "member remove --servers 127.0.0.1:2 3")]
+    [InlineData("-p 2 member roster", null)]
     [InlineData("-x restore key", null)]
     [InlineData("-p 1 cluster info", null)]
     [InlineData("-p 1 GET status", null)]

@@ -27,6 +27,8 @@ public sealed class SubcommandLoginTests : IDisposable
         string[] uri = ["-u", $"redis://ops:{Uri.EscapeDataString(Password)}@{address}"];
 
         await ExpectAsync(ExitCode.RuntimeFailure, "NOAUTH", ["verify", "--servers", $"{address}"]);
+        await ExpectAsync(ExitCode.RuntimeFailure, "NOAUTH", ["member", "remove", "2", "--servers", $"{address}"]);
+        await ExpectAsync(ExitCode.Success, "voter, leader", ["member", "list", .. named]);
         await ExpectAsync(ExitCode.BadConfiguration, "WRONGPASS", ["status", .. uri, "-a", "wrong-secret"]);
         await ExpectAsync(ExitCode.Success, "leader", ["status", "--servers", $"{address}", "--user", "ops"], passwordVariable: Password);
         await ExpectAsync(ExitCode.Success, "read back", ["backup", _folder.At("backup"), .. named], passwordVariable: "overridden");

@@ -29,6 +29,9 @@ internal sealed class ConnectionCommand : CommandSpec
         .. NotForScripts.Split(' ').Select(static name => new ConnectionCommand("server", name, CommandFlags.NoScript, ThrowNotAllowed)),
     ];
 
+    /// <summary>Below feature level 4, scripts do not know this command.</summary>
+    private static readonly ConnectionCommand Member = new("server", "member", CommandFlags.NoScript, ThrowNotAllowed);
+
     private readonly Handler _run;
 
     private ConnectionCommand(string group, string line, CommandFlags flags, Handler run)
@@ -37,11 +40,11 @@ internal sealed class ConnectionCommand : CommandSpec
     private delegate void Handler(RequestArguments arguments, ScriptContext context, ReplyWriter reply);
 
     /// <summary>Returns the command that a request names, or null.</summary>
-    public static ConnectionCommand? Find(RequestArguments arguments)
+    public static ConnectionCommand? Find(RequestArguments arguments, int level)
     {
         foreach (var command in All)
             if (Ascii.EqualsIgnoreCase(arguments[0], command.Name)) return command;
-        return null;
+        return level >= FeatureLevel.V4 && arguments.Is(0, "MEMBER"u8) ? Member : null;
     }
 
     /// <summary>Returns the error for an invalid request with a valid arity; otherwise null.</summary>

@@ -128,7 +128,9 @@ internal sealed class ScriptCalls
 
     /// <summary>Finds a command. One above the cluster's feature level is unknown on every server (rule R22).</summary>
     private CommandSpec? Find(RequestArguments arguments) =>
-        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.Level ? operation : ConnectionCommand.Find(arguments);
+        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.Level
+            ? operation
+            : ConnectionCommand.Find(arguments, Context.Level);
 
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {

@@ -26,14 +26,11 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
     /// <summary>The longest address. With it, a barrier still fits into the space that a full log reserves.</summary>
     public const int AddressBytesMax = 700;
 
-    /// <summary>Returns why the change cannot be made now; null if it can.</summary>
-    /// <param name="roster">The committed roster.</param>
-    /// <param name="working">The members that respond and whose disks work.</param>
-    /// <param name="slots">See <see cref="ReplicationSettings.Slots"/>.</param>
-    public string? FindProblem(Roster roster, ReplicaSet working, int slots = Limits.ReplicasMax)
+    /// <summary>Returns why no cluster can have these members; null if one can.</summary>
+    public string? FindInvalidList()
     {
-        var voters = Members.Where(static desired => desired.IsVoter).ToList();
-        if (voters.Count is 0 or > VotersMax) return $"a cluster needs 1 to {VotersMax} voters, but the change leaves {voters.Count}";
+        var voters = Members.Count(static desired => desired.IsVoter);
+        if (voters is 0 or > VotersMax) return $"a cluster needs 1 to {VotersMax} voters, but the change leaves {voters}";
         if (Members.Length > MembersMax) return $"a cluster has at most {MembersMax} servers, but the change leaves {Members.Length}";
         foreach (var desired in Members)
         {
@@ -43,6 +40,17 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
                 return $"the address of server {desired.Id} is longer than {AddressBytesMax} bytes";
         }
 
+        return null;
+    }
+
+    /// <summary>Returns why the change cannot be made now; null if it can.</summary>
+    /// <param name="roster">The committed roster.</param>
+    /// <param name="working">The members that respond and whose disks work.</param>
+    /// <param name="slots">See <see cref="ReplicationSettings.Slots"/>.</param>
+    public string? FindProblem(Roster roster, ReplicaSet working, int slots = Limits.ReplicasMax)
+    {
+        var voters = Members.Where(static desired => desired.IsVoter).ToList();
+        if (FindInvalidList() is { } invalid) return invalid;
         if (Version != roster.Version) return $"the roster has changed: its version is {roster.Version}, not {Version}";
         if (roster.IsJoint || !roster.Dismissed.IsEmpty) return "the previous change is not complete yet";
 

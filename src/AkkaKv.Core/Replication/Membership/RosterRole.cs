@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
-/// <summary>What a member of a <see cref="Roster"/> does.</summary>
-internal enum RosterRole
+/// <summary>What a member of the cluster does.</summary>
+public enum RosterRole
 {
     /// <summary>The member counts towards majorities, and may lead.</summary>
     Voter = 1,

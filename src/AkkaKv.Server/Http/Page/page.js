@@ -2,6 +2,7 @@
 'use strict';
 
 const POINTS = 120;
+const COLORS = 7;
 const find = id => document.getElementById(id);
 const count = number => Math.round(number).toLocaleString('en');
 const clock = time => new Date(time).toLocaleTimeString('en-GB');
@@ -93,13 +94,15 @@ const describeCondition = problem => [problem.condition.replace('_', ' '), probl
 
 // Returns the text and the class of a server's cell in the Role column.
 function describeRole(server) {
-  const withRole = ([text, className]) => [server.problem ? text : `${server.state}, ${text}`, className];
+  const states = server.role === 'voter' || server.state === 'leader' ? [server.state] : [];
+  const role = [...states, server.role === 'voter' ? null : server.role.replace('_', ' ')].filter(Boolean).join(', ');
+  const withRole = ([text, className]) => [role ? `${role}, ${text}` : text, className];
   if (server.divergence && server.divergence !== 'none') return withRole(['diverged', 'bad']);
   if (server.checksumDisputed) return withRole(['data disputed', 'bad']);
   if (server.diagnosis) return withRole(describeCondition(server.diagnosis));
-  if (server.problem) return server.isThere ? ['up, status unavailable', 'muted'] : ['unreachable', 'bad'];
+  if (server.problem) return withRole(server.isThere ? ['up, status unavailable', 'muted'] : ['unreachable', 'bad']);
   if (!server.ready) return withRole(['not ready', 'bad']);
-  return server.refusesGrowth ? withRole(['full', 'warn']) : [server.state, 'good'];
+  return server.refusesGrowth ? withRole(['full', 'warn']) : [role, 'good'];
 }
 
 function showProblems(servers) {
@@ -117,7 +120,7 @@ function showServers(servers, self) {
   const highestCommit = Math.max(0, ...servers.map(server => server.commit ?? 0));
   const body = servers.map((server, i) => {
     const name = make('td');
-    name.append(make('span', '', `mark series-${i}`), link(server, server.id === self));
+    name.append(make('span', '', `mark series-${i % COLORS}`), link(server, server.id === self));
     const cells = [name, make('td', ...describeRole(server))];
     if (server.problem) {
       const reason = make('td', server.problem, 'muted');
@@ -189,10 +192,10 @@ function chart(title, unit, series, now, names = []) {
   svg.setAttribute('viewBox', `0 0 ${POINTS - 1} 40`);
   svg.setAttribute('preserveAspectRatio', 'none');
   series.forEach((_, i) => {
-    const points = history.map((values, x) => [x + POINTS - history.length, values[i]]).filter(([, y]) => y !== null);
+    const points = history.map((values, x) => [x + POINTS - history.length, values[i] ?? null]).filter(([, y]) => y !== null);
     const line = document.createElementNS('http://www.w3.org/2000/svg', 'polyline');
     line.setAttribute('points', points.map(([x, y]) => `${x},${(39 - 37 * y / (top || 1)).toFixed(2)}`).join(' '));
-    line.setAttribute('class', `series-${i}`);
+    line.setAttribute('class', `series-${i % COLORS}`);
     svg.append(line);
   });
   const figure = make('figure');

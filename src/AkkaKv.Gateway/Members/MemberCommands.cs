@@ -1,0 +1,53 @@
+using Akka.Actor;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Members;
+
+/// <summary>
+/// The MEMBER subcommands. MEMBER CHANGE only passes a request on to the leader, and the request may be lost, so a client repeats it until
+/// MEMBER LIST shows another version. A refusal that depends on the state of the cluster has the prefix TRYAGAIN.
+/// </summary>
+internal static class MemberCommands
+{
+    private const CommandFlags Flags = CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti;
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List),
+        ReplicaVerdict.Declare(
+            "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
+            Request, "TRYAGAIN the replica is busy; the request may still reach the leader"),
+    ];
+
+    private static void List(CommandContext context, RequestArguments arguments)
+    {
+        if (ReadListing(context.Gateway) is { } listing)
+            listing.Write(context.Replies);
+        else
+            context.Replies.Error(StatusErrors.For(ReplyStatus.Loading));
+    }
+
+    private static void Request(GatewayContext gateway, RequestArguments arguments, Action<string?> done)
+    {
+        if (MemberChangeSyntax.Parse(arguments, out var invalid) is not { } change)
+            done($"ERR {invalid}");
+        else if (ReadListing(gateway) is not { } listing)
+            done(StatusErrors.For(ReplyStatus.Loading));
+        else if (listing.Version != change.Version)
+            done($"TRYAGAIN the roster's version at this server is {listing.Version}, not {change.Version}");
+        else if (gateway.Settings.FindAddressProblem(listing, change) is { } problem)
+            done($"ERR {problem}");
+        else
+            gateway.KeyValue.Tell(new ChangeMembers(change, OnVerdict), ActorRefs.NoSender);
+
+        void OnVerdict(string? refusal) => done(refusal is null ? null : $"TRYAGAIN {refusal}");
+    }
+
+    private static MemberListing? ReadListing(GatewayContext gateway) =>
+        gateway.View.Status is { Roster: { } roster } status ? MemberListing.Of(roster, status) : null;
+}

@@ -1,0 +1,134 @@
+using System.Collections.Immutable;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Health;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Members;
+
+/// <summary>One server in a <see cref="MemberListing"/>.</summary>
+/// <param name="Id">The id that operators use.</param>
+/// <param name="Address">See <see cref="RosterMember.Address"/>.</param>
+/// <param name="Role">What the server does now.</param>
+/// <param name="Votes">Whether the server counts towards majorities now.</param>
+/// <param name="WillVote">Whether it does once the current change is complete.</param>
+internal sealed record ListedMember(int Id, string Address, RosterRole Role, bool Votes, bool WillVote)
+{
+    /// <summary>The leader's diagnosis; null if the listing server has none.</summary>
+    public PeerCondition? Condition { get; init; }
+
+    /// <summary>The log entries by which the server is behind the most advanced one.</summary>
+    public long Lag { get; init; }
+
+    /// <summary>Whether the removal of the server is final, so that it shuts down.</summary>
+    public bool IsDismissed => Role == RosterRole.Leaving && !Votes;
+}
+
+/// <summary>The committed roster and the state of its members, as one server knows them. It is the reply to MEMBER LIST.</summary>
+/// <param name="Cluster">The cluster's id, which tells the listings of different clusters apart.</param>
+/// <param name="Version">See <see cref="Roster.Version"/>.</param>
+/// <param name="Members">The members, in the order of their ids.</param>
+internal sealed record MemberListing(string Cluster, long Version, ImmutableArray<ListedMember> Members)
+{
+    /// <summary>Whether the listing server is ready. The listing of any other may be long out of date.</summary>
+    public bool IsReady { get; init; }
+
+    /// <summary>Whether the old and the new voters decide together.</summary>
+    public bool IsJoint { get; init; }
+
+    /// <summary>The id of the leader's server; 0 if none is known.</summary>
+    public int Leader { get; init; }
+
+    /// <summary>Whether a request can begin a change, or amend the current one.</summary>
+    public bool AcceptsChange => !IsJoint && !Members.Any(static member => member.IsDismissed);
+
+    /// <summary>The members that the cluster has once the current change is complete.</summary>
+    public ImmutableArray<DesiredMember> Target =>
+    [
+        .. Members.Where(static member => member.Role != RosterRole.Leaving)
+            .Select(static member => new DesiredMember(member.Id, member.Address, member.WillVote)),
+    ];
+
+    public static MemberListing Of(Roster roster, ReplicaStatus status)
+    {
+        var members = roster.Members.OrderBy(static member => member.Id).Select(member =>
+        {
+            var slot = member.Slot;
+            var listed = new ListedMember(
+                member.Id, member.Address, roster.RoleOf(slot), roster.Voters.Contains(slot), roster.TargetVoters.Contains(slot));
+            return status.Peers.Where(peer => peer.Id == slot)
+                .Select(peer => listed with { Condition = peer.Condition, Lag = status.LagOf(peer) }).FirstOrDefault(listed);
+        });
+        return new(status.ClusterId.ToString(), roster.Version, [.. members])
+        {
+            IsReady = status.Ready,
+            IsJoint = roster.IsJoint,
+            Leader = status.Leader is { } leader ? roster.IdOf(leader) : 0,
+        };
+    }
+
+    /// <summary>Reads what <see cref="Write"/> has written, in RESP2 or RESP3. Unknown fields are ignored.</summary>
+    /// <exception cref="IOException">The reply lacks a field.</exception>
+    public static MemberListing Parse(RespValue reply)
+    {
+        var members = Field(reply, "members").Items.Select(static member => new ListedMember(
+            (int)Field(member, "id").Integer, Field(member, "address").Text,
+            Enum.GetValues<RosterRole>().FirstOrDefault(role => role.ToName() == Field(member, "role").Text),
+            Flag(member, "votes"), Flag(member, "will-vote"))
+        {
+            Condition = Enum.GetValues<PeerCondition>().Cast<PeerCondition?>()
+                .FirstOrDefault(condition => condition?.ToName() == Field(member, "condition").Text),
+            Lag = Field(member, "lag").Integer,
+        });
+        return new(Field(reply, "cluster").Text, Field(reply, "version").Integer, [.. members])
+        {
+            IsReady = Flag(reply, "ready"),
+            IsJoint = Flag(reply, "joint"),
+            Leader = (int)Field(reply, "leader").Integer,
+        };
+    }
+
+    public ListedMember? Find(int id) => Members.FirstOrDefault(member => member.Id == id);
+
+    public void Write(ReplyWriter reply)
+    {
+        reply.Map(6);
+        Text("cluster", Cluster);
+        Number("version", Version);
+        Number("ready", IsReady ? 1 : 0);
+        Number("joint", IsJoint ? 1 : 0);
+        Number("leader", Leader);
+        reply.Bulk("members");
+        reply.Array(Members.Length);
+        foreach (var member in Members)
+        {
+            reply.Map(7);
+            Number("id", member.Id);
+            Text("address", member.Address);
+            Text("role", member.Role.ToName());
+            Number("votes", member.Votes ? 1 : 0);
+            Number("will-vote", member.WillVote ? 1 : 0);
+            Text("condition", member.Condition?.ToName() ?? "unknown");
+            Number("lag", member.Lag);
+        }
+
+        void Text(string name, string value)
+        {
+            reply.Bulk(name);
+            reply.Bulk(value);
+        }
+
+        void Number(string name, long value)
+        {
+            reply.Bulk(name);
+            reply.Integer(value);
+        }
+    }
+
+    private static bool Flag(RespValue map, string name) => Field(map, name).Integer == 1;
+
+    private static RespValue Field(RespValue map, string name) =>
+        map.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value]
+            ? value
+            : throw new IOException($"The reply to MEMBER LIST has no field '{name}'.");
+}

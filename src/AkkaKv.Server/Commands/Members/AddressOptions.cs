@@ -1,0 +1,48 @@
+using System.CommandLine;
+using AkkaKv.Hosting;
+
+namespace AkkaKv.Server.Commands.Members;
+
+/// <summary>The options that give a server's address. They are named after the keys of an entry in <c>akkakv.servers</c>.</summary>
+internal sealed class AddressOptions
+{
+    private const int RequiredCount = 3;
+
+    /// <summary>The first <see cref="RequiredCount"/> options are required.</summary>
+    private readonly Option<string?>[] _options =
+    [
+        Declare("--host", "The address that the server binds and that the others connect to."),
+        Declare("--cluster-port", "The port for cluster membership."),
+        Declare("--client-port", "The port for Redis clients."),
+        Declare("--stream-port", "The port for replication. Default: the cluster port plus 100."),
+        Declare("--http-port", "The port for the status page, health checks and metrics. Default: none."),
+        Declare("--http-host", "The address that the HTTP port binds. Default: --host."),
+        Declare("--sentinel-port", "The port for the Sentinel protocol. Default: none."),
+        Declare("--announce-host", "The host that Sentinel clients are sent to. Default: --host."),
+        Declare("--announce-client-port", "The client port that Sentinel clients are sent to."),
+        Declare("--announce-sentinel-port", "The Sentinel port that Sentinel clients are sent to."),
+    ];
+
+    public Command AddTo(Command command)
+    {
+        foreach (var option in _options)
+            command.Options.Add(option);
+        return command;
+    }
+
+    public bool IsGiven(ParseResult parsed) => _options.Any(option => parsed.GetValue(option) is not null);
+
+    /// <exception cref="ConfigurationProblemException">A required option is missing, or a value is invalid.</exception>
+    public ServerEndpoint Read(ParseResult parsed, int id)
+    {
+        if (_options.Take(RequiredCount).FirstOrDefault(option => parsed.GetValue(option) is null) is { } missing)
+            throw new ConfigurationProblemException($"Option '{missing.Name}' is required.");
+        var pairs = _options.Where(option => parsed.GetValue(option) is not null)
+            .Select(option => $"{option.Name.TrimStart('-')}={parsed.GetValue(option)}");
+        return RosterAddress.Parse(id, string.Join(' ', pairs), out var problem)
+            ?? throw new ConfigurationProblemException($"Invalid address: {problem}");
+    }
+
+    private static Option<string?> Declare(string name, string description) =>
+        new(name) { Description = description, HelpName = name.EndsWith("host", StringComparison.Ordinal) ? "HOST" : "PORT" };
+}
