@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Faults.Tests.Faults;
+using AkkaKv.Faults.Tests.Membership;
 using AkkaKv.Faults.Tests.Processes;
 
 const string usage = """
@@ -12,7 +13,16 @@ const string usage = """
         --setting   add a line to the servers' configuration
         --keep      keep the data and logs even if the run succeeds
       Prints a report at the end or on Ctrl-C. Exits with 1 if it found a violation.
+    usage: AkkaKv.Faults.Tests membership [RELEASE-BUILD-DIRECTORY]
+      Grows and shrinks a cluster under load, without and with leader kills, after a rolling upgrade from the release if one is given.
     """;
+
+if (args is ["membership", .. { Length: <= 1 } release])
+{
+    foreach (var killsLeader in new[] { false, true })
+        await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Console.WriteLine);
+    return 0;
+}
 
 var options = new Dictionary<string, string>
 {

@@ -67,6 +67,12 @@ internal sealed class ServerUnderTest : IDisposable
     /// <summary>Whether the server simulates the next version from its next start on.</summary>
     public bool IsNextVersion { get; set; }
 
+    /// <summary>The directory of a release's build that the server runs from its next start on; null for this build.</summary>
+    public string? Release { get; set; }
+
+    /// <summary>The client addresses through which the server joins a running cluster; null for one of the configured servers.</summary>
+    public string? Join { get; set; }
+
     public SlowDisk Disk { get; }
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the last start.</summary>
@@ -87,6 +93,9 @@ internal sealed class ServerUnderTest : IDisposable
 
     /// <summary>Whether the process is expected to be running: it was started, and the test has not stopped it.</summary>
     public bool ShouldRun { get; private set; }
+
+    /// <summary>Returns the command that runs the server program of a release's build, or of this build.</summary>
+    public static string[] ProgramOf(string? release) => [DotNet(), Path.Combine(release ?? AppContext.BaseDirectory, "AkkaKv.Server.dll")];
 
     public void Start(bool discardDamaged = false)
     {
@@ -213,8 +222,9 @@ internal sealed class ServerUnderTest : IDisposable
 
     private ProcessStartInfo StartInfo(bool discardDamaged)
     {
-        var program = Path.Combine(AppContext.BaseDirectory, "AkkaKv.Server.dll");
-        string[] command = [DotNet(), program, "--config", _configFile, "--server", $"{Id}", "--data", DataDirectory];
+        string[] command = [.. ProgramOf(Release), "--config", _configFile, "--server", $"{Id}", "--data", DataDirectory];
+        if (Join is not null)
+            command = [.. command, "--join", Join];
         if (_networkNamespace is not null)
             command = ["ip", "netns", "exec", _networkNamespace, .. command];
         if (discardDamaged)
@@ -226,6 +236,8 @@ internal sealed class ServerUnderTest : IDisposable
             RedirectStandardError = true,
         };
         start.Environment[SupervisedVariable] = "1";
+        if (Release is not null)
+            return start;
         start.Environment["DOTNET_STARTUP_HOOKS"] = typeof(StartupHook).Assembly.Location;
         start.Environment[StartupHook.SlowDiskVariable] = Disk.ControlFile;
         if (IsNextVersion)

@@ -1,0 +1,41 @@
+using AkkaKv.Faults.Tests.Processes;
+using Xunit.Abstractions;
+
+namespace AkkaKv.Faults.Tests.Membership;
+
+/// <summary>Tests rules M1 to M10 and the <c>member</c> subcommands with real servers.</summary>
+public sealed class MemberSubcommandTests(ITestOutputHelper output)
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task Cluster_grows_to_five_and_ends_on_three_new_servers_without_losing_or_doubling_a_write(bool killsLeader) =>
+        MembershipJourney.RunAsync(killsLeader, release: null, output.WriteLine);
+
+    [Fact]
+    public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()
+    {
+        using var cluster = new JoinableCluster(configured: 1, total: 2);
+        output.WriteLine($"The logs of the servers are in {cluster.Folder}");
+        string[] servers = ["--servers", JoinableCluster.ClientAddresses(cluster[1])];
+        string[] add = ["member", "add", "2", .. JoinableCluster.AddressOptions(cluster[2]), "--read-replica", .. servers];
+        cluster[1].Start();
+        await cluster[1].WaitUntilReadyAsync(ProcessCluster.Timeout);
+
+        Assert.Contains($"serve --join {servers[1]} --server 2", await JoinableCluster.RunAsync([.. add, "--no-wait"]));
+        cluster[2].Join = servers[1];
+        cluster[2].Start();
+        Assert.Contains("Voters: 1. Read replicas: 2.", await JoinableCluster.RunAsync(add));
+        await cluster[2].WaitUntilReadyAsync(ProcessCluster.Timeout);
+        Assert.Matches("read replica .* via leader", await JoinableCluster.RunAsync(["status", .. servers]));
+        Assert.Contains("Linearizable", await JoinableCluster.RunAsync(["verify", "--seconds", "1", "--clients", "2", .. servers]));
+
+        Assert.Matches(@"Voters: 1, 2\.\s+Warning: 2 voters", await JoinableCluster.RunAsync(["member", "add", "2", .. servers]));
+        await JoinableCluster.RunAsync(add);
+        cluster[2].Kill();
+        Assert.Contains("needs 1 to 7 voters", await JoinableCluster.RunAsync(["member", "remove", "1", .. servers], exitCode: 1));
+        await JoinableCluster.RunAsync(["member", "remove", "2", .. servers]);
+        Assert.Matches(@"^id .*\n1 +voter, leader .*\n$", await JoinableCluster.RunAsync([.. servers, "member", "list"]));
+        cluster.HasPassed = true;
+    }
+}
