@@ -95,6 +95,7 @@ internal sealed class DurableStore : IDisposable
         var directoryLock = files.Lock(FileNames.Lock);
         try
         {
+            StoreReplacement.ThrowIfSwitching(files);
             RemoveTemporaries(files);
 
             // A killed process may have left unsynced directory entries. Sync them before anything comes to depend on them.

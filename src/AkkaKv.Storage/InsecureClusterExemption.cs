@@ -9,8 +9,6 @@ namespace AkkaKv.Storage;
 /// </summary>
 internal static class InsecureClusterExemption
 {
-    private const int BytesPerRead = 4 * 1024 * 1024;
-
     /// <summary>The magic and the format version that only that release's snapshots start with.</summary>
     private static ReadOnlySpan<byte> FirstSnapshotPreamble => "AKKV-SNP\u0001\0\0\0"u8;
 
@@ -24,14 +22,20 @@ internal static class InsecureClusterExemption
         try
         {
             using var store = StoppedStore.Open(files);
-            if (!WasLastWrittenByFirstRelease(store)) return false;
-            files.Replace(FileNames.InsecureCluster, "This data predates akkakv.insecure-cluster: its server may start without TLS.\n"u8);
-            return true;
+            return TryClaim(files, store);
         }
         catch (DamagedDataException)
         {
             return false; // Recovery reports the damage, or discards the data, once the configuration is accepted.
         }
+    }
+
+    /// <summary>Marks the directory as exempt if its store was last written by that release, and returns whether it was.</summary>
+    public static bool TryClaim(IFileSystem files, StoppedStore store)
+    {
+        if (!WasLastWrittenByFirstRelease(store)) return false;
+        files.Replace(FileNames.InsecureCluster, "This data predates akkakv.insecure-cluster: its server may start without TLS.\n"u8);
+        return true;
     }
 
     /// <summary>Ends the exemption, so that a configuration that later loses its certificates is refused.</summary>
@@ -45,10 +49,10 @@ internal static class InsecureClusterExemption
     private static bool WasLastWrittenByFirstRelease(StoppedStore store)
     {
         var hasRequests = false;
-        for (var next = store.Snapshot.Index.Next; store.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
+        foreach (var entry in store.ReadAfter(store.Snapshot.Index))
         {
-            if (entries.Any(static entry => entry.Kind is not (EntryKind.Barrier or EntryKind.UnboundedRequests))) return false;
-            hasRequests |= entries.Any(static entry => entry.Kind == EntryKind.UnboundedRequests);
+            if (entry.Kind is not (EntryKind.Barrier or EntryKind.UnboundedRequests)) return false;
+            hasRequests |= entry.Kind == EntryKind.UnboundedRequests;
         }
 
         if (hasRequests) return true;

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Recovery;
 using AkkaKv.Storage.Snapshots;
@@ -9,6 +10,8 @@ namespace AkkaKv.Storage;
 /// <summary>Read-only access to the data directory of a stopped server.</summary>
 internal sealed class StoppedStore : IDisposable
 {
+    private const int BytesPerRead = 4 * 1024 * 1024;
+
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
     private readonly SnapshotStore _snapshots;
@@ -36,6 +39,7 @@ internal sealed class StoppedStore : IDisposable
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     public static StoppedStore Open(IFileSystem files)
     {
+        StoreReplacement.ThrowIfSwitching(files);
         if (!files.List().Contains(FileNames.Identity))
             throw new StoreRefusedException($"{files.Root} is not an AkkaKv data directory");
         var directoryLock = files.Lock(FileNames.Lock);
@@ -53,6 +57,22 @@ internal sealed class StoppedStore : IDisposable
     /// <summary>Opens the snapshot, or returns null if there is none.</summary>
     /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
     public SnapshotFileReader? OpenSnapshot() => Snapshot == LogPosition.Start ? null : _snapshots.Open(Snapshot);
+
+    /// <summary>Loads the state in the snapshot, which is empty if there is none.</summary>
+    /// <exception cref="DamagedDataException">The snapshot is missing or corrupt.</exception>
+    public KeyValueState LoadSnapshot()
+    {
+        using var snapshot = OpenSnapshot();
+        return snapshot?.ReadState() ?? new KeyValueState(Identity.ClusterId);
+    }
+
+    /// <summary>Reads all entries after an index; none if the log does not contain the first of them.</summary>
+    /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
+    public IEnumerable<Entry> ReadAfter(LogIndex index)
+    {
+        for (; Read(index.Next, BytesPerRead) is { Count: > 0 } entries; index = entries[^1].Index)
+            foreach (var entry in entries) yield return entry;
+    }
 
     /// <summary>Reads entries, including retained ones that the snapshot covers.</summary>
     /// <param name="from">The first index to read.</param>

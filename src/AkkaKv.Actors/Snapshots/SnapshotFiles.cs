@@ -31,12 +31,7 @@ internal sealed class SnapshotFiles(DurableStore store)
         using (view)
         {
             using var file = store.Snapshots.Create(cluster, view.Position);
-            var writer = new SnapshotWriter(view);
-            while (writer.WriteNext(file))
-            {
-            }
-
-            file.Complete();
+            file.Complete(view);
             return (view.Position, file.Length);
         }
     }
@@ -95,7 +90,7 @@ internal sealed class SnapshotFiles(DurableStore store)
         using (file)
             file.Complete();
         using var reader = store.Snapshots.Open(position);
-        return (Read(reader, includeItems: false), reader.Length);
+        return (reader.ReadState(includeItems: false), reader.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
@@ -110,24 +105,7 @@ internal sealed class SnapshotFiles(DurableStore store)
         file is null ? new KeyValueState(cluster) : Load(file);
 
     /// <summary>Loads the state from a snapshot file.</summary>
-    public static KeyValueState Load(SnapshotFileReader file) => Read(file, includeItems: true);
-
-    /// <summary>Loads the state without its items.</summary>
-    public static KeyValueState LoadMetadata(SnapshotFileReader file) => Read(file, includeItems: false);
-
-    private static KeyValueState Read(SnapshotFileReader file, bool includeItems)
-    {
-        var reader = new SnapshotReader(includeItems);
-        var buffer = new byte[1024 * 1024];
-        long offset = 0;
-        while (file.Read(offset, buffer) is var read and > 0)
-        {
-            reader.Append(buffer.AsSpan(0, read));
-            offset += read;
-        }
-
-        return reader.Complete();
-    }
+    public static KeyValueState Load(SnapshotFileReader file) => file.ReadState();
 
     /// <summary>Closes all transfers when the server stops.</summary>
     public void Close()

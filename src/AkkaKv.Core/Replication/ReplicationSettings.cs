@@ -110,8 +110,11 @@ internal sealed record ReplicationSettings
     /// <summary>A leader stops leading after this long without a reply from its own replica or from a majority (rule R13).</summary>
     public TimeSpan LeaderSilence { get; init; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>The value of <see cref="EntriesInFlightMax"/> in every release. Only tests use another.</summary>
+    public const int EntriesInFlightDefault = 3;
+
     /// <summary>The most uncommitted entries on a fast network. Further requests accumulate in the next entry.</summary>
-    public int EntriesInFlightMax { get; init; } = 3;
+    public int EntriesInFlightMax { get; init; } = EntriesInFlightDefault;
 
     /// <summary>The most uncommitted entries on any network.</summary>
     public int EntriesInFlightOnLongLinkMax => EntriesInFlightMax + EntryWindow.EntriesMax;

@@ -260,6 +260,24 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
+    /// Opens a view with which a new cluster begins. It omits what only the old cluster's servers and connections could continue: sessions,
+    /// uploads, staging, outcomes and the removal history. Snapshots store no key hashes, so the items load under any cluster id.
+    /// </summary>
+    /// <param name="cluster">The new cluster's id.</param>
+    /// <param name="position">A position after <see cref="Applied"/>.</param>
+    /// <param name="stores">The new cluster's stores and its roster, which needs feature level 4.</param>
+    internal PointInTimeView OpenViewForNewCluster(ClusterId cluster, LogPosition position, StoreRegistry stores)
+    {
+        Invariant.Holds(!IsMetadataOnly && cluster != Cluster && position.Index > AppliedIndex);
+        var view = new PointInTimeView(cluster, position, Timestamp, stores, Math.Max(Level, FeatureLevel.V4), _users, [], _sessions.LastId)
+        {
+            Settings = _settings,
+        };
+        _databases.Attach(view, only: null, staged: null);
+        return view;
+    }
+
+    /// <summary>
     /// Initializes an empty state from the metadata of a snapshot. The items are added afterwards through <see cref="OpenForRestore"/>.
     /// </summary>
     internal void Restore(

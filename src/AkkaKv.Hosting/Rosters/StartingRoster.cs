@@ -1,4 +1,3 @@
-using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
@@ -122,7 +121,7 @@ internal static class StartingRoster
     private static Roster? ReadCommitted(StoppedStore store, ReplicaId slot)
     {
         using var snapshot = store.OpenSnapshot();
-        var committed = snapshot is null ? null : SnapshotFiles.LoadMetadata(snapshot).Stores.Roster;
+        var committed = snapshot?.ReadState(includeItems: false).Stores.Roster;
         var newest = committed;
         for (var next = store.Snapshot.Index.Next; store.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
         {

@@ -3,6 +3,7 @@ using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Members;
+using AkkaKv.Server.Commands.Recovery;
 using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 using AkkaKv.Verification.Load;
@@ -71,7 +72,7 @@ internal static class ServerCommandLine
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
         CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
-        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(),
+        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(), RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()

@@ -7,7 +7,9 @@ internal static class SubcommandArguments
 {
     /// <summary>The names are case-sensitive, because some are also server commands.</summary>
     private static readonly string[] Subcommands =
-        ["cluster", "serve", "status", "member", "restart", "backup", "restore", "import", "export", "doctor", "verify", "bench"];
+    [
+        "cluster", "serve", "status", "member", "restart", "backup", "restore", "recover", "import", "export", "doctor", "verify", "bench",
+    ];
 
     private static readonly string[] ServerCommands = ["cluster", "restore", "member"];
 
@@ -16,7 +18,7 @@ internal static class SubcommandArguments
 
     /// <summary>The options of the console and the subcommands that take no value.</summary>
     private static readonly string[] Flags =
-        ["--tls", "--raw", "--json", "--csv", "--no-color", "-x", "--discard-damaged", "--force", "--users", "--follow"];
+        ["--tls", "--raw", "--json", "--csv", "--no-color", "-x", "--discard-damaged", "--force", "--users", "--follow", "--yes"];
 
     /// <summary>Returns the arguments for <see cref="ServerCommandLine"/>, or null if they are for the console.</summary>
     public static string[]? Arrange(string[] args)

@@ -16,6 +16,9 @@ internal static class FileNames
     /// <summary>See <see cref="RosterFile"/>.</summary>
     public const string Roster = "roster";
 
+    /// <summary>See <see cref="StoreReplacement"/>.</summary>
+    public const string Recovering = "recovering";
+
     /// <summary>See <see cref="DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 
@@ -50,6 +53,10 @@ internal static class FileNames
     }
 
     public static bool IsSnapshot(string name, out long index) => TryParse(name, SnapshotPrefix, SnapshotSuffix, out index);
+
+    /// <summary>Returns whether a file belongs to the store, and not merely to its directory.</summary>
+    public static bool IsPartOfStore(string name) =>
+        name is Identity or Roster or Distrusted or NextSegment || IsSegment(name, out _) || IsSnapshot(name, out _);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
@@ -60,6 +61,17 @@ internal sealed class SnapshotFileReader : IDisposable
         }
 
         return total;
+    }
+
+    /// <summary>Decodes the content.</summary>
+    /// <param name="includeItems">False to only validate the items, which yields a metadata-only state.</param>
+    /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
+    public KeyValueState ReadState(bool includeItems = true)
+    {
+        var reader = new SnapshotReader(includeItems);
+        var buffer = new byte[1024 * 1024];
+        for (var offset = 0L; Read(offset, buffer) is var read and > 0; offset += read) reader.Append(buffer.AsSpan(0, read));
+        return reader.Complete();
     }
 
     /// <summary>Reads the whole file to verify its checksums.</summary>

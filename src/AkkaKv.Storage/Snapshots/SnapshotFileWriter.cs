@@ -1,12 +1,13 @@
 using System.Buffers;
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
 
 /// <summary>
 /// Writes a snapshot file, under a temporary name until it is complete and durable. Not thread-safe. Disposing the writer before
-/// <see cref="Complete"/> deletes the file.
+/// <see cref="Complete()"/> deletes the file.
 /// </summary>
 internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
@@ -75,6 +76,17 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         _file.Dispose();
         _store.Publish(this, _throttle);
         _isClosed = true;
+    }
+
+    /// <summary>Writes a view as the whole content, and completes the file.</summary>
+    public void Complete(PointInTimeView view)
+    {
+        var writer = new SnapshotWriter(view);
+        while (writer.WriteNext(this))
+        {
+        }
+
+        Complete();
     }
 
     public void Dispose()

@@ -28,7 +28,11 @@ internal sealed class MixedBuildCluster(int size) : IDisposable
     public RespClient Connect(int id) => new(Port(id, 1));
 
     /// <param name="settings">Additional HOCON for the section <c>akkakv</c>.</param>
-    public void Start(int id, ServerBuild build, string settings = "")
+    public void Start(int id, ServerBuild build, string settings = "") =>
+        _running.Add(id, build.Start("--config", Configure(id, build, settings), "--server", $"{id}", "--data", DataDirectory(id)));
+
+    /// <summary>Writes a server's configuration file, and returns its path.</summary>
+    public string Configure(int id, ServerBuild build, string settings = "")
     {
         var servers = Ids.Select(server =>
             $"{{ id = {server}, host = \"127.0.0.1\", cluster-port = {Port(server, 0)}, client-port = {Port(server, 1)}, "
@@ -43,7 +47,7 @@ internal sealed class MixedBuildCluster(int size) : IDisposable
               {{settings}}
             }
             """);
-        _running.Add(id, build.Start("--config", config, "--server", $"{id}", "--data", DataDirectory(id)));
+        return config;
     }
 
     public void WaitUntilReady(int id) => this[id].WaitUntil(() => IsReady(id), $"server {id} is ready");

@@ -32,13 +32,16 @@ internal sealed class AddressOptions
 
     public bool IsGiven(ParseResult parsed) => _options.Any(option => parsed.GetValue(option) is not null);
 
+    /// <summary>Returns the keys and values of the options that are given.</summary>
+    public Dictionary<string, string> ReadGiven(ParseResult parsed) => _options.Where(option => parsed.GetValue(option) is not null)
+        .ToDictionary(static option => option.Name.TrimStart('-'), option => parsed.GetValue(option)!);
+
     /// <exception cref="ConfigurationProblemException">A required option is missing, or a value is invalid.</exception>
     public ServerEndpoint Read(ParseResult parsed, int id)
     {
         if (_options.Take(RequiredCount).FirstOrDefault(option => parsed.GetValue(option) is null) is { } missing)
             throw new ConfigurationProblemException($"Option '{missing.Name}' is required.");
-        var pairs = _options.Where(option => parsed.GetValue(option) is not null)
-            .Select(option => $"{option.Name.TrimStart('-')}={parsed.GetValue(option)}");
+        var pairs = ReadGiven(parsed).Select(static pair => $"{pair.Key}={pair.Value}");
         return RosterAddress.Parse(id, string.Join(' ', pairs), out var problem)
             ?? throw new ConfigurationProblemException($"Invalid address: {problem}");
     }

@@ -66,25 +66,19 @@ internal static class BackupFile
     {
         try
         {
-            return ReadSnapshot(content, reader, progress);
+            var buffer = new byte[ReadBytes];
+            while (content.Read(buffer) is > 0 and var length)
+            {
+                reader.Append(buffer.AsSpan(0, length));
+                progress?.Add(length);
+            }
+
+            return reader.Complete();
         }
         catch (SnapshotDamagedException damaged)
         {
             throw new IOException($"{file} is not a valid backup: {damaged.Message}", damaged);
         }
-    }
-
-    /// <exception cref="SnapshotDamagedException">The snapshot is damaged or incomplete.</exception>
-    public static KeyValueState ReadSnapshot(Stream content, SnapshotReader reader, ProgressReporter? progress = null)
-    {
-        var buffer = new byte[ReadBytes];
-        while (content.Read(buffer) is > 0 and var length)
-        {
-            reader.Append(buffer.AsSpan(0, length));
-            progress?.Add(length);
-        }
-
-        return reader.Complete();
     }
 
     public static FileStream Open(string file) => new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);

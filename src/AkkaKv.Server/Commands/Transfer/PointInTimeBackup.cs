@@ -10,10 +10,8 @@ namespace AkkaKv.Server.Commands.Transfer;
 /// replays the log from there. The directory is not modified.
 /// </summary>
 /// <param name="store">The stopped server's store.</param>
-internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
+internal sealed class PointInTimeBackup(StoppedStore store)
 {
-    private const int ReadBytes = 4 * 1024 * 1024;
-
     /// <param name="directory">The server's data directory.</param>
     /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
     /// <param name="until">The time or log index of the last entry to include; null for the whole log.</param>
@@ -47,20 +45,14 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
         return ExitCode.Success;
     }
 
-    public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
-    {
-        // No client waits for the results of a replay.
-    }
+    public static string Describe(LogIndex index, long timestamp) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
 
     private KeyValueState LoadBase(string directory, string? backup)
     {
         if (backup is null)
-        {
-            using var snapshot = store.OpenSnapshot();
-            return snapshot is null
-                ? new KeyValueState(store.Identity.ClusterId)
-                : BackupFile.ReadSnapshot(snapshot.OpenContent(), new SnapshotReader());
-        }
+            return store.LoadSnapshot();
 
         var state = BackupFile.Read(backup, new SnapshotReader());
         return state.Cluster == store.Identity.ClusterId
@@ -72,14 +64,11 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
     /// <returns>The first entry that is excluded; null if the log ends before the recovery point.</returns>
     private Entry? Replay(KeyValueState state, RecoveryPoint end)
     {
-        while (store.Read(state.AppliedIndex.Next, ReadBytes) is { Count: > 0 } entries)
+        foreach (var entry in store.ReadAfter(state.AppliedIndex))
         {
-            foreach (var entry in entries)
-            {
-                if (!end.Includes(entry.Index, entry.Timestamp))
-                    return entry;
-                state.Apply(entry, this);
-            }
+            if (!end.Includes(entry.Index, entry.Timestamp))
+                return entry;
+            state.Apply(entry, DiscardedResults.Instance);
         }
 
         return state.AppliedIndex >= store.Snapshot.Index ? null : throw new IOException(
@@ -99,10 +88,6 @@ internal sealed class PointInTimeBackup(StoppedStore store) : IResultSink
 
         sink(chunk.WrittenSpan);
     }
-
-    private static string Describe(LogIndex index, long timestamp) => string.Create(
-        CultureInfo.InvariantCulture,
-        $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
 
     /// <summary>The last entry to include, given by its log index or its time.</summary>
     private readonly record struct RecoveryPoint(long Index, long Timestamp)

@@ -1,0 +1,125 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Hosting;
+using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Server.Commands.Recovery;
+
+/// <summary>
+/// Turns one stopped server's data into a new cluster of that server alone. It is never automatic, because a majority that seems lost may
+/// be serving behind a partition. The new cluster id makes the old servers and the new one refuse each other (R17).
+/// </summary>
+/// <param name="directory">The server's data directory.</param>
+/// <param name="output">Receives the report.</param>
+/// <param name="answers">Supplies the operator's confirmation; null if there is no terminal.</param>
+internal sealed class RecoverCommand(string directory, TextWriter output, TextReader? answers)
+{
+    /// <param name="configured">Reads the configured servers, or returns null. It is called only if the data has no roster.</param>
+    /// <param name="address">The server's id and address according to the command line.</param>
+    /// <param name="isConfirmed">True to act without asking.</param>
+    /// <returns>An <see cref="ExitCode"/>.</returns>
+    public int Run(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
+    {
+        if (!Directory.Exists(directory))
+            throw new StoreRefusedException($"{directory} is not a directory");
+        var files = LocalFiles.In(directory);
+        if (StoreReplacement.TryResume(files) is { } interrupted)
+        {
+            output.WriteLine($"Completed an interrupted recovery. The old files are in {Path.Combine(directory, interrupted)}.");
+            return ExitCode.Success;
+        }
+
+        using var store = StoppedStore.Open(files);
+        var data = SurvivingData.Read(store, directory, output);
+        var slot = store.Identity.Server;
+
+        // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
+        var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
+        var self = address.Resolve(slot, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Slot == slot));
+        Report(data, old, self);
+        if (!isConfirmed && Ask() is { } refusal)
+            return refusal;
+
+        Replace(files, store, data.State, RosterOfOne(self, old));
+        return ExitCode.Success;
+    }
+
+    private void Replace(IFileSystem files, StoppedStore store, KeyValueState state, Roster roster)
+    {
+        var self = roster.Members[0];
+        var folder = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
+        var cluster = new ClusterId(Guid.NewGuid());
+        var stores = StoreRegistry.Empty.With(self.Slot, new StoreId(Guid.NewGuid())).With(roster);
+        var (lastEpoch, lastIndex) = state.Applied;
+        var position = new LogPosition(
+            new Epoch(lastEpoch.Round + 1, self.Slot.Slot, (ulong)Random.Shared.NextInt64()), lastIndex + SurvivingData.IndexGap);
+        output.WriteLine("Writing the new store...");
+
+        // The new store will not show which release wrote the data.
+        InsecureClusterExemption.TryClaim(files, store);
+        StoreReplacement.Run(files, () => state.OpenViewForNewCluster(cluster, position, stores), folder);
+        output.WriteLine($"Server {self.Id} is now the only server of cluster {cluster}. Start it as before, then add servers.");
+        output.WriteLine($"The old files are in {Path.Combine(directory, folder)}. Delete them when you no longer need them.");
+    }
+
+    /// <summary>The rotation of slots continues, so that a server of the old cluster is not mistaken for one that is added later.</summary>
+    private static Roster RosterOfOne(RosterMember self, Roster? old)
+    {
+        var voters = ReplicaSet.Empty.With(self.Slot);
+        return new Roster
+        {
+            Version = (old?.Version ?? 0) + 1,
+            Members = [self],
+            Quorum = new Quorum(voters, voters),
+            TargetVoters = voters,
+            LastSlot = old?.LastSlot ?? new ReplicaId(MembershipChange.VotersMax - 1),
+        };
+    }
+
+    private static string Describe(RosterMember member) => $"{member.Id} ({member.ToEndpoint().Listing.ClientEndpoint})";
+
+    private void Report(SurvivingData data, Roster? old, RosterMember self)
+    {
+        var state = data.State;
+        var others = old?.Members.Where(member => member.Slot != self.Slot).Select(Describe).ToList();
+        output.WriteLine($"Server {Describe(self)} of cluster {state.Cluster} has {state.Count:N0} keys.");
+        output.WriteLine(
+            $"Its log ends with {PointInTimeBackup.Describe(state.AppliedIndex, state.Timestamp)}, epoch {state.Applied.Epoch.Round}.");
+        output.WriteLine("- Every write that the cluster acknowledged after that entry will be lost.");
+        if (state.AppliedIndex - data.Committed is > 0 and var uncertain)
+            output.WriteLine($"- Up to {uncertain} of the last entries may never have been committed. Their writes will take effect.");
+        if (old?.Excludes(self) == true)
+            output.WriteLine("- This server was removed from the cluster, so it has received no writes since.");
+        else if (old?.Voters.Contains(self.Slot) == false)
+            output.WriteLine("- This server has no vote, so no write has waited for it.");
+        if (state.Staging.Area is not null || state.Staging.LastCommit.HoldsExpiryUntil is not null)
+            output.WriteLine("- A restore or an import was in progress, and must be run again.");
+        if (others is not [])
+        {
+            output.WriteLine(
+                $"- Other servers may have more: {(others is null ? "all of the cluster" : string.Join(", ", others))}. "
+                + "Recover the directory with the highest epoch and, among those, the highest entry.");
+        }
+
+        output.WriteLine("If a majority of the old cluster still runs or returns, it remains a separate cluster with different data.");
+    }
+
+    /// <returns>The exit code if the operator does not agree; otherwise null.</returns>
+    private int? Ask()
+    {
+        if (answers is null)
+        {
+            output.WriteLine("Nothing was changed. To recover, run this command in a terminal, or pass --yes.");
+            return ExitCode.BadConfiguration;
+        }
+
+        output.Write("Start a new cluster from this data? Type 'yes': ");
+        if (string.Equals(answers.ReadLine()?.Trim(), "yes", StringComparison.OrdinalIgnoreCase))
+            return null;
+        output.WriteLine("Nothing was changed.");
+        return ExitCode.RuntimeFailure;
+    }
+}

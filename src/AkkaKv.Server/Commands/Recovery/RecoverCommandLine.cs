@@ -1,0 +1,35 @@
+using System.CommandLine;
+using AkkaKv.Hosting.Configuration;
+using AkkaKv.Server.Commands.Members;
+
+namespace AkkaKv.Server.Commands.Recovery;
+
+/// <summary>Defines the subcommand <c>recover</c> and its options.</summary>
+internal static class RecoverCommandLine
+{
+    public static Command Create()
+    {
+        var data = new Option<string>("--data") { Description = "The stopped server's data directory.", HelpName = "DIR", Required = true };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var config = new Option<string?>("--config")
+        {
+            Description = "The cluster's configuration, which lists the servers if they have never changed.",
+            HelpName = "FILE",
+        };
+        var id = new Option<int?>("--server") { Description = "The server's id, if there is no --config.", HelpName = "ID" };
+        var address = new AddressOptions();
+        var command = new Command(
+            "recover",
+            "Makes a new cluster of one server's data, if a majority is lost for good. Writes may be lost. "
+            + "The server keeps its address, except for the hosts and ports that are given.")
+        {
+            data, yes, config, id,
+        };
+        command.SetAction((parsed, _) => Task.Run(() =>
+            new RecoverCommand(parsed.GetValue(data)!, Console.Out, Console.IsInputRedirected ? null : Console.In).Run(
+                () => ProgramSettings.Read(parsed.GetValue(config), SettingVariables.OfProcess())?.Roster,
+                new SurvivorAddress(parsed.GetValue(id), address.ReadGiven(parsed)),
+                parsed.GetValue(yes))));
+        return address.AddTo(command);
+    }
+}

@@ -1,0 +1,62 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Server.Commands.Recovery;
+
+/// <summary>What a stopped server has of a cluster whose majority is lost.</summary>
+/// <param name="State">The result of the server's whole log, including entries that may not have been committed.</param>
+/// <param name="Committed">The last entry that is known to have been committed.</param>
+internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
+{
+    /// <summary>
+    /// The amount by which a recovery raises the log index. The lost servers may have continued, and clients may have seen their indexes as
+    /// versions, fencing tokens and change-stream ids. At 10,000 entries a second they would need three years to get this far.
+    /// </summary>
+    public const long IndexGap = 1_000_000_000_000;
+
+    /// <summary>
+    /// The commit index is not stored. But no leader appends to more than this many uncommitted entries (R18), so an entry is committed if
+    /// that many of its epoch follow it.
+    /// </summary>
+    private const int UncommittedMax = ReplicationSettings.EntriesInFlightDefault + EntryWindow.EntriesMax;
+
+    /// <exception cref="StoreRefusedException">The store has no data, or was written by a later release.</exception>
+    /// <exception cref="DamagedDataException">The store is damaged.</exception>
+    public static SurvivingData Read(StoppedStore store, string directory, TextWriter output)
+    {
+        try
+        {
+            var data = Replay(store, new ProgressReporter(output, "Replaying the log", "entries"));
+            return data.State.AppliedIndex > LogIndex.Zero
+                ? data
+                : throw new StoreRefusedException($"{directory} has never received any data. Recover from another server's directory");
+        }
+        catch (SnapshotDamagedException damaged)
+        {
+            throw new DamagedDataException($"damaged snapshot in {directory}: {damaged.Message}", damaged);
+        }
+        catch (SoftwareTooOldException newer)
+        {
+            throw new StoreRefusedException(newer.Message, newer);
+        }
+    }
+
+    private static SurvivingData Replay(StoppedStore store, ProgressReporter progress)
+    {
+        var state = store.LoadSnapshot();
+        var (committed, barrier) = (state.AppliedIndex, state.AppliedIndex);
+        foreach (var entry in store.ReadAfter(state.AppliedIndex))
+        {
+            if (entry.Epoch != state.Applied.Epoch) barrier = entry.Index;
+            if (entry.Index - barrier >= UncommittedMax) committed = entry.Index + -UncommittedMax;
+            state.MarkPending(entry);
+            state.Apply(entry, DiscardedResults.Instance);
+            progress.Add(1);
+        }
+
+        return new SurvivingData(state, committed);
+    }
+}

@@ -1,0 +1,33 @@
+using AkkaKv.Compatibility.Tests.Servers;
+
+namespace AkkaKv.Compatibility.Tests;
+
+/// <summary>Checks that <c>recover</c> keeps everything in the data of earlier releases, which have no roster and a lower level.</summary>
+public sealed class RecoveredDataTests : IDisposable
+{
+    private readonly MixedBuildCluster _cluster = new(1);
+
+    [Theory]
+    [InlineData(Fixture.FirstRelease)]
+    [InlineData("7fc61d9")]
+    public void Recovered_data_of_a_release_is_complete(string release)
+    {
+        var fixture = Fixture.Extract(release, _cluster.PathOf("fixture"));
+        Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
+
+        ServerBuild.Current.Run(
+            "recover", "--data", _cluster.DataDirectory(1), "--config", _cluster.Configure(1, ServerBuild.Current), "--yes");
+        Assert.Equal(release == Fixture.FirstRelease, File.Exists(Path.Combine(_cluster.DataDirectory(1), "insecure-cluster")));
+        _cluster.Start(1, ServerBuild.Current);
+        _cluster.WaitUntilReady(1);
+
+        using var client = _cluster.Connect(1);
+        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
+        Assert.Equal(1, client.Require("INCR", "written-after-the-recovery").Integer);
+        if (release == Fixture.FirstRelease) return;
+        Lines.AssertEqual(File.ReadAllLines(fixture.Users), ContentDump.Users(client), "Users");
+        Lines.AssertEqual(File.ReadAllLines(fixture.Functions), ContentDump.Functions(client), "Functions");
+    }
+
+    public void Dispose() => _cluster.Dispose();
+}
