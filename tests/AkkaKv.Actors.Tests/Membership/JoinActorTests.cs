@@ -1,6 +1,8 @@
 using Akka.Cluster;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
 using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
@@ -21,6 +23,18 @@ public sealed class JoinActorTests
         var status = StatusOf(slot) with { Mode = mode, Leader = leader is { } known ? new ReplicaId((byte)known) : null };
 
         Assert.Equal(isFirst, JoinActor.ShouldBeFirstSeed(status, TimeSpan.FromSeconds(seconds)));
+    }
+
+    [Theory]
+    [InlineData(1, StoreMode.Voter, true)]
+    [InlineData(1, StoreMode.Blank, false)]
+    [InlineData(0, StoreMode.Voter, false)]
+    public void Only_an_initialized_voter_starts_a_cluster_whose_servers_have_changed(byte slot, StoreMode mode, bool isFirst)
+    {
+        var demotion = new MembershipChange(0, [new(1, "", IsVoter: false), new(2, "", IsVoter: true)]);
+        var status = StatusOf(slot) with { Mode = mode, Roster = demotion.Begin(Roster.Configured(2)).EnterJoint().LeaveJoint() };
+
+        Assert.Equal(isFirst, JoinActor.ShouldBeFirstSeed(status, TimeSpan.FromMinutes(1)));
     }
 
     [Fact]

@@ -23,7 +23,7 @@ internal sealed class MembershipCluster : IAsyncDisposable
     public static ReplicaStatus Ready(params PeerCondition[] peers) => StatusOf(0) with
     {
         Ready = true,
-        Peers = [.. peers.Select(condition => default(PeerStatus) with { Condition = condition })],
+        Peers = [.. peers.Select((condition, slot) => default(PeerStatus) with { Id = new ReplicaId((byte)slot), Condition = condition })],
     };
 
     public static MembershipSetup SetupOf(ActorSystem system) => system.Settings.Setup.Get<MembershipSetup>().Value;

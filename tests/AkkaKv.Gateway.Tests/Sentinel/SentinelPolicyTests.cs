@@ -73,6 +73,27 @@ public sealed class SentinelPolicyTests
         Assert.Equal(new ReplicaId(1), _policy.View.Primary);
     }
 
+    [Fact]
+    public void Read_replica_is_never_announced()
+    {
+        var servers = GatewayFixture.Listings(3);
+
+        _policy.Observe(StatusOf("fDf"), servers.SetItem(0, servers[0] with { IsVoter = false }), 0);
+
+        Assert.Equal("c", NameOf(_policy.View.Primary));
+    }
+
+    [Fact]
+    public void Clients_of_a_removed_server_are_moved_once()
+    {
+        Run(["0 fLf => b"]);
+        var remaining = GatewayFixture.Listings(3).RemoveAt(1);
+
+        Assert.Equal(["down(b)", "switch(b>c)"], _policy.Observe(StatusOf("ffL"), remaining, 10).Select(Describe));
+        Assert.Empty(_policy.Observe(StatusOf("ffL"), remaining, 20));
+        Assert.Empty(_policy.View.Down);
+    }
+
     private IReadOnlyList<SentinelEvent> Observe(ReplicaStatus status, long now) =>
         _policy.Observe(status, GatewayFixture.Listings(Math.Max(3, status.Peers.Length)), now);
 
