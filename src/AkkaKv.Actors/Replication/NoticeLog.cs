@@ -25,7 +25,7 @@ internal static class NoticeLog
     {
         var roles = now.Members.GroupBy(member => now.RoleOf(member.Slot), static member => member.Id).OrderBy(static role => role.Key)
             .Select(static role => $"{Describe(role.Key)} {string.Join(", ", role.Order())}");
-        log.Info("The servers have changed (roster {0}): {1}", now.Version, string.Join("; ", roles));
+        log.Info("The servers have changed (roster {0}{1}): {2}", now.Version, now.IsJoint ? ", joint" : "", string.Join("; ", roles));
         if (now.Find(self) is { } own && own.Address != before.Find(self)?.Address)
             log.Warning("This server's address has changed to '{0}'. Restart it to use that address", own.Address);
     }

@@ -22,7 +22,8 @@ internal static class RosterAddress
             ("http-port", server.HttpPort), ("sentinel-port", server.SentinelPort), ("announce-host", server.AnnounceHost),
             ("announce-client-port", server.AnnounceClientPort), ("announce-sentinel-port", server.AnnounceSentinelPort),
         ];
-        return string.Join(' ', pairs.Where(static pair => pair.Value is not (null or 0)).Select(static pair => $"{pair.Key}={pair.Value}"));
+        var set = pairs.Where(static pair => pair.Value is not (null or 0));
+        return string.Join(' ', set.Select(static pair => $"{pair.Key}={pair.Value}"));
     }
 
     /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
@@ -39,7 +40,7 @@ internal static class RosterAddress
 
     /// <summary>Parses an address. The result has no slot.</summary>
     /// <param name="id">The server's id.</param>
-    /// <param name="address">The result of <see cref="Format"/>. The keys that are optional in <c>akkakv.servers</c> may be absent.</param>
+    /// <param name="address">The result of <see cref="Format"/>. Optional keys may be absent.</param>
     /// <param name="problem">Why the result is null.</param>
     public static ServerEndpoint? Parse(int id, string address, out string? problem)
     {

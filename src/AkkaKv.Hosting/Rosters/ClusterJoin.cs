@@ -94,7 +94,7 @@ internal sealed class ClusterJoin(KeyValueStoreOptions options, JoinOptions join
             }
             catch (Exception problem) when (problem is IOException or ConfigurationProblemException)
             {
-                Report($"Could not refresh the list of servers, which is not required to start ({problem.Message})");
+                ReportNotRefreshed(problem);
                 continue;
             }
 
@@ -105,7 +105,7 @@ internal sealed class ClusterJoin(KeyValueStoreOptions options, JoinOptions join
                     + $"cluster {fetched.Cluster}. Use an empty data directory");
             }
 
-            if (fetched.Roster?.Version > (stored?.Version ?? 0)) Store(fetched.Roster!);
+            if (fetched.Roster?.Version > (stored?.Version ?? 0)) StoreUnlessDiskIsFull(fetched.Roster!);
             return;
         }
     }
@@ -116,6 +116,21 @@ internal sealed class ClusterJoin(KeyValueStoreOptions options, JoinOptions join
         using var directoryLock = files.Lock(FileNames.Lock);
         RosterFile.Write(files, roster);
     }
+
+    private void StoreUnlessDiskIsFull(Roster roster)
+    {
+        try
+        {
+            Store(roster);
+        }
+        catch (StorageFailureException problem) when (problem.IsDiskFull)
+        {
+            ReportNotRefreshed(problem);
+        }
+    }
+
+    private void ReportNotRefreshed(Exception problem) =>
+        Report($"Could not refresh the list of servers, which is not required to start ({problem.Message})");
 
     private void Report(string line)
     {

@@ -101,17 +101,19 @@ internal static class StartingRoster
     /// <summary>Restores a lost roster file from the snapshot and the log. Returns null if they have no committed roster.</summary>
     private static Roster? Rebuild(IFileSystem files, ReplicaId slot)
     {
+        Roster? roster = null;
         try
         {
             using var store = StoppedStore.Open(files);
-            if (ReadCommitted(store, slot) is not { } roster) return null;
-            RosterFile.Write(files, roster);
-            return roster;
+            roster = ReadCommitted(store, slot);
+            if (roster is not null) RosterFile.Write(files, roster);
         }
-        catch (Exception e) when (e is DamagedDataException or SnapshotDamagedException)
+        catch (Exception e) when (e is DamagedDataException or SnapshotDamagedException or StorageFailureException { IsDiskFull: true })
         {
-            return null;
+            // Recovery reports the damage. On a full disk, the next start reads the log again.
         }
+
+        return roster;
     }
 
     /// <summary>

@@ -78,6 +78,13 @@ public sealed class JoinTests
         await Eventually(() => cluster.AkkaOf(2).SelfMember.Status == MemberStatus.Up);
         Assert.Empty(cluster.AkkaOf(2).SelfRoles);
 
+        // Discarding damaged data keeps the roster, without which the server would not know its slot or its peers.
+        await cluster.StopAsync(2);
+        File.WriteAllText(Path.Combine(cluster.DirectoryOf(2), "identity"), "damaged");
+        await cluster.StartAsync((SecureAt(movedHost) with { DiscardDamaged = true }).For(2));
+        Assert.Equal(Value, await cluster[2].GetAsync("moved"));
+        Assert.True(File.Exists(Path.Combine(cluster.DirectoryOf(2), "roster")));
+
         KeyValueStoreOptions SecureAt(string host)
         {
             var address = IPAddress.TryParse(host, out var parsed) ? parsed : null;
