@@ -1,5 +1,6 @@
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands;
 
@@ -11,13 +12,16 @@ internal sealed record ConfigurationChecks(KeyValueStoreOptions? Options, IReadO
     public bool IsInvalid => Options is null && Findings.Count > 0;
 
     /// <param name="file">The configuration file; null if the environment has the configuration, or there is none.</param>
-    public static ConfigurationChecks Run(string? file)
+    /// <param name="data">A server's data directory, or null. If it holds a roster, the configuration need not list any servers.</param>
+    public static ConfigurationChecks Run(string? file, string? data)
     {
         try
         {
-            return ProgramSettings.Read(file, SettingVariables.OfProcess()) is not { } options ? new(null, []) : new(options,
+            var options = ProgramSettings.Read(file, SettingVariables.OfProcess(), _ => data is not null && RosterFile.ExistsIn(data));
+            var count = options?.Servers is { IsEmpty: false } servers ? $": {servers.Length} servers" : "";
+            return options is null ? new(null, []) : new(options,
             [
-                new(Severity.Good, $"{file ?? "the configuration in the environment"} is valid: {options.Servers.Length} servers"),
+                new(Severity.Good, $"{file ?? "the configuration in the environment"} is valid{count}"),
                 .. options.Source.Warnings.Select(static warning => new Finding(Severity.Warning, warning)),
             ]);
         }

@@ -34,23 +34,14 @@ internal static class DoctorCommand
             }
         }
 
-        var configuration = ConfigurationChecks.Run(config);
+        var configuration = ConfigurationChecks.Run(config, data);
         var options = configuration.Options;
         Print(configuration.Findings);
-        var named = servers;
         if (options is not null)
-        {
             Print(CheckCertificate(options.Tls.CertificateFile));
-            var template = servers[0] with { Tls = servers[0].Tls ?? ToClientTls(options.Tls) };
-            servers = [.. options.Servers.Select(server => template with { Host = server.Host, Port = server.ClientPort })];
-        }
 
         // An invalid configuration provides no server addresses.
-        var cluster = configuration.IsInvalid ? new([], []) : await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
-
-        // The configuration lists the first servers of a cluster, and all of them may have been replaced since.
-        if (options is not null && cluster.Members.IsEmpty && !ServerAddress.IsLocal(named))
-            cluster = await ClusterReport.CollectAsync(named).ConfigureAwait(false);
+        var cluster = configuration.IsInvalid ? new([], []) : await CollectAsync(servers, options).ConfigureAwait(false);
         Print(CheckCluster(cluster));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
@@ -121,6 +112,20 @@ internal static class DoctorCommand
                 Severity.Warning, $"The servers run different versions: {string.Join(" and ", versions)}",
                 "This is normal during an upgrade. New commands work once all servers run the new version.");
         }
+    }
+
+    /// <summary>Prefers the configured servers. They are only the first servers of a cluster, and may all have been replaced.</summary>
+    private static async Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named, KeyValueStoreOptions? options)
+    {
+        named = [.. named.Select(server => server with { Tls = server.Tls ?? (options is null ? null : ToClientTls(options.Tls)) })];
+        if (options is null || options.Servers.IsEmpty)
+            return await ClusterReport.CollectAsync(named).ConfigureAwait(false);
+
+        var configured = await ClusterReport.CollectAsync(
+            [.. options.Servers.Select(server => named[0] with { Host = server.Host, Port = server.ClientPort })]).ConfigureAwait(false);
+        if (!configured.Members.IsEmpty || ServerAddress.IsLocal(named))
+            return configured;
+        return await ClusterReport.CollectAsync(named).ConfigureAwait(false) is { Members.IsEmpty: false } current ? current : configured;
     }
 
     private static Finding CheckUnreached(UnreachedServer server) => server.State switch

@@ -47,8 +47,8 @@ internal sealed class JoinableCluster : IDisposable
     public static IEnumerable<string> AddressOptions(ServerUnderTest server) =>
         AddressOf(server).SelectMany(static pair => new[] { $"--{pair.Key}", $"{pair.Value}" });
 
-    /// <summary>Runs a subcommand of the real program to its end, and returns all its output.</summary>
-    public static async Task<string> RunAsync(string[] arguments, int exitCode = 0)
+    /// <summary>Runs a subcommand of the real program to its end, and returns all its output. A null exit code accepts any.</summary>
+    public static async Task<string> RunAsync(string[] arguments, int? exitCode = 0)
     {
         string[] command = [.. ServerUnderTest.ProgramOf(null), .. arguments];
         using var process = Process.Start(
@@ -57,7 +57,9 @@ internal sealed class JoinableCluster : IDisposable
         using var kill = deadline.Token.Register(process.Kill);
         var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
         await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == exitCode, $"'{string.Join(' ', arguments)}' exited with {process.ExitCode}:\n{output}");
+        Assert.True(
+            process.ExitCode == (exitCode ?? process.ExitCode),
+            $"'{string.Join(' ', arguments)}' exited with {process.ExitCode}:\n{output}");
         return output;
     }
 

@@ -30,6 +30,13 @@ public sealed class MemberSubcommandTests(ITestOutputHelper output)
         Assert.Matches("read replica .* via leader", await JoinableCluster.RunAsync(["status", .. servers]));
         Assert.Contains("Linearizable", await JoinableCluster.RunAsync(["verify", "--seconds", "1", "--clients", "2", .. servers]));
 
+        // A server that has joined needs no list of servers. The exit code of doctor also depends on the machine that runs the test.
+        var config = Path.Combine(cluster.Folder, "joined.conf");
+        await File.WriteAllTextAsync(config, "akkakv.max-clients = 100");
+        Assert.Contains(
+            $"{JoinableCluster.ClientAddresses(cluster[2])} serves reads and writes",
+            await JoinableCluster.RunAsync(["doctor", "--config", config, "--data", cluster[2].DataDirectory, .. servers], exitCode: null));
+
         Assert.Matches(@"Voters: 1, 2\.\s+Warning: 2 voters", await JoinableCluster.RunAsync(["member", "add", "2", .. servers]));
         await JoinableCluster.RunAsync(add);
         cluster[2].Kill();
