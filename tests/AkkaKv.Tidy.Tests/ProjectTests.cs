@@ -30,7 +30,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Server"] =
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
-            "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Polling", "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
         ],
         ["AkkaKv.Coordination"] = ["AkkaKv.Hosting", Akka, "StackExchange.Redis"],
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
@@ -107,11 +107,12 @@ public sealed partial class ProjectTests
         $"These must not see the internals of {project}:",
         FriendsOf(project).Except(ProjectFiles.Select(NameOf).Where(name => name != "AkkaKv.Sample")));
 
+    /// <summary>The server program tunes its process and runs two actor systems, which the library offers to no application.</summary>
     [Theory]
     [InlineData("AkkaKv.Lua", "AkkaKv.Lua.Tests")]
-    [InlineData("AkkaKv.Hosting", "AkkaKv.Compatibility.Tests", "AkkaKv.Hosting.Tests")]
-    public void Internals_of_a_library_are_visible_only_to_its_tests(string project, params string[] tests) =>
-        Assert.Equal(tests, FriendsOf(project).Order());
+    [InlineData("AkkaKv.Hosting", "AkkaKv.Compatibility.Tests", "AkkaKv.Hosting.Tests", "AkkaKv.Server")]
+    public void Internals_of_a_library_are_visible_only_to_its_tests_and_the_server(string project, params string[] friends) =>
+        Assert.Equal(friends, FriendsOf(project).Order());
 
     [Fact]
     public void Public_types_are_listed_in_a_public_API_file() => RuleAssert.NoViolations(

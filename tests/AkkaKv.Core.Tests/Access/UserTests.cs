@@ -32,6 +32,15 @@ public sealed class UserTests
         Assert.Equal(user.ToString(), list.Find("joe")!.ToString());
     }
 
+    [Fact]
+    public void Stored_pattern_keeps_a_last_byte_that_is_white_space_in_Latin_1()
+    {
+        Assert.Null(new User("joe").Change(["~voil\u00C3\u00A0"], out var user));
+
+        Assert.Null(UserList.ReadStored(user.ToString(), out var list));
+        Assert.Equal(user.ToString(), list.Find("joe")!.ToString());
+    }
+
     [Theory]
     [InlineData("foo", "Syntax error")]
     [InlineData("%X~a", "Syntax error")]

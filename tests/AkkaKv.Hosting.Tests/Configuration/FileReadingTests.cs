@@ -50,7 +50,8 @@ public sealed class FileReadingTests : IDisposable
     [Fact]
     public void Windows_1252_comment_does_not_change_a_password_in_UTF_8()
     {
-        var options = SettingsReader.Read(_folder.Write("a.conf", [.. Windows1252.GetBytes("# Größe\n"), .. Encoding.UTF8.GetBytes(Text)]));
+        var file = _folder.Write("a.conf", [.. Windows1252.GetBytes("# Größe\n"), .. Encoding.UTF8.GetBytes(Text)]);
+        var options = SettingsReader.Read(file);
 
         Assert.Equal(Password, options.Requirepass);
         Assert.Empty(options.Source.Warnings);

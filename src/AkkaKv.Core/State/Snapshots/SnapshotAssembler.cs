@@ -128,7 +128,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     private void ReadUsers(ReadOnlySpan<byte> payload)
     {
         if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
-        if (UserList.Read(Encoding.Latin1.GetString(payload), out var users) is { } problem) throw Damaged(problem);
+        if (UserList.ReadStored(Encoding.Latin1.GetString(payload), out var users) is { } problem) throw Damaged(problem);
         State.Restore(users);
     }
 
