@@ -40,15 +40,15 @@ public sealed class UserList
     /// <param name="text">The contents of the file, as Latin-1.</param>
     /// <param name="users">The users. The default user is unrestricted unless a line defines it.</param>
     /// <returns>An error message for the operator, or null on success.</returns>
-    public static string? Read(string text, out UserList users) => Read(text, StringSplitOptions.TrimEntries, out users);
+    public static string? Read(string text, out UserList users) => Parse(text, StringSplitOptions.TrimEntries, out users);
 
     /// <summary>
     /// Reads the users of a snapshot. Nothing is trimmed, because the bytes 0x85 and 0xA0, which end many UTF-8 characters, are white space
     /// in Latin-1.
     /// </summary>
-    internal static string? ReadStored(string text, out UserList users) => Read(text, StringSplitOptions.None, out users);
+    internal static string? ReadStored(string text, out UserList users) => Parse(text, StringSplitOptions.None, out users);
 
-    private static string? Read(string text, StringSplitOptions trimming, out UserList users)
+    private static string? Parse(string text, StringSplitOptions trimming, out UserList users)
     {
         users = Open;
         if (text.Length > TextBytesMax) return $"users cannot take more than {TextBytesMax} bytes";

@@ -77,9 +77,20 @@ internal sealed class SingletonInterceptor : MinimalActorRef
         lock (_lock)
         {
             if (_isHolding && peer.From != _host.Id && AcknowledgedIndex(peer.Message) is not null)
+            {
                 _held.Add(peer);
+
+                // The followers still answer heartbeats, without the new entries. Otherwise a standby would take over and commit them.
+                if (peer.Message is Message.HeartbeatAcknowledged reply)
+                {
+                    var withoutEntries = reply with { Match = _initialLastIndex, Received = _initialLastIndex };
+                    _singleton.Tell(new PeerMessage(peer.From, peer.Sender, withoutEntries), sender);
+                }
+            }
             else
+            {
                 _singleton.Tell(peer, sender);
+            }
         }
 
         _probe.Ref.Tell(peer, ActorRefs.NoSender);
