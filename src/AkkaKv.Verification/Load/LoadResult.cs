@@ -22,7 +22,7 @@ internal sealed record LoadResult(
     LongHistogram Puts,
     LongHistogram Gets,
     IReadOnlyDictionary<string, long> Problems,
-    IReadOnlyList<Stall> Stalls,
+    IReadOnlyList<LoadStall> Stalls,
     long Replies)
 {
     private static readonly JsonSerializerOptions Json = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };

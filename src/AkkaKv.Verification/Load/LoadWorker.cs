@@ -67,7 +67,7 @@ internal sealed class LoadWorker : IDisposable
 
     public Dictionary<string, long> Problems { get; } = [];
 
-    public List<Stall> Stalls { get; } = [];
+    public List<LoadStall> Stalls { get; } = [];
 
     /// <summary>The number of replies so far, including those during warm-up. Read by another thread.</summary>
     public long Operations => Volatile.Read(ref _operations);
@@ -192,7 +192,7 @@ internal sealed class LoadWorker : IDisposable
         if (Stalls.Count > 0 && from <= Stalls[^1].To)
             Stalls[^1] = Stalls[^1].With(from, to);
         else
-            Stalls.Add(new Stall(from, to, to - from, 1));
+            Stalls.Add(new LoadStall(from, to, to - from, 1));
     }
 
     private static long Ticks(TimeSpan time) => (long)(time.TotalSeconds * Stopwatch.Frequency);
@@ -205,8 +205,8 @@ internal sealed class LoadWorker : IDisposable
 /// <param name="To">The time when the last of them completed.</param>
 /// <param name="Slowest">The highest latency.</param>
 /// <param name="Requests">The number of slow requests.</param>
-internal sealed record Stall(TimeSpan From, TimeSpan To, TimeSpan Slowest, int Requests)
+internal sealed record LoadStall(TimeSpan From, TimeSpan To, TimeSpan Slowest, int Requests)
 {
-    public Stall With(TimeSpan from, TimeSpan to) => new(
+    public LoadStall With(TimeSpan from, TimeSpan to) => new(
         from < From ? from : From, to > To ? to : To, to - from > Slowest ? to - from : Slowest, Requests + 1);
 }

@@ -156,7 +156,7 @@ internal static class LatencyCommand
         return text.ToString();
     }
 
-    private static string Describe(Stall stall) => string.Create(
+    private static string Describe(LoadStall stall) => string.Create(
         CultureInfo.InvariantCulture,
         $"**stall** until {stall.To.TotalSeconds:F3} s: {stall.Requests:N0} requests, max {stall.Slowest.TotalMilliseconds:F0} ms");
 
@@ -185,7 +185,7 @@ internal static class LatencyCommand
     {
         public static readonly Fault None = new(TimeSpan.MaxValue, TimeSpan.MaxValue, TimeSpan.MaxValue);
 
-        public Phase PhaseOf(Stall stall) => this == None ? Phase.Steady
+        public Phase PhaseOf(LoadStall stall) => this == None ? Phase.Steady
             : stall.To >= Killed && stall.From <= Killed + FaultWindow ? Phase.Kill
             : stall.To >= Started && stall.From <= CaughtUp + FaultWindow ? Phase.CatchUp
             : Phase.Steady;

@@ -11,9 +11,6 @@ namespace AkkaKv.Simulation.Checks;
 /// </summary>
 internal sealed class AvailabilityCheck(SimulatedCluster cluster, SickMinority minority)
 {
-    /// <summary>The longest pause of writes, counted from the last change of a fault.</summary>
-    private const double PauseMillisecondsMax = 1_100;
-
     private const double ProbeMilliseconds = 50;
 
     /// <summary>How long after its start a leader may still meet a rival that had its votes by then.</summary>
@@ -24,6 +21,12 @@ internal sealed class AvailabilityCheck(SimulatedCluster cluster, SickMinority m
     private (SimulatedServer Server, Epoch Epoch, long Since)? _leader;
     private Epoch _handedOver;
     private long _anyCommittedAt;
+
+    /// <summary>
+    /// The longest pause of writes, counted from the last change of a fault. Each sick server may cost one lease wait: a second one's disk
+    /// is found to hang only when it gets an entry, which may be after the wait for the first one's lease.
+    /// </summary>
+    private double PauseMillisecondsMax => 600 + (500 * cluster.Servers.Count(server => !minority.IsHealthy(server)));
 
     /// <summary>The number of leaders that took over by a pre-vote, and by a hand-over.</summary>
     public (int PreVotes, int HandOvers) Takeovers { get; private set; }

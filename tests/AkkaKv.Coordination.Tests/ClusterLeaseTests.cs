@@ -15,7 +15,7 @@ namespace AkkaKv.Coordination.Tests;
 
 /// <summary>Akka.NET's singleton, sharding and lease-majority strategy, all on the lease.</summary>
 [Collection(nameof(WithSeparateStore))]
-public sealed class ClusterTests(SeparateStore separate) : IAsyncLifetime
+public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
 {
     private const string Singleton = "-singleton-";
     private const string DocumentedRules = "~akkakv:* +@connection +info +eval +get +set +del +pexpire +time";
@@ -117,7 +117,7 @@ public sealed class ClusterTests(SeparateStore separate) : IAsyncLifetime
                     SplitBrainResolver = new LeaseMajorityOption { LeaseImplementation = lease },
                 })
                 .WithAkkaKvLease(lease)
-                .WithSingleton<ClusterTests>(
+                .WithSingleton<ClusterLeaseTests>(
                     "billing", singleton, new() { LeaseImplementation = lease, LeaseRetryInterval = RetryInterval }, createProxyToo: false)
                 .WithShardRegion<HolderHistory>(
                     "orders", _ => entity, HashCodeMessageExtractor.Create(100, message => message as string),

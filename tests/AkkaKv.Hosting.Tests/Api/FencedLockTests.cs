@@ -2,7 +2,7 @@ namespace AkkaKv.Hosting.Tests.Api;
 
 /// <summary>The lock, with a store that works and with one whose calls fail on purpose.</summary>
 [Collection(nameof(SharedApplication))]
-public sealed class LockTests(ApplicationFixture application) : IDisposable
+public sealed class FencedLockTests(ApplicationFixture application) : IDisposable
 {
     private static readonly LockOptions Brief = new() { Duration = TimeSpan.FromSeconds(2) };
     private static readonly LockOptions Lasting = new() { Duration = TimeSpan.FromHours(1), RenewalInterval = TimeSpan.FromSeconds(0.01) };

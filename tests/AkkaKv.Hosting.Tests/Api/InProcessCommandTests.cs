@@ -5,7 +5,7 @@ namespace AkkaKv.Hosting.Tests.Api;
 
 /// <summary>Redis commands that the application executes in process.</summary>
 [Collection(nameof(SharedApplication))]
-public sealed class CommandTests(ApplicationFixture application)
+public sealed class InProcessCommandTests(ApplicationFixture application)
 {
     private readonly IKeyValueStore _store = application.Store;
 
