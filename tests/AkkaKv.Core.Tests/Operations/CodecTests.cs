@@ -62,7 +62,7 @@ public sealed class CodecTests
     public void Internal_and_client_commands_require_their_own_session_type()
     {
         Assert.True(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 2 5")), _reader));
-        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 7 5")), _reader));
+        Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("OPENSESSION 32 5")), _reader));
         Assert.False(RequestCodec.Validate(Request(session: 0, 1, Encode("SET k v")), _reader));
         Assert.False(RequestCodec.Validate(Request(session: -1, 1, Encode("SET k v")), _reader));
     }
