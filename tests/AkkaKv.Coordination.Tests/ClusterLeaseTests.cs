@@ -30,6 +30,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
           retry-unsuccessful-join-after = 500ms
           failure-detector { heartbeat-interval = 200ms, acceptable-heartbeat-pause = 3s }
           split-brain-resolver { stable-after = 1s, down-all-when-unstable = off }
+          split-brain-resolver.lease-majority { acquire-lease-delay-for-minority = 0s, release-after = 10m }
           sharding { retry-interval = 200ms, shard-failure-backoff = 200ms }
         }
         """;
@@ -147,10 +148,20 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
         }
     }
 
+    /// <summary>
+    /// Cuts a node off from the others, and hides that from its failure detector until they have removed it. The node still reaches the
+    /// store, so it would otherwise race them for the lease: while it misses only one of them, it considers itself part of the majority.
+    /// </summary>
     private async Task IsolateAsync(TestNode isolated)
     {
+        var (cluster, others) = (ClusterOf(isolated), _nodes.Where(node => node != isolated).Select(ClusterOf).ToList());
         var transport = ((IRemoteActorRefProvider)isolated.System.Provider).Transport;
-        foreach (var other in _nodes.Where(node => node != isolated).Select(node => ClusterOf(node).SelfAddress))
+        foreach (var other in others.Select(other => other.SelfAddress))
             await transport.ManagementCommand(new SetThrottle(other, ThrottleTransportAdapter.Direction.Both, Blackhole.Instance));
+        await EventuallyAsync(() =>
+        {
+            others.ForEach(other => cluster.FailureDetector.Heartbeat(other.SelfAddress));
+            return others.All(other => other.State.Members.All(member => member.Address != cluster.SelfAddress));
+        });
     }
 }
