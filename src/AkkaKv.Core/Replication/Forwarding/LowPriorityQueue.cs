@@ -19,7 +19,7 @@ internal sealed class LowPriorityQueue
 
     /// <summary>The number of expensive requests in flight, which is at most one.</summary>
     private int _expensiveInFlight;
-    private Instant _pausedUntil = new(long.MinValue / 2);
+    private Instant _pausedUntil = Instant.LongAgo;
     private bool _hasPaused;
     private long _bytesInFlight;
 

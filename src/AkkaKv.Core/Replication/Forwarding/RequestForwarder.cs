@@ -17,8 +17,6 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// <summary>The most requests in flight. The leader remembers as many to detect duplicates.</summary>
     public const int WindowMax = Limits.PendingRequestsMax;
 
-    private static readonly Instant LongAgo = new(long.MinValue / 2);
-
     private readonly PendingWindow<PendingRequest> _pending = new(WindowMax);
 
     private readonly LowPriorityQueue _lowPriority = new();
@@ -28,7 +26,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private readonly List<long> _displaced = [];
 
     private long _session;
-    private Instant _opened = LongAgo;
+    private Instant _opened = Instant.LongAgo;
 
     /// <summary>The bytes of the unanswered requests that have normal priority, and of those that have low priority.</summary>
     private (long Normal, long Low) _bytes;
@@ -108,7 +106,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             _epoch = epoch;
             ResendAll();
             _sweptAt = now;
-            _opened = LongAgo;
+            _opened = Instant.LongAgo;
             _proposing = false;
         }
 
@@ -442,7 +440,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private void LoseSession()
     {
         _session = 0;
-        _opened = LongAgo;
+        _opened = Instant.LongAgo;
         for (var sequence = _pending.Low; sequence < _pending.Next; sequence++)
         {
             if (_pending[sequence] is { Sent: true }) Complete(sequence, new ClientReply(ReplyStatus.Uncertain, default));

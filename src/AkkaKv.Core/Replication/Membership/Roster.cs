@@ -63,9 +63,6 @@ internal sealed record Roster
         return new Roster { Members = members, Quorum = new Quorum(all, all), TargetVoters = all, LastSlot = members[^1].Slot };
     }
 
-    /// <summary>Returns the roster of a configured list of servers with the ids 1 to <paramref name="count"/>, without addresses.</summary>
-    public static Roster Configured(int count) => Configured(Enumerable.Range(1, count).Select(static id => (id, "")));
-
     public RosterMember? Find(ReplicaId slot) => Members.FirstOrDefault(member => member.Slot == slot);
 
     /// <summary>Returns the id of the member or former member in a slot; 0 if there is none.</summary>

@@ -38,7 +38,9 @@ internal sealed class RosterPlanner(
         return joint.Quorum.IsMetBy(working) ? rules.AfterLearning(joint) : null;
     }
 
-    /// <summary>M7: a leader that is not among the new voters cannot lead them, so it hands over to one that has the whole log.</summary>
+    /// <summary>
+    /// M7: a leader that is not among the new voters cannot lead them, so it hands over to the working new voter with the longest log.
+    /// </summary>
     private Roster? LeaveJoint(ReplicaSet working, Instant now)
     {
         if (_roster.Quorum.New.Contains(settings.Self)) return _roster.LeaveJoint();

@@ -7,14 +7,13 @@ namespace AkkaKv.Core.Replication;
 internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acceptor acceptor)
 {
     private readonly RosterMember _self = settings.Roster.Find(settings.Self)!;
+    private bool _isRemoved;
 
     /// <summary>The newest roster that is known to be committed.</summary>
     public Roster Committed { get; private set; } = settings.Roster;
 
     /// <summary>The roster of the newest barrier in the log, committed or not, unless <see cref="Committed"/> is newer.</summary>
     public Roster Newest { get; private set; } = settings.Roster;
-
-    public bool IsRemoved { get; private set; }
 
     /// <summary>Takes in the rosters of the applied state and of the log. Either is null until the first change.</summary>
     public void Update(Roster? applied, Roster? logged)
@@ -24,8 +23,8 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
         if (ReferenceEquals(committed, Committed) && ReferenceEquals(newest, Newest)) return;
         (Committed, Newest) = (committed, newest);
         ready.Notices.Add(new Notice.RosterChanged(committed, newest));
-        if (IsRemoved || !committed.Excludes(_self)) return;
-        IsRemoved = true;
+        if (_isRemoved || !committed.Excludes(_self)) return;
+        _isRemoved = true;
         ready.Notices.Add(new Notice.Removed());
     }
 
