@@ -24,6 +24,9 @@ internal static class FeatureLevel
     /// </summary>
     public const int V4 = 4;
 
+    /// <summary>Adds shards.</summary>
+    public const int V5 = 5;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Current = V4;
+    public const int Current = V5;
 }

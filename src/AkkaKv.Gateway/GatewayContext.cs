@@ -68,6 +68,9 @@ internal sealed class GatewayContext
     public GatewaySettings Settings => _finalSettings
         ?? (View.State.Level is < FeatureLevel.Current and var level ? _settingsByLevel[level] : _finalSettings = _settingsByLevel[^1]);
 
+    /// <summary>True if the server speaks the Redis Cluster protocol. A shard does so whatever its setting.</summary>
+    public bool IsClusterMode => Settings.RedisCluster || View.State.Shard is not null;
+
     public RequestBudget RequestBudget { get; }
 
     public IReplicaView View { get; }

@@ -4,6 +4,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Polling;
@@ -24,6 +25,12 @@ internal sealed record GatewaySettings
 
     /// <summary>The name under which Sentinel clients look up the cluster.</summary>
     public string SentinelName { get; init; } = DefaultSentinelName;
+
+    /// <summary>True to speak the Redis Cluster protocol, see <see cref="GatewayContext.IsClusterMode"/>.</summary>
+    public bool RedisCluster { get; init; }
+
+    /// <summary>The connections to other shards; null for a gateway that cannot be part of a deployment.</summary>
+    public IShardLinks? ShardLinks { get; init; }
 
     /// <summary>Returns the current servers of the cluster, in slot order. Called from any thread.</summary>
     public Func<ImmutableArray<ServerListing>> Servers { get; init; } = static () => [];

@@ -65,7 +65,7 @@ internal ref partial struct Execution
     public void ClearAll()
     {
         _charged += _apply!.Databases.Clear();
-        for (var database = 0; _events is not null && database < Limits.DatabasesMax; database++) _events.AddAll(database);
+        _apply.Databases.NotifyAll();
     }
 
     public readonly void Swap(int one, int other)
@@ -75,10 +75,15 @@ internal ref partial struct Execution
         _events?.AddAll(other);
     }
 
-    /// <summary>Finds an item by version. An ordinary lookup would also remove an expired item of another version.</summary>
+    /// <summary>
+    /// Finds an item by version. An ordinary lookup would also remove an expired item of another version. A key that has moved to another
+    /// shard is dropped instead, because that shard raises its events.
+    /// </summary>
     private readonly Item? FindVersion(ReadOnlySpan<byte> key, long version)
     {
         var item = _store!.Table.Find(key, _store.Table.Hash(key));
-        return item?.Version.Value == version ? item : null;
+        if (item is null || Shard?.IsLeftover(key) != true) return item?.Version.Value == version ? item : null;
+        _store.Drop(item);
+        return null;
     }
 }

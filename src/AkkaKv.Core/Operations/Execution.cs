@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -85,6 +86,9 @@ internal ref partial struct Execution
     public readonly ClusterSettings Settings =>
         _apply?.Settings ?? _read.State?.Settings ?? _read.Inputs.Settings ?? ClusterSettings.Default;
 
+    /// <summary>The state of the shard; null outside a deployment, and in a read of named keys.</summary>
+    public readonly ShardState? Shard => _apply is not null ? _apply.Shard : View is { } view ? view.Shard : _read.State?.Shard;
+
     /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
     public User? Caller { get; set; }
 
@@ -141,7 +145,9 @@ internal ref partial struct Execution
     public readonly bool BlocksOthers => IsInLog || _read.Inputs.WorkBytesMax < long.MaxValue;
 
     /// <summary>The number of keys in the current database.</summary>
-    public readonly long KeyCount => _store?.Table.Count ?? _read.State!.CountOf(Database).Keys;
+    public readonly long KeyCount => (_store?.Table ?? _read.State!.TableOf(Database)) is { } table
+        ? Math.Max(0, table.Count - (Shard is { } shard ? table.CountIn(shard.Leftover) : 0))
+        : 0;
 
     /// <summary>The current database.</summary>
     public int Database { get; private set; }
@@ -215,6 +221,7 @@ internal ref partial struct Execution
         var next = _store is null ? _read.State!.Scan(cursor, count, into, Database) : _store.Table.Scan(cursor, count, ExpiryTime, into);
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
         ChargeElements(into.Count + (Math.Max(0, passed) / PartitionsPerElement));
+        if (Shard is { Leftover.IsEmpty: false } shard) into.RemoveAll(item => shard.IsLeftover(item.Key));
         if (_store is null) return next;
         into.Sort(static (left, right) => left.Key.SequenceCompareTo(right.Key)); // The order within the table differs between replicas.
         return next;

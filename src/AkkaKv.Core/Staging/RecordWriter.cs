@@ -19,26 +19,58 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     private readonly ArrayBufferWriter<byte> _record = new();
     private readonly OperationWriter _command = new();
 
+    /// <summary>The next element of the collection that is being written, and the auxiliary elements that follow its own.</summary>
+    private (TreeCursor Next, Tree Auxiliary) _open;
+
     /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
     public delegate void Sink(ReadOnlySpan<byte> record, long work);
+
+    /// <summary>True until <see cref="WriteFragment"/> has written all elements of the collection that was begun last.</summary>
+    public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0;
 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
     {
         if (database == Databases.ScriptDatabase && StagedScripts.TryWriteAsCommands(item, this)) return;
+        WriteHeader(database, item);
+        while (HasFragments) WriteFragment();
+    }
+
+    /// <summary>Writes a string, or begins a collection, which must not change until its last fragment is written.</summary>
+    public void WriteHeader(int database, Item item)
+    {
         var collection = item as CollectionItem;
         var (elements, auxiliary) = (collection?.Elements ?? default, collection?.Index?.AuxiliaryElements ?? default);
         Begin(RecordKind.Item);
         new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), elements.Count, auxiliary.Count, item.Key.ToArray())
             .WriteTo(_record);
-        if (collection is null)
+        if (collection is not null)
         {
-            _record.Write(item.Value);
-            End(elements: 0);
+            _open = (elements.First, auxiliary);
+            return;
         }
 
-        WriteFragments(elements);
-        WriteFragments(auxiliary);
+        _record.Write(item.Value);
+        End(elements: 0);
+    }
+
+    public void WriteFragment()
+    {
+        if (!_open.Next.IsFound) _open = (_open.Auxiliary.First, default);
+        if (_record.WrittenCount == 0) Begin(RecordKind.Elements);
+        ref var cursor = ref _open.Next;
+        var count = 0;
+        do
+        {
+            _record.WriteVarint(cursor.Key.Length);
+            _record.WriteVarint(cursor.Value.Length);
+            _record.Write(cursor.Key);
+            _record.Write(cursor.Value);
+            cursor.MoveNext();
+        }
+        while (++count < fragmentElements && cursor.IsFound && _record.WrittenCount < FragmentBytes);
+
+        End(count);
     }
 
     /// <summary>Writes a command that is executed in the staged databases.</summary>
@@ -49,26 +81,6 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         Begin(RecordKind.Command);
         _record.Write(_command.Written);
         End(elements: arguments.Count - 1);
-    }
-
-    private void WriteFragments(Tree tree)
-    {
-        for (var cursor = tree.First; cursor.IsFound;)
-        {
-            if (_record.WrittenCount == 0) Begin(RecordKind.Elements);
-            var count = 0;
-            do
-            {
-                _record.WriteVarint(cursor.Key.Length);
-                _record.WriteVarint(cursor.Value.Length);
-                _record.Write(cursor.Key);
-                _record.Write(cursor.Value);
-                cursor.MoveNext();
-            }
-            while (++count < fragmentElements && cursor.IsFound && _record.WrittenCount < FragmentBytes);
-
-            End(count);
-        }
     }
 
     private void Begin(RecordKind kind) => _record.Write<byte>([0, 0, 0, 0, (byte)kind]);

@@ -17,6 +17,9 @@ internal sealed class StagingState(Databases live)
 
     private const long NoDeadline = long.MaxValue;
 
+    /// <summary>The id of the area that receives slots from another shard. No client can name it.</summary>
+    private const long MoveId = 0;
+
     private StagingArea? _area;
 
     /// <summary>The open area, or null.</summary>
@@ -30,6 +33,9 @@ internal sealed class StagingState(Databases live)
 
     /// <summary>The log time at which the open area or the expiry hold ends, whichever comes first.</summary>
     public long Deadline => Math.Min(Area?.Deadline ?? NoDeadline, LastCommit.HoldsExpiryUntil ?? NoDeadline);
+
+    /// <summary>True while a client has an open area or holds expiry.</summary>
+    public bool IsRestoring => Area is { Id: not MoveId } || LastCommit.HoldsExpiryUntil is not null;
 
     /// <summary>The number of keys that a commit would replace.</summary>
     public long LiveKeys => live.Count;
@@ -53,6 +59,11 @@ internal sealed class StagingState(Databases live)
         StagedScripts.Inherit(live, area.Databases, includesCode: !replacesData, index);
         Area = area;
     }
+
+    /// <summary>Opens an area for a move of slots. It has no deadline, because only the source knows whether it is still needed.</summary>
+    public void BeginMove() => Area = new StagingArea(MoveId, replacesData: false, live.CreateHidden()) { Deadline = NoDeadline };
+
+    public void EndMove() => Area = null;
 
     /// <summary>Postpones the deadline of an open area or of its expiry hold. Returns false if the id has neither.</summary>
     public bool Renew(long id, long now)

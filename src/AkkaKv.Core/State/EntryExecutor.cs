@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
@@ -111,11 +112,13 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             // Staging cannot be rolled back, and limits its own work.
             var replyStart = _replies.Length;
             context.IsOffThread = large is not null;
-            if (large is { } limits && !command.Operation.Is(CommandFlags.Staging))
+            var access = context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served;
+            if (access == SlotAccess.Served && large is { } limits && !command.Operation.Is(CommandFlags.Staging))
                 LargeCommand.RunWithin(limits, command.Operation, ref x);
-            else
+            else if (access == SlotAccess.Served)
                 command.Operation.Apply(ref x);
             if (nested > 0) _databases.Outcomes.SkipTo(number + 1 + nested);
+            if (access == SlotAccess.Paused) break; // The origin submits the rest of the request again once the move has ended.
             (_isFirst, large) = (false, null);
             if (!x.IsDeferred && !x.IsRefused) continue;
             _replies.Truncate(replyStart);
@@ -126,6 +129,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         if (!commands.IsEmpty) Skip(commands);
         if (context.Users != users) state.PublishUsers(context.Users);
         if (context.Settings != state.Settings) state.PublishSettings(context.Settings);
+        if (!ReferenceEquals(context.Shard, state.Shard)) state.PublishShard(context.Shard);
         _work += x.Work;
         WorkDone += x.Work;
         return RecordedReplies.Take(_replies);

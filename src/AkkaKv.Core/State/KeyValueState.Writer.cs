@@ -2,6 +2,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
@@ -78,6 +79,13 @@ public sealed partial class KeyValueState
 
     /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
     public long SoonestExpiry => Math.Min(StagingDeadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
+
+    /// <inheritdoc cref="UndoLog.Tracker"/>
+    internal WriteTracker? Tracker
+    {
+        get => _databases.First.UndoLog.Tracker;
+        set => _databases.First.UndoLog.Tracker = value;
+    }
 
     internal StagingState Staging => _staging;
 
@@ -252,6 +260,7 @@ public sealed partial class KeyValueState
             Removals = only is null ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
             Settings = _settings,
+            Shard = _shard,
             Staging = only is null ? _staging.ToImage() : null,
             Uploads = only is null ? Uploads.ToImages() : [],
         };
@@ -269,11 +278,14 @@ public sealed partial class KeyValueState
     internal PointInTimeView OpenViewForNewCluster(ClusterId cluster, LogPosition position, StoreRegistry stores)
     {
         Invariant.Holds(!IsMetadataOnly && cluster != Cluster && position.Index > AppliedIndex);
+        var isImporting = _shard?.Incoming is not null; // The staging area may hold the only copy of released slots.
         var view = new PointInTimeView(cluster, position, Timestamp, stores, Math.Max(Level, FeatureLevel.V4), _users, [], _sessions.LastId)
         {
             Settings = _settings,
+            Shard = _shard,
+            Staging = isImporting ? _staging.ToImage() : null,
         };
-        _databases.Attach(view, only: null, staged: null);
+        _databases.Attach(view, only: null, isImporting ? _staging.Area!.Databases : null);
         return view;
     }
 
@@ -314,6 +326,11 @@ public sealed partial class KeyValueState
 
     /// <summary>Makes a change of settings visible to other threads, before the request that made it is answered.</summary>
     internal void PublishSettings(ClusterSettings settings) => Volatile.Write(ref _settings, settings);
+
+    internal void Restore(ShardState shard) => _shard = _executor.Context.Shard = shard;
+
+    /// <summary>Makes a change of the shard's state visible to other threads, before the request that made it is answered.</summary>
+    internal void PublishShard(ShardState? shard) => Volatile.Write(ref _shard, shard);
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 

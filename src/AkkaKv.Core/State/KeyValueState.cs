@@ -1,6 +1,7 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
@@ -63,6 +64,7 @@ public sealed partial class KeyValueState
     private long _lastLogTimestamp;
     private uint _usageClock;
     private UserList? _users;
+    private ShardState? _shard;
     private ClusterSettings _settings = ClusterSettings.Default;
 
     /// <summary>The index of the last logged entry that changes ACL users.</summary>
@@ -124,6 +126,9 @@ public sealed partial class KeyValueState
 
     /// <summary>The settings that CONFIG SET replicates, as of the last applied request.</summary>
     internal ClusterSettings Settings => Volatile.Read(ref _settings);
+
+    /// <summary>The state of the shard as of the last applied request; null if the store is not part of a deployment.</summary>
+    internal ShardState? Shard => Volatile.Read(ref _shard);
 
     /// <summary>True if the log holds an unapplied change to the users, which may already be in effect on other servers.</summary>
     public bool AreUsersChanging => Volatile.Read(ref _usersPending) > Volatile.Read(ref _applied);
@@ -302,6 +307,11 @@ public sealed partial class KeyValueState
 
     /// <summary>Returns the hash of a key, which is the same in all databases.</summary>
     internal ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
+
+    /// <summary>Returns the number of keys that all databases have in a hash slot, counted like <see cref="Count"/>.</summary>
+    internal long CountIn(int slot) => _databases.CountIn(slot);
+
+    internal long CountIn(SlotSet slots) => _databases.CountIn(slots);
 
     internal KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Sessions;
 

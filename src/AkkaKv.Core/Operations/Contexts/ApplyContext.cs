@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 
@@ -34,6 +35,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
 
     /// <summary>The settings that CONFIG SET replicates.</summary>
     public ClusterSettings Settings { get; set; } = ClusterSettings.Default;
+
+    /// <summary>The state of the shard; null outside a deployment, and inside a staging area.</summary>
+    public ShardState? Shard { get; set; }
 
     /// <summary>The session of the current request; null for an internal one.</summary>
     public Session? Session { get; set; }

@@ -21,7 +21,7 @@ internal sealed class AllKeys() : Operation(
         {
             foreach (var item in items.Span)
             {
-                if ((x.View is { } view && item.IsExpired(view.ExpiryTime)) || !x.Matches(x[1], item.Key)) continue;
+                if (x.View?.IsVisible(item) == false || !x.Matches(x[1], item.Key)) continue;
                 found.Add(item);
                 bytes += item.Key.Length;
             }

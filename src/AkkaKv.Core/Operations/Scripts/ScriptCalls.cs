@@ -1,3 +1,4 @@
+using AkkaKv.Core.Sharding;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -142,6 +143,13 @@ internal sealed class ScriptCalls
         if (_onlyReads && command.Is(CommandFlags.Write | CommandFlags.PubSub))
             return "ERR Write commands are not allowed from read-only scripts.";
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
+        if ((Context.Apply is { } log ? log.Shard : Context.Read.State?.Shard) is { } shard)
+        {
+            if (shard.FindUnserved(operation, arguments) is not null)
+                return "ERR Script attempted to access a non local key in a cluster node";
+            if (SlotCheck.FindForbidden(operation, arguments) is { } forbidden) return forbidden;
+        }
+
         var mayGrow = Context.ValueBytesMax > 0;
         if (!mayGrow && operation.Is(CommandFlags.DenyOutOfMemory)) return "OOM command not allowed when used memory > 'maxmemory'.";
         return operation.Validate(

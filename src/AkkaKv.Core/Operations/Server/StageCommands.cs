@@ -18,6 +18,12 @@ internal sealed class StageBegin() : StageOperation(
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
         var replacesData = x.Count == 4;
+        if (x.Shard?.IsMoving == true)
+        {
+            x.Reply.Error("ERR slots are moving to or from this shard; wait until 'shard list' shows no move");
+            return;
+        }
+
         if (!replacesData && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
         staging.Begin(id, replacesData, x.Index, x.Now);
         x.Reply.Integer(Math.Min(ChunkBytes, x.ValueBytesMax));
@@ -81,6 +87,12 @@ internal sealed class StageCommit() : StageOperation(
             if (!area.IsComplete || area.Offset != x.Integer(3) || area.Checksum != x.Integer(4))
             {
                 x.Reply.Error("ERR the staged data is incomplete or does not match its checksum; nothing was changed");
+                return;
+            }
+
+            if (x.Shard is { } shard && area.Databases.CountIn(shard.Owned) != area.Databases.Count)
+            {
+                x.Reply.Error("ERR the staged data has keys of other shards; nothing was changed");
                 return;
             }
 

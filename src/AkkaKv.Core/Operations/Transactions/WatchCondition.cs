@@ -67,6 +67,9 @@ internal readonly record struct WatchCondition(long Version, LogIndex? Unchanged
         if ((x.Find(key)?.Version.Value ?? Transaction.Absent) != Version) return false;
         if (UnchangedUpTo is not { } index) return true;
         if (x.HasExpired(FieldExpiry) || x.Removals.WasReplacedAfter(x.Database, index)) return false;
-        return Version != Transaction.Absent || !x.Removals.MayHaveExistedAfter(x.Database, x.HashOf(key), index);
+        if (Version != Transaction.Absent) return true;
+
+        // Another shard may have had the slot meanwhile. A key that comes back has a new version, but an absent key leaves no trace.
+        return !(x.Shard?.SlotsChangedAt > index) && !x.Removals.MayHaveExistedAfter(x.Database, x.HashOf(key), index);
     }
 }

@@ -1,3 +1,5 @@
+using AkkaKv.Core.Sharding;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -30,6 +32,9 @@ internal sealed class UndoLog
 
     public RemovalHistory Removals { get; } = new();
 
+    /// <summary>Receives every written key while this server copies slots to another shard; otherwise null.</summary>
+    public WriteTracker? Tracker { get; set; }
+
     /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
 
@@ -61,7 +66,7 @@ internal sealed class UndoLog
     /// </summary>
     public void Record(ItemStore store, Item? old, Item? item)
     {
-        if (store.Number != Databases.ScriptDatabase) Outcomes.RecordChange();
+        if (store.Number != Databases.ScriptDatabase) RecordWrite(store, item ?? old!);
         if (item is null) Removals.RecordRemoval(store.Number, old!);
         if (!IsRecording) return;
         var isPreserved = old is not null && MustPreserve(old);
@@ -77,6 +82,13 @@ internal sealed class UndoLog
         if (item is not null) _created[item] = _records.Count;
         _records.Add(new UndoRecord(store, old, item, null));
         AllocatedBytes += RecordBytes;
+    }
+
+    /// <summary>Records that the key of an item changes, in a way that needs no undo record.</summary>
+    public void RecordWrite(ItemStore store, Item item)
+    {
+        Outcomes.RecordChange();
+        if (Tracker?.Add(store.Number, item.Key) == false) Tracker = null;
     }
 
     /// <summary>Records that the contents of a store were replaced.</summary>

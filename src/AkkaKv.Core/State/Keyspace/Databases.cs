@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -83,6 +84,19 @@ internal sealed class Databases
     /// <summary>Returns a database, or null if it has not been created.</summary>
     public ItemStore? Find(int number) => Volatile.Read(ref _stores[number]);
 
+    /// <summary>Returns the number of keys that all selectable databases have in a hash slot.</summary>
+    public long CountIn(int slot)
+    {
+        var count = 0L;
+        for (var number = 0; number < Limits.DatabasesMax; number++) count += Find(number)?.Table.CountIn(slot) ?? 0;
+        return count;
+    }
+
+    public long CountIn(SlotSet slots) => Sum(store => store.Number == ScriptDatabase ? 0 : store.Table.CountIn(slots));
+
+    /// <summary>Returns those of the slots that have a key.</summary>
+    public SlotSet OccupiedIn(SlotSet slots) => SlotSet.Of(slots.Where(slot => CountIn(slot) > 0));
+
     public ItemStore Open(int number)
     {
         if (_stores[number] is { } store) return store;
@@ -130,10 +144,28 @@ internal sealed class Databases
         {
             if (staged.Find(number) is { } store) Open(number).Exchange(store.Contents);
             else Find(number)?.Clear();
-            if (number != ScriptDatabase) Notifier.AddAll(number);
         }
 
+        NotifyAll();
         Outcomes.Cut();
+    }
+
+    /// <summary>Adds the keys of a staging area, none of which may exist here. The area must be dropped afterwards.</summary>
+    public void AddAll(Databases staged)
+    {
+        var items = new List<Item>();
+        for (var number = 0; number < Limits.DatabasesMax; number++)
+        {
+            items.Clear();
+            staged.Find(number)?.Table.Scan(cursor: 0, int.MaxValue, timestamp: 0, items);
+            foreach (var item in items) Open(number).Put(null, item);
+        }
+    }
+
+    /// <summary>Notifies the listeners that any key may have changed.</summary>
+    public void NotifyAll()
+    {
+        for (var number = 0; number < Limits.DatabasesMax; number++) Notifier.AddAll(number);
     }
 
     /// <summary>

@@ -149,9 +149,15 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
 
     public void Remove(Item item)
     {
+        Drop(item);
+        UndoLog.Record(this, item, null);
+    }
+
+    /// <summary>Removes an item that no command can see, which therefore does not count as a change.</summary>
+    public void Drop(Item item)
+    {
         Table.Remove(item);
         if (item is IExpiring { HeapIndex: >= 0 } expiring) Expiries.Remove(expiring);
-        UndoLog.Record(this, item, null);
     }
 
     /// <summary>Removes an item that has expired by the timestamp, and records the keyspace events.</summary>
@@ -227,7 +233,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
     {
         value = default;
-        UndoLog.Outcomes.RecordChange();
+        UndoLog.RecordWrite(this, item);
         return !MustPreserve(item) && item.TryOverwrite(length, version, out value);
     }
 }

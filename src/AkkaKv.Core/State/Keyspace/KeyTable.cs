@@ -1,3 +1,5 @@
+using AkkaKv.Core.Sharding;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -34,6 +36,9 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     private readonly KeyHash _hash = new(cluster);
     private readonly List<PointInTimeView> _views = views ?? [];
     private KeyPartition?[] _partitions = new KeyPartition?[PartitionCount];
+
+    /// <summary>The number of keys in each hash slot. Allocated for the first key.</summary>
+    private int[]? _slotCounts;
     private long _count;
     private long _itemBytes;
     private int _used;
@@ -48,10 +53,15 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     public long MemoryBytes =>
         (PartitionCount * (long)IntPtr.Size) + (Volatile.Read(ref _used) * (long)HeapSize.Partition) + Volatile.Read(ref _itemBytes);
 
-    public TableContents Contents => new(_partitions, _count, _itemBytes, _used);
+    public TableContents Contents => new(_partitions, _count, _itemBytes, _used, _slotCounts);
 
     /// <summary>True if a view may be open. A closed view still counts until the next change to a table.</summary>
     public bool HasViews => _views.Count > 0;
+
+    /// <summary>Returns the number of keys in a hash slot, counted like <see cref="Count"/>. May be called from any thread.</summary>
+    public int CountIn(int slot) => _slotCounts?[slot] ?? 0;
+
+    public long CountIn(SlotSet slots) => Count == 0 ? 0 : slots.Sum(slot => (long)CountIn(slot));
 
     /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the slot.</summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
@@ -106,6 +116,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         }
 
         partition.Add(item);
+        (_slotCounts ??= new int[HashSlot.Count])[HashSlot.Of(item.Key)]++;
         Volatile.Write(ref _count, _count + 1);
     }
 
@@ -116,6 +127,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Preserve(number);
         var partition = _partitions[number]!;
         partition.Remove(item);
+        _slotCounts![HashSlot.Of(item.Key)]--;
         _itemBytes -= item.MemoryBytes;
         Volatile.Write(ref _count, _count - 1);
         if (partition.Count > 0) return;
@@ -144,6 +156,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Volatile.Write(ref _count, contents.Count);
         _itemBytes = contents.ItemBytes;
         _used = contents.Used;
+        _slotCounts = contents.SlotCounts;
         return previous;
     }
 
@@ -159,10 +172,10 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
 }
 
 /// <summary>The partitions and counters of a <see cref="KeyTable"/>.</summary>
-internal readonly record struct TableContents(KeyPartition?[] Partitions, long Count, long ItemBytes, int Used)
+internal readonly record struct TableContents(KeyPartition?[] Partitions, long Count, long ItemBytes, int Used, int[]? SlotCounts)
 {
     /// <summary>The heap bytes of an empty table.</summary>
     public const int EmptyBytes = KeyTable.PartitionCount * sizeof(long);
 
-    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0);
+    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0, null);
 }

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
@@ -62,6 +63,9 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.Settings"/>.</summary>
     internal ClusterSettings Settings { get; init; } = ClusterSettings.Default;
 
+    /// <summary>See <see cref="KeyValueState.Shard"/>.</summary>
+    internal ShardState? Shard { get; init; }
+
     /// <summary>See <see cref="KeyValueState.Checksum"/>. It has no meaning below feature level 3.</summary>
     public StateChecksum Checksum { get; internal init; }
 
@@ -112,6 +116,9 @@ internal sealed class PointInTimeView : IDisposable
             }
         }
     }
+
+    /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
+    public bool IsVisible(Item item) => !item.IsExpired(ExpiryTime) && Shard?.IsLeftover(item.Key) != true;
 
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
     public void Dispose()

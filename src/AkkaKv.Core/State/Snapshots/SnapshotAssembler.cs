@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
 
@@ -12,7 +13,7 @@ namespace AkkaKv.Core.State;
 /// order, mismatched counts and duplicate keys.
 /// </summary>
 /// <param name="loadsItems">False to validate the items without storing them, see <see cref="KeyValueState.IsMetadataOnly"/>.</param>
-/// <param name="onItem">Receives each item, except staged ones.</param>
+/// <param name="onItem">Receives each item, except staged ones and those of slots that have moved to another shard.</param>
 internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 {
     private const string ElementIsTruncated = "an element is truncated";
@@ -53,8 +54,6 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 
     private ItemStore Store => State.OpenForRestore(_database);
 
-    private ItemSink? Sink => _database < Databases.FirstStaged ? onItem : null;
-
     public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
     {
         _offset = offset;
@@ -71,6 +70,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
             case SnapshotBlock.Users: ReadUsers(payload); break;
             case SnapshotBlock.Settings: ReadSettings(payload); break;
             case SnapshotBlock.Staging: ReadStaging(payload); break;
+            case SnapshotBlock.Shard: ReadShard(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
             case SnapshotBlock.Upload: ReadUpload(payload); break;
             case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
@@ -143,6 +143,14 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
     {
         if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("the staging state is out of order");
         State.Staging.Restore(StagingImage.Read(payload) ?? throw Damaged("the staging state is malformed"));
+    }
+
+    private void ReadShard(ReadOnlySpan<byte> payload)
+    {
+        if (State.Shard is not null || _sessionsRestored || State.Level < FeatureLevel.V5) throw Damaged("the shard state is out of order");
+        var shard = ShardDecoder.DecodeState(payload);
+        if (shard is null || (shard.Incoming is not null && State.Staging.Area is null)) throw Damaged("the shard state is malformed");
+        State.Restore(shard);
     }
 
     private void ReadPending(ReadOnlySpan<byte> payload)
@@ -261,7 +269,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
 
         if (hasAuxiliary || length < 0 || length > payload.Length) throw Damaged("an item is truncated");
         if (loadsItems && !Store.TryRestore(key, payload[..length], version, expireAt)) throw Damaged("a key occurs twice");
-        Sink?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
+        SinkFor(key)?.Invoke(_database, Item.Create(key, null, 0, payload[..length], null, version, expireAt));
         _items++;
         payload = payload[length..];
     }
@@ -287,10 +295,11 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         }
 
         var (all, auxiliary) = _complete is { } complete ? (complete, tree) : (tree, default);
-        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, auxiliary, loadsItems || Sink is not null, out var index))
+        var sink = SinkFor(_collection.Key);
+        if (!CollectionItem.TryRestoreIndex(_collection.Type, all, auxiliary, loadsItems || sink is not null, out var index))
             throw Damaged("a collection is invalid");
         if (loadsItems && !Store.TryRestore(_collection, all, index)) throw Damaged("a key occurs twice");
-        Sink?.Invoke(
+        sink?.Invoke(
             _database, new CollectionItem(_collection.Key, 0, _collection.Type, all, index, _collection.Version, _collection.ExpireAt));
         _items++;
     }
@@ -305,6 +314,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem)
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         IsComplete = true;
     }
+
+    private ItemSink? SinkFor(ReadOnlySpan<byte> key) =>
+        _database >= Databases.FirstStaged || (_database < Limits.DatabasesMax && State.Shard?.IsLeftover(key) == true) ? null : onItem;
 
     private SnapshotDamagedException Damaged(string reason) => new(_offset, reason);
 

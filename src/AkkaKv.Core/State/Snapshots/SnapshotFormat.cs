@@ -16,6 +16,7 @@ namespace AkkaKv.Core.State;
 /// Users      the lines of ACL LIST, Latin-1                                  before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
+/// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
 /// Upload     slot u8, session i64, id i64, deadline i64, length i32, the bytes received so far
 ///                                                                            before the sessions, one per open upload (level 3)
@@ -90,4 +91,5 @@ internal enum SnapshotBlock : byte
     Removals = 14,
     Upload = 15,
     Settings = 17,
+    Shard = 18,
 }

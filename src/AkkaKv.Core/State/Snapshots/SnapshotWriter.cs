@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -106,6 +107,12 @@ internal sealed class SnapshotWriter(PointInTimeView view)
                 {
                     staging.WriteTo(_block);
                     WriteBlock(output, SnapshotBlock.Staging);
+                }
+
+                if (view.Shard is { } shard)
+                {
+                    _block.Write(ShardEncoder.Encode(shard));
+                    WriteBlock(output, SnapshotBlock.Shard);
                 }
 
                 _section = SnapshotSection.Staging;

@@ -1,0 +1,122 @@
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Core.Operations.Sharding;
+
+internal sealed class ShardCreate() : ShardOperation(
+    470, "CREATE listing", "Makes this store shard 0 of a new deployment, with all slots.", CommandFlags.None)
+{
+    private protected override string? Run(ref Execution x, ShardState shard) =>
+        shard.Id == 0 ? null : $"ERR this store is already shard {shard.Id} of a deployment";
+
+    private protected override string? RunOutsideDeployment(ref Execution x)
+    {
+        var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = false };
+        x.Log.Shard = new ShardState(0, ShardDirectory.Of(listing));
+        return null;
+    }
+}
+
+/// <summary>Replies with the new shard's id and the directory, which are the arguments of <see cref="ShardJoin"/>.</summary>
+internal sealed class ShardAdd() : PlanOperation(471, "ADD listing", "Lists another store as a shard without slots.")
+{
+    private protected override string? Change(ref Execution x, ref ShardDirectory directory)
+    {
+        var (listing, shards) = (ShardDecoder.DecodeListing(x[2])!, directory.Shards);
+        var id = directory.Members.FirstOrDefault(member => shards[member].Cluster == listing.Cluster, shards.Length);
+        if (id == ShardDirectory.ShardsMax) return $"ERR a deployment cannot have more than {id} shards, including removed ones";
+        if (id == shards.Length) directory = directory with { Shards = shards.Add(new ShardListing(listing.Cluster, listing.Servers)) };
+        x.Reply.Array(2);
+        x.Reply.Integer(id);
+        x.Reply.Bulk(ShardEncoder.Encode(directory));
+        return null;
+    }
+}
+
+/// <summary>Marks all keys, because the store stops serving them.</summary>
+internal sealed class ShardJoin() : ShardOperation(
+    472, "JOIN shard directory", "Makes this empty store a shard of a deployment.", CommandFlags.None, KeySpec.WholeStore)
+{
+    private protected override string? Run(ref Execution x, ShardState shard) =>
+        shard.Id == x.Integer(2) && shard.Directory.Deployment == ShardDecoder.DecodeDirectory(x[3])!.Deployment
+            ? null
+            : $"ERR this store is already shard {shard.Id} of a deployment";
+
+    private protected override string? RunOutsideDeployment(ref Execution x)
+    {
+        var (id, directory) = ((int)x.Integer(2), ShardDecoder.DecodeDirectory(x[3])!);
+        if (directory.Shards.ElementAtOrDefault(id) is not { HasJoined: false, IsRemoved: false } || !directory.Slots.SlotsOf(id).IsEmpty)
+            return $"ERR the directory has no new shard {id}";
+        if (x.Log.Staging.LiveKeys is > 0 and var keys) return $"NOTEMPTY the store holds {keys} keys; nothing was changed";
+        x.Log.Shard = new ShardState(id, directory) { SlotsChangedAt = x.Index };
+        x.Log.Databases.NotifyAll();
+        return null;
+    }
+}
+
+internal sealed class ShardRebalance() : PlanOperation(
+    473, "REBALANCE [bytes-per-second]", "Plans an equal number of slots for every shard.")
+{
+    private protected override string? Change(ref Execution x, ref ShardDirectory directory)
+    {
+        directory = WithGoal(x, directory, directory.Plan.Balance([.. directory.Assignable]), rateIndex: 2);
+        return null;
+    }
+}
+
+internal sealed class ShardRemove() : PlanOperation(
+    474, "REMOVE shard [bytes-per-second]", "Plans the removal of a shard, whose slots go to the others.")
+{
+    private protected override string? Change(ref Execution x, ref ShardDirectory directory)
+    {
+        var id = (int)x.Integer(2);
+        if (id == 0) return "ERR shard 0 cannot be removed, because it keeps the plan and the users";
+        if (id >= directory.Shards.Length) return $"ERR there is no shard {id}";
+        if (!directory.Shards[id].HasJoined)
+        {
+            // No plan has assigned slots to the shard, so it needs no draining, and may well be unreachable.
+            directory = directory.With(id, directory.Shards[id] with { IsRemoved = true });
+            return null;
+        }
+
+        var plan = directory.Plan;
+        if (!plan.Draining.Contains(id)) directory = directory with { Plan = plan with { Draining = plan.Draining.Add(id) } };
+        var goal = plan.Goal.SlotsOf(id).IsEmpty ? plan.Goal : plan.Balance([.. directory.Assignable]);
+        directory = WithGoal(x, directory, goal, rateIndex: 3);
+        return null;
+    }
+}
+
+internal sealed class ShardMove() : PlanOperation(475, "MOVE slots shard [bytes-per-second]", "Plans to move slots to a shard.")
+{
+    private protected override string? Change(ref Execution x, ref ShardDirectory directory)
+    {
+        var id = (int)x.Integer(3);
+        if (!directory.Assignable.Contains(id)) return $"ERR shard {id} does not exist, has not joined yet, or is being removed";
+        directory = WithGoal(x, directory, directory.Plan.Goal.Assign(SlotsAt(x, 2), new SlotOwner(id, 0)), rateIndex: 4);
+        return null;
+    }
+}
+
+/// <summary>A change to the parts of the directory that shard 0 writes.</summary>
+internal abstract class PlanOperation(int code, string line, string summary) : ShardOperation(code, line, summary, CommandFlags.None)
+{
+    private protected sealed override string? Run(ref Execution x, ShardState shard)
+    {
+        var directory = shard.Directory;
+        if (shard.Id != 0) return $"ERR only shard 0, at {directory.Shards[0].Primary.ClientAddress}, changes the deployment";
+        x.ChargeElements(HashSlot.Count);
+        if (Change(ref x, ref directory) is { } error) return error;
+        x.Log.Shard = shard with { Directory = directory, Revision = shard.Revision + 1 };
+        return null;
+    }
+
+    /// <summary>Changes the directory, or returns an error.</summary>
+    private protected abstract string? Change(ref Execution x, ref ShardDirectory directory);
+
+    /// <param name="rateIndex">The index of the optional argument with the rate.</param>
+    private protected static ShardDirectory WithGoal(in Execution x, ShardDirectory directory, SlotMap goal, int rateIndex)
+    {
+        var rate = rateIndex < x.Count ? x.Integer(rateIndex) : MovePlan.DefaultBytesPerSecond;
+        return directory with { Plan = new MovePlan(x.Index.Value, goal, directory.Plan.Draining, rate) };
+    }
+}

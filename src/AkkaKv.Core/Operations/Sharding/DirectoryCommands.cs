@@ -1,0 +1,46 @@
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Core.Operations.Sharding;
+
+internal sealed class ShardDescribe() : ShardOperation(476, "DESCRIBE listing", "Updates this shard's servers.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = shard.Listing.IsRemoved };
+        x.Log.Shard = shard with { Directory = shard.Directory.With(shard.Id, listing), Revision = shard.Revision + 1 };
+        return null;
+    }
+}
+
+internal sealed class ShardLearn() : ShardOperation(
+    477, "LEARN directory", "Merges another shard's directory into this one's.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var other = ShardDecoder.DecodeDirectory(x[2])!;
+        if (other.Deployment != shard.Directory.Deployment) return "ERR this shard belongs to another deployment";
+        var merged = shard.Directory.Merge(other, shard.Id);
+
+        // A removed shard may be shut down before it has reached all others, so shard 0 repeats the news.
+        var repeats = shard.Id == 0 && shard.Directory.Members.Any(member => merged.Shards[member].IsRemoved);
+        x.Log.Shard = shard with { Directory = merged, Revision = shard.Revision + (repeats ? 1 : 0) };
+        return null;
+    }
+}
+
+/// <summary>
+/// The shard itself logs its removal, and then refuses all moves. Otherwise a source with an outdated plan could still give it slots.
+/// </summary>
+internal sealed class ShardLeave() : ShardOperation(478, "LEAVE", "Removes this drained shard from its deployment.", CommandFlags.Composed)
+{
+    public static bool IsDue(ShardState shard) =>
+        shard.Directory.Plan.Draining.Contains(shard.Id) && !shard.Listing.IsRemoved && !shard.IsMoving && shard.Owned.IsEmpty;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        if (!IsDue(shard)) return "TRYAGAIN the shard has not been drained";
+        var directory = shard.Directory.With(shard.Id, shard.Listing with { IsRemoved = true });
+        x.Log.Shard = shard with { Directory = directory, Revision = shard.Revision + 1 };
+        return null;
+    }
+}

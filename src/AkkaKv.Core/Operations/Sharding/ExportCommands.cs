@@ -1,0 +1,123 @@
+using System.Text;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Operations.Sharding;
+
+/// <summary>Replies with the number of the move.</summary>
+internal sealed class ShardExport() : ShardOperation(480, "EXPORT shard slots", "Begins a move to another shard.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var (target, slots) = ((int)x.Integer(2), SlotsAt(x, 3));
+        if (shard.Outgoing is not null || !slots.Except(shard.Owned).IsEmpty) return "TRYAGAIN another move has begun meanwhile";
+        if (target == shard.Id || !shard.Directory.Members.Contains(target)) return $"ERR shard {target} cannot be the target";
+        if (x.Log.Staging.IsRestoring) return "TRYAGAIN a restore or an import is running";
+        x.Log.Shard = shard with { Outgoing = new OutgoingMove(x.Index.Value, target, slots) };
+        x.Reply.Integer(x.Index.Value);
+        return null;
+    }
+}
+
+/// <summary>Marks all keys, so that no lease holder reads the slots once it has acknowledged this entry (rule S3).</summary>
+internal sealed class ShardFreeze() : ExportOperation(481, "FREEZE move", "Stops serving the slots of a move.", KeySpec.WholeStore)
+{
+    private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
+    {
+        if (move.Phase is not (MovePhase.Copying or MovePhase.Frozen)) return Ended;
+        x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Frozen } };
+        return null;
+    }
+}
+
+/// <summary>Decides the move. The sender submits this only after the target has sealed its copy (rule S4).</summary>
+internal sealed class ShardRelease() : ExportOperation(482, "RELEASE move", "Gives the slots of a move to its target.")
+{
+    private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
+    {
+        if (move.Phase != MovePhase.Frozen) return move.Phase == MovePhase.Released ? null : Ended;
+        for (var database = 0; database < Limits.DatabasesMax; database++)
+        {
+            // A flush removes keys without writing them, so the copy still has them.
+            if (x.Removals.WasReplacedAfter(database, new LogIndex(move.Number))) return "TRYAGAIN a database was flushed meanwhile";
+        }
+
+        var slots = shard.Directory.Slots;
+        var owner = new SlotOwner(move.Target, 1 + move.Slots.Max(slot => slots[slot].Generation));
+        x.Log.Shard = shard with
+        {
+            Directory = shard.Directory with { Slots = slots.Assign(move.Slots, owner) },
+            Outgoing = move with { Phase = MovePhase.Released, ReleasedAt = x.Now, Generation = owner.Generation },
+            Leftover = shard.Leftover.Union(move.Slots),
+            Revision = shard.Revision + 1,
+            SlotsChangedAt = x.Index,
+            Problem = "",
+        };
+        x.Log.Databases.NotifyAll();
+        x.Log.Databases.Outcomes.Cut();
+        return null;
+    }
+}
+
+/// <summary>The data is the reason, which may be empty.</summary>
+internal sealed class ShardAbort() : ExportOperation(483, "ABORT move data", "Serves the slots of a move again, unless they are released.")
+{
+    private const int ReasonBytesMax = 512;
+
+    private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
+    {
+        if (move.Phase is not (MovePhase.Copying or MovePhase.Frozen)) return null;
+        var reason = Encoding.UTF8.GetString(x[3][..Math.Min(x[3].Length, ReasonBytesMax)]);
+        x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Aborted }, Problem = reason };
+        return null;
+    }
+}
+
+/// <summary>The sender submits this only after the target has logged the outcome.</summary>
+internal sealed class ShardFinish() : ExportOperation(484, "FINISH move", "Forgets a move that is released or aborted.")
+{
+    private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
+    {
+        if (move.Phase is MovePhase.Copying or MovePhase.Frozen) return "ERR the move is not decided";
+        x.Log.Shard = shard with { Outgoing = null };
+        return null;
+    }
+}
+
+/// <summary>Replies with the next cursor. The cursor wraps around, and any value is a valid start.</summary>
+internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Deletes some keys of released slots.", CommandFlags.Composed)
+{
+    /// <summary>The number of keys that one command visits, which takes a few milliseconds.</summary>
+    private const int VisitsMax = 8192;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var (databases, items) = (x.Log.Databases, new List<Item>());
+        var (database, partition) = Math.DivRem(x.Integer(2) % (Limits.DatabasesMax * KeyTable.PartitionCount), KeyTable.PartitionCount);
+        var next = 0L;
+        if (databases.Find((int)database) is { } store && store.Table.CountIn(shard.Leftover) > 0)
+        {
+            next = store.Table.Scan(partition, VisitsMax, timestamp: 0, items);
+            foreach (var item in items)
+                if (shard.IsLeftover(item.Key)) store.Drop(item);
+        }
+
+        x.ChargeElements(items.Count + shard.Leftover.Count);
+        var occupied = databases.OccupiedIn(shard.Leftover);
+        if (occupied.Count < shard.Leftover.Count) x.Log.Shard = shard with { Leftover = occupied };
+        x.Reply.Integer(((next == 0 ? database + 1 : database) * KeyTable.PartitionCount) + next);
+        return null;
+    }
+}
+
+/// <summary>A step of a move at its source. The first argument is the number of the move.</summary>
+internal abstract class ExportOperation(int code, string line, string summary, KeySpec keys = default) : ShardOperation(
+    code, line, summary, CommandFlags.Composed, keys)
+{
+    private protected const string Ended = "TRYAGAIN the move has ended";
+
+    private protected sealed override string? Run(ref Execution x, ShardState shard) =>
+        shard.Outgoing is { } move && move.Number == x.Integer(2) ? Run(ref x, shard, move) : Ended;
+
+    private protected abstract string? Run(ref Execution x, ShardState shard, OutgoingMove move);
+}

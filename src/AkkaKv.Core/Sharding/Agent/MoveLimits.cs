@@ -1,0 +1,28 @@
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>The sizes and times that shape a move. They affect only its speed and its pause; tests use smaller ones.</summary>
+internal sealed record MoveLimits
+{
+    public static MoveLimits Default { get; } = new();
+
+    /// <summary>
+    /// The keys of one move, unless a single slot has more. The target inserts them during the pause, and each move walks all keys of the
+    /// source, so more keys lengthen the pause and fewer slow the move down.
+    /// </summary>
+    public long Keys { get; init; } = 30_000;
+
+    /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
+    public int ChunkBytes { get; init; } = 240 * 1024;
+
+    /// <summary>The slots are frozen once a round of changed keys takes no longer than this.</summary>
+    public TimeSpan ShortRound { get; init; } = TimeSpan.FromMilliseconds(25);
+
+    /// <summary>After this many rounds the slots are frozen even if the last one was not short.</summary>
+    public int Rounds { get; init; } = 5;
+
+    /// <summary>The longest time for which slots stay frozen before the move is aborted. Waiting clients must not time out.</summary>
+    public TimeSpan Freeze { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The most that two shards' clocks may differ. Moved keys expire that much earlier, or clients wait longer.</summary>
+    public TimeSpan ClockSkew { get; init; } = TimeSpan.FromSeconds(1);
+}

@@ -1,0 +1,70 @@
+using AkkaKv.Core.Operations.Sharding;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>
+/// Does a shard's part in its deployment: announces its servers and slots, and sends away the slots that the plan assigns to others. The
+/// leader's server runs one agent, on any single thread. The agent stores nothing: it acts on the replicated state, so its successor
+/// continues after a crash, and two agents at once only delay each other. An idle agent sends no messages.
+/// </summary>
+internal sealed class ShardAgent : IDisposable
+{
+    private readonly AgentContext _context = new();
+    private readonly List<Routine> _routines;
+
+    /// <summary>The number of shards for which routines have been started.</summary>
+    private int _shards;
+
+    public ShardAgent(MoveLimits limits) => _routines =
+    [
+        new(_context.Repeat(_ => UpdateListing())),
+        new(new SlotSender(_context, limits).Run()),
+        new(_context.Repeat(Purge)),
+    ];
+
+    /// <summary>
+    /// Appends the work that is due to a list. The host calls this after it has completed an effect, at the returned time, and soon after
+    /// any input has changed.
+    /// </summary>
+    public Instant Step(in AgentInputs inputs, List<ShardEffect> effects)
+    {
+        _context.Inputs = inputs;
+        for (; _shards < _context.Shard.Directory.Shards.Length; _shards++)
+            if (_shards != _context.Shard.Id) _routines.Add(new Routine(AnnounceTo(_shards)));
+
+        var wake = Instant.Never;
+        foreach (var routine in _routines) wake = Instant.Min(wake, routine.Step(inputs.Now, effects));
+        return wake;
+    }
+
+    public void Dispose()
+    {
+        foreach (var routine in _routines) routine.Dispose();
+    }
+
+    private ShardCall? UpdateListing()
+    {
+        var shard = _context.Shard;
+        if (_context.Inputs.Listing is { } actual && !(shard.Listing.HasJoined && shard.Listing.DescribesSame(actual)))
+            return new(shard.Id, ShardOperation.Request<ShardDescribe>(ShardEncoder.Encode(actual)));
+        return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
+    }
+
+    private ShardCall? Purge(ShardCall? previous) => _context.Shard is { Leftover.IsEmpty: false } shard
+        ? new(shard.Id, ShardOperation.Request<ShardPurge>(previous?.Reply!.Integer ?? 0))
+        : null;
+
+    /// <summary>Sends the directory to another shard until that has logged the current revision.</summary>
+    private IEnumerable<Suspension> AnnounceTo(int other)
+    {
+        var (sent, logged) = (-1L, -1L);
+        return _context.Repeat(previous =>
+        {
+            var shard = _context.Shard;
+            if (previous is not null) logged = sent;
+            if (logged >= shard.Revision || shard.Directory.Shards[other].IsRemoved) return null;
+            sent = shard.Revision;
+            return new ShardCall(other, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(shard.Directory)));
+        });
+    }
+}

@@ -1,0 +1,32 @@
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>Maps keys to the hash slots of the Redis Cluster protocol.</summary>
+internal static class HashSlot
+{
+    public const int Count = 16384;
+
+    /// <summary>The remainders of CRC-16/XMODEM (polynomial 0x1021) for each byte.</summary>
+    private static readonly ushort[] Remainders = [.. Enumerable.Range(0, 256).Select(RemainderOf)];
+
+    /// <summary>Returns the slot of a key or shard channel.</summary>
+    public static int Of(ReadOnlySpan<byte> key)
+    {
+        var (remainders, crc) = (Remainders, 0);
+        foreach (var next in TagOf(key) is { IsEmpty: false } tag ? tag : key) crc = (crc << 8) ^ remainders[(byte)(crc >> 8) ^ next];
+        return crc & (Count - 1);
+    }
+
+    /// <summary>Returns the bytes between the first <c>{</c> and the next <c>}</c>. If there are any, they alone decide the slot.</summary>
+    public static ReadOnlySpan<byte> TagOf(ReadOnlySpan<byte> key)
+    {
+        var start = key.IndexOf((byte)'{') + 1;
+        return start > 0 && key[start..].IndexOf((byte)'}') is > 0 and var length ? key.Slice(start, length) : default;
+    }
+
+    private static ushort RemainderOf(int value)
+    {
+        value <<= 8;
+        for (var bit = 0; bit < 8; bit++) value = (value << 1) ^ ((value & 0x8000) != 0 ? 0x1021 : 0);
+        return (ushort)value;
+    }
+}

@@ -1,0 +1,11 @@
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>The authenticated connections from one server to the shards of its deployment. May be used from any thread.</summary>
+internal interface IShardLinks
+{
+    /// <summary>Submits a command to the log of a shard, which may be this server's own.</summary>
+    /// <param name="onReply">Called once, on any thread, with the reply as <see cref="ShardCall.Complete"/> takes it.</param>
+    void Call(int shard, OwnedRequest request, Action<RespValue?> onReply);
+}

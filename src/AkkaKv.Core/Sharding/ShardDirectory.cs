@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>
+/// What one shard knows of the deployment (rule S2). Every shard stores a copy in its log. Each part has one writer and a version, so
+/// copies merge to the same result in any order.
+/// </summary>
+/// <param name="Deployment">Identifies the deployment: the cluster id that shard 0 had when it was created.</param>
+/// <param name="Shards">The listings by shard id. Ids are never reused.</param>
+/// <param name="Slots">The owners of the slots. It is authoritative for the shard's own slots, and a hint for all others.</param>
+internal sealed record ShardDirectory(ClusterId Deployment, ImmutableArray<ShardListing> Shards, SlotMap Slots, MovePlan Plan)
+{
+    /// <summary>The most shards, including removed ones.</summary>
+    public const int ShardsMax = 1024;
+
+    /// <summary>The ids of the shards that have not been removed.</summary>
+    public IEnumerable<int> Members => Enumerable.Range(0, Shards.Length).Where(shard => !Shards[shard].IsRemoved);
+
+    /// <summary>The ids of the shards to which a plan may assign slots.</summary>
+    public IEnumerable<int> Assignable => Members.Where(shard => Shards[shard].HasJoined && !Plan.Draining.Contains(shard));
+
+    /// <summary>The slots that are not yet where the plan wants them.</summary>
+    public SlotSet Misplaced => SlotSet.All.Except(
+        Slots.Combine(Plan.Goal, static (owner, goal) => new SlotOwner(owner.Shard == goal.Shard ? 0 : 1, 0)).SlotsOf(0));
+
+    /// <summary>Returns the directory of a deployment whose only shard is the given one.</summary>
+    public static ShardDirectory Of(ShardListing only) => new(only.Cluster, [only], SlotMap.Initial, MovePlan.Initial);
+
+    public ShardDirectory With(int shard, ShardListing listing) => this with { Shards = Shards.SetItem(shard, listing) };
+
+    /// <summary>Returns this directory with the newer parts of another. A shard never gains or loses a slot this way (rule S1).</summary>
+    /// <param name="self">The shard that stores this copy.</param>
+    public ShardDirectory Merge(ShardDirectory other, int self) => new(
+        Deployment,
+        [
+            .. Shards.Select((own, id) => id < other.Shards.Length && other.Shards[id].IsNewerThan(own) ? other.Shards[id] : own),
+            .. other.Shards.Skip(Shards.Length),
+        ],
+        Slots.Combine(
+            other.Slots, (own, others) => others.Generation > own.Generation && own.Shard != self && others.Shard != self ? others : own),
+        other.Plan.Version > Plan.Version ? other.Plan : Plan);
+}

@@ -1,0 +1,73 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>Decides whether a shard executes a command (rule S1). The errors are part of the replicated state machine.</summary>
+internal static class SlotCheck
+{
+    /// <summary>
+    /// Returns what the shard does with a command. For <see cref="SlotAccess.Elsewhere"/> it writes the reply. Outside the log, the call
+    /// must be part of the read itself, so that both see the same state.
+    /// </summary>
+    public static SlotAccess Admit(this ShardState shard, Operation operation, RequestArguments arguments, ReplyWriter reply)
+    {
+        var slot = shard.FindUnserved(operation, arguments);
+        var access = slot is null ? SlotAccess.Served : shard.AccessTo(slot.Value);
+        if (access != SlotAccess.Elsewhere) return access;
+
+        // A transaction that watches a key of another shard aborts: the client must not repeat it there without watching again.
+        if (operation is Transaction && shard.FindUnserved(operation.Keys, arguments) is not null) reply.NullArray();
+        else reply.Error(shard.MovedError(slot!.Value));
+        return access;
+    }
+
+    /// <summary>Returns the first slot of a command that the shard does not serve; null if it serves all.</summary>
+    public static int? FindUnserved(this ShardState shard, Operation operation, RequestArguments arguments)
+    {
+        if (operation.IsInternal) return null;
+        if (operation is ScriptEnvelope && ScriptEnvelope.ScriptIn(arguments) is var script)
+            return shard.FindUnserved(script.Operation.Keys, script.Arguments);
+        var slot = shard.FindUnserved(operation.Keys, arguments);
+        if (operation is not Transaction) return slot;
+
+        var reader = new OperationReader();
+        for (var queued = Transaction.CommandsOf(arguments); slot is null && reader.TryRead(ref queued, out var command);)
+        {
+            // A transaction may contain a malformed envelope, which fails when it is executed.
+            if (command.Operation is not ScriptEnvelope || command.Operation.Check(command.Arguments) is null)
+                slot = shard.FindUnserved(command.Operation, command.Arguments);
+        }
+
+        return slot;
+    }
+
+    /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
+    public static string? FindForbidden(CommandSpec command, RequestArguments arguments)
+    {
+        if (command is SwapDb) return "ERR SWAPDB is not allowed in cluster mode";
+        if (command is not SortOperation) return null;
+        var (options, slot) = (SortOptions.Read(arguments, mayStore: true), HashSlot.Of(arguments[1]));
+        if (options.By > 0 && !StaysInSlot(arguments[options.By], slot)) return SortError("BY");
+        foreach (var get in options.Gets)
+            if (!StaysInSlot(arguments[get], slot)) return SortError("GET");
+        return null;
+
+        static string SortError(string option) =>
+            $"ERR {option} option of SORT denied in Cluster mode when keys formed by the pattern may be in different slots.";
+    }
+
+    private static bool StaysInSlot(ReadOnlySpan<byte> pattern, int slot) =>
+        pattern.IndexOf((byte)'*') is var star && (star < 0 || (!HashSlot.TagOf(pattern[..star]).IsEmpty && HashSlot.Of(pattern) == slot));
+
+    private static int? FindUnserved(this ShardState shard, KeySpec keys, RequestArguments arguments)
+    {
+        foreach (var slot in new RequestSlots(keys, arguments))
+            if (shard.AccessTo(slot) != SlotAccess.Served) return slot;
+        return null;
+    }
+}
