@@ -68,7 +68,7 @@ internal sealed class KeyValueActor : ReplicationShell
             return;
         }
 
-        Options.Store.Take().PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
+        Options.Store.Take(CreateReplica).PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
     }
 
     /// <inheritdoc/>
@@ -200,22 +200,25 @@ internal sealed class KeyValueActor : ReplicationShell
         }
     }
 
+    private Replica CreateReplica(DurableStore store, RecoveredReplica recovered) =>
+        new(Options.Replication, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
+
     private void OnRecovered(RecoveryResult recovered)
     {
         if (_stopped)
             return;
 
-        var (store, read) = (recovered.Store, recovered.Replica);
+        var (store, state) = (recovered.Store, recovered.Replica.State);
         if (store.DiscardedInto is { } folder)
             Log.Warning("Moved damaged data to {0}; this server will be refilled from the other servers", folder);
         Log.Info(
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
-            read.State.Count, read.Snapshot.Index, read.Entries.Count, recovered.Duration.TotalMilliseconds);
+            state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _store = store;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
-        _schedule.OnRecovered(store.SnapshotLength, read.Entries);
+        _schedule.OnRecovered(store.SnapshotLength, recovered.Replica.RecoveredBytes);
         _snapshots = new SnapshotFiles(_store);
-        _replica = new(Options.Replication, read, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
+        _replica = recovered.Replica;
         Options.View.Set(_replica, _writer);
         _replica.Flush();
         ExecuteReady(_replica);

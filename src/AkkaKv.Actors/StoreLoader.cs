@@ -11,9 +11,10 @@ namespace AkkaKv.Actors;
 /// </summary>
 internal sealed class StoreLoader : IAsyncDisposable
 {
-    // The recovered data is as large as the log, so this reference is cleared once the replica has taken it.
-    private Task<RecoveryResult>? _recovered;
-    private readonly Task _done;
+    // The recovered state may be replaced later, so this reference is cleared once the replica has taken it.
+    private Task<(DurableStore Store, RecoveredReplica Content)>? _recovered;
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private Task _done;
     private DurableStore? _store;
 
     private StoreLoader(IFileSystem files, StoreOptions options)
@@ -36,9 +37,22 @@ internal sealed class StoreLoader : IAsyncDisposable
     /// Hands the store and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
     /// <see cref="StoreRefusedException"/> or <see cref="StorageFailureException"/>.
     /// </summary>
+    /// <param name="createReplica">Runs on a dedicated thread, because it reads the log.</param>
     /// <exception cref="InvalidOperationException">Another replica has taken the store.</exception>
-    internal Task<RecoveryResult> Take() =>
-        Interlocked.Exchange(ref _recovered, null) ?? throw new InvalidOperationException("Another replica has already taken this store.");
+    internal Task<RecoveryResult> Take(Func<DurableStore, RecoveredReplica, Replica> createReplica)
+    {
+        var recovered = Interlocked.Exchange(ref _recovered, null)
+            ?? throw new InvalidOperationException("Another replica has already taken this store.");
+        var result = recovered.ContinueWith(
+            opened =>
+            {
+                var (store, content) = opened.GetAwaiter().GetResult();
+                return new RecoveryResult(store, createReplica(store, content), Stopwatch.GetElapsedTime(_startedAt));
+            },
+            CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+        _done = result.ContinueWith(static _ => { }, TaskScheduler.Default);
+        return result;
+    }
 
     /// <summary>Waits for recovery to end and closes the store, which must no longer be in use.</summary>
     public async ValueTask DisposeAsync()
@@ -48,15 +62,14 @@ internal sealed class StoreLoader : IAsyncDisposable
         _store?.Dispose();
     }
 
-    private RecoveryResult Open(IFileSystem files, StoreOptions options)
+    private (DurableStore Store, RecoveredReplica Content) Open(IFileSystem files, StoreOptions options)
     {
-        var start = Stopwatch.GetTimestamp();
         var store = DurableStore.Open(files, options, SnapshotFiles.Load);
         try
         {
-            var replica = store.Load(file => SnapshotFiles.Load(file, store.Identity.ClusterId));
+            var content = store.Load(file => SnapshotFiles.Load(file, store.Identity.ClusterId));
             _store = store;
-            return new RecoveryResult(store, replica, Stopwatch.GetElapsedTime(start));
+            return (store, content);
         }
         catch
         {
@@ -68,9 +81,9 @@ internal sealed class StoreLoader : IAsyncDisposable
 
 /// <summary>The result of recovery.</summary>
 /// <param name="Store">The open store.</param>
-/// <param name="Replica">The replica's initial state.</param>
+/// <param name="Replica">The replica, which has not run yet.</param>
 /// <param name="Duration">The duration of recovery.</param>
-internal sealed record RecoveryResult(DurableStore Store, RecoveredReplica Replica, TimeSpan Duration)
+internal sealed record RecoveryResult(DurableStore Store, Replica Replica, TimeSpan Duration)
 {
     /// <summary>Starts a writer that appends to the store's log.</summary>
     public LogWriter StartWriter(ILogWriterListener listener) => new(Store, listener);

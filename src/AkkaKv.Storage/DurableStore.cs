@@ -41,14 +41,13 @@ internal sealed class DurableStore : IDisposable
         Snapshots = new SnapshotStore(files, options.PrepareInBackground ? Thread.Sleep : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
-        var recovered = LogRecovery.Run(files, identity.StoreId, newest);
+        var recovered = LogRecovery.Run(files, identity.StoreId);
         try
         {
             var content = recovered.Content;
             if (preloader?.Take(content.Base) is { } loaded) (_state, SnapshotLength) = (loaded.State, loaded.Length);
             else VerifySnapshot(content.Base);
             Snapshots.DropAllExcept(content.Base.Index);
-            Entries = recovered.Entries;
             Identity = UpdateIdentity(identity, content);
             Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(files, _reserve, options, recovered.HasSpare));
             Log.Start();
@@ -67,8 +66,23 @@ internal sealed class DurableStore : IDisposable
 
     public SnapshotStore Snapshots { get; }
 
-    /// <summary>The durable entries after the snapshot, as recovered at startup. Empty after <see cref="Load"/>.</summary>
-    public IReadOnlyList<Entry> Entries { get; private set; }
+    /// <summary>The entries after the snapshot, read from disk as they are enumerated. Nothing may be written meanwhile.</summary>
+    /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
+    public IEnumerable<Entry> Entries
+    {
+        get
+        {
+            var last = Log.Base.Index;
+            foreach (var entry in LogReader.ReadAfter(last, Log.Read))
+            {
+                last = entry.Index;
+                yield return entry;
+            }
+
+            // A read ends early if the store is closed. A replica with a shorter log would disown entries that it has acknowledged.
+            Invariant.Holds(last == Log.Content.Last);
+        }
+    }
 
     /// <summary>The length of the snapshot that was current at startup, or null if there was none.</summary>
     public long? SnapshotLength { get; private set; }
@@ -133,9 +147,8 @@ internal sealed class DurableStore : IDisposable
             state = load(reader);
         }
 
-        // Drop the references. Otherwise the store would keep a second copy of all data alive.
-        var entries = Entries;
-        (_state, Entries) = (null, []);
+        // Drop the reference. Otherwise the store would keep this state alive after the replica has replaced it.
+        _state = null;
         return new RecoveredReplica
         {
             Mode = Log.Mode,
@@ -145,7 +158,7 @@ internal sealed class DurableStore : IDisposable
             Promised = Log.Promised,
             State = state,
             Snapshot = Log.Base,
-            Entries = entries,
+            Entries = Entries,
         };
     }
 

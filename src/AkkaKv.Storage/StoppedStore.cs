@@ -10,8 +10,6 @@ namespace AkkaKv.Storage;
 /// <summary>Read-only access to the data directory of a stopped server.</summary>
 internal sealed class StoppedStore : IDisposable
 {
-    private const int BytesPerRead = 4 * 1024 * 1024;
-
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
     private readonly SnapshotStore _snapshots;
@@ -22,7 +20,7 @@ internal sealed class StoppedStore : IDisposable
         (_files, _lock) = (files, directoryLock);
         Identity = StoreIdentity.Read(files);
         _snapshots = new SnapshotStore(files, pause: null, new DiskReserve(files));
-        _log = LogRecovery.Run(files, Identity.StoreId, _snapshots.Newest(), isReadOnly: true);
+        _log = LogRecovery.Run(files, Identity.StoreId, isReadOnly: true);
     }
 
     public StoreIdentity Identity { get; }
@@ -68,11 +66,7 @@ internal sealed class StoppedStore : IDisposable
 
     /// <summary>Reads all entries after an index; none if the log does not contain the first of them.</summary>
     /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
-    public IEnumerable<Entry> ReadAfter(LogIndex index)
-    {
-        for (; Read(index.Next, BytesPerRead) is { Count: > 0 } entries; index = entries[^1].Index)
-            foreach (var entry in entries) yield return entry;
-    }
+    public IEnumerable<Entry> ReadAfter(LogIndex index) => LogReader.ReadAfter(index, Read);
 
     /// <summary>Reads entries, including retained ones that the snapshot covers.</summary>
     /// <param name="from">The first index to read.</param>

@@ -9,7 +9,7 @@ public sealed class SettingsScheduleTests
     public void Replicas_agree_on_settings_and_evictions_in_every_schedule()
     {
         var (changes, evicted, snapshots) = (0, 0L, 0);
-        for (var seed = 950_001UL; seed <= 950_030; seed++)
+        for (var seed = 950_001UL; seed <= 950_060; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { ChangesSettings = true });
 

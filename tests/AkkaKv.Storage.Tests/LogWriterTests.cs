@@ -30,7 +30,7 @@ public sealed class LogWriterTests
         Assert.Equal(_listener.Tickets.Order(), _listener.Tickets);
         _disk.LosePower(PowerLoss.LosesAll);
         using var again = Records.Open(_disk);
-        Assert.Equal(2_000, again.Entries.Count);
+        Assert.Equal(2_000, again.Entries.Count());
     }
 
     [Fact]

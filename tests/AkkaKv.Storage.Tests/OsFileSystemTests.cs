@@ -28,7 +28,7 @@ public sealed class OsFileSystemTests : IDisposable
         }
 
         using var again = DurableStore.Open(files, Records.Options);
-        Assert.Equal(50, again.Entries.Count);
+        Assert.Equal(50, again.Entries.Count());
         Assert.Equal(Records.Cluster, again.Identity.ClusterId);
         Assert.Equal(2, again.Log.Incarnation);
     }
@@ -48,7 +48,7 @@ public sealed class OsFileSystemTests : IDisposable
 
         using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll(Records.Appends(1, 1, 100));
         using var again = DurableStore.Open(files, Records.Options);
-        Assert.Equal(100, again.Entries.Count);
+        Assert.Equal(100, again.Entries.Count());
     }
 
     [Fact]

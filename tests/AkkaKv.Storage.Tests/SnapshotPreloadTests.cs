@@ -55,7 +55,7 @@ public sealed class SnapshotPreloadTests : IDisposable
         using var again = Open();
 
         Assert.Equal(Records.At(1, 50), again.Log.Base);
-        Assert.Equal(50, again.Entries.Count);
+        Assert.Equal(50, again.Entries.Count());
     }
 
     [Fact]
@@ -73,14 +73,15 @@ public sealed class SnapshotPreloadTests : IDisposable
     }
 
     [Fact]
-    public void Store_releases_its_entries_after_Load()
+    public void Entries_are_read_from_disk_and_never_cut_short()
     {
         WriteHundredEntries(isCheckpointed: true);
-        using var store = Open();
+        var store = Open();
+        var replica = store.Load(_ => _preloaded);
 
-        store.Load(_ => _preloaded);
+        store.Dispose();
 
-        Assert.Empty(store.Entries);
+        Assert.Throws<InvariantException>(() => replica.Entries.Count());
     }
 
     private DurableStore Open() => DurableStore.Open(_files, Records.Options, reader =>

@@ -147,7 +147,7 @@ public sealed class WriteAheadLogTests
         Assert.Contains("log-next.wal", _disk.Names);
         using var again = Records.Open(_disk);
         Assert.Equal("1 3", FirstEntries());
-        Assert.Equal(3, again.Entries.Count);
+        Assert.Equal(3, again.Entries.Count());
     }
 
     [Fact]
@@ -210,7 +210,7 @@ public sealed class WriteAheadLogTests
 
         using var again = Records.Open(_disk);
         Assert.Equal(LogPosition.Start, again.Log.Base);
-        Assert.Equal(10, again.Entries.Count);
+        Assert.Equal(10, again.Entries.Count());
         Assert.DoesNotContain(_disk.Names, name => name.StartsWith("snapshot", StringComparison.Ordinal));
     }
 
@@ -276,7 +276,7 @@ public sealed class WriteAheadLogTests
         for (var start = 0; start < 3; start++)
         {
             using var again = DurableStore.Open(_disk, options);
-            Assert.Equal(60, again.Entries.Count);
+            Assert.Equal(60, again.Entries.Count());
             Assert.Equal(60, again.Log.Read(new LogIndex(1), int.MaxValue).Count);
         }
     }

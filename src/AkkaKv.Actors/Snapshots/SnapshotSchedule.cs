@@ -63,13 +63,12 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
 
     /// <summary>Restores the schedule from what recovery found on disk.</summary>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
-    /// <param name="entries">The entries after the snapshot.</param>
-    public void OnRecovered(long? snapshotLength, IReadOnlyList<Entry> entries)
+    /// <param name="entryBytes">The size of the entries after the snapshot.</param>
+    public void OnRecovered(long? snapshotLength, long entryBytes)
     {
         if (snapshotLength is { } length)
             (_lastLength, _bytes) = (length, 0);
-        foreach (var entry in entries)
-            _bytes += entry.EncodedLength;
+        _bytes += entryBytes;
     }
 
     /// <summary>Makes a snapshot due regardless of the log's size, because another server needs one.</summary>

@@ -26,6 +26,9 @@ internal class ProtocolRules
     /// <summary>R4, R6: a commit index applies only as far as this log is known to match the leader's.</summary>
     public virtual LogIndex CommitUpTo(LogIndex announced, LogIndex verified) => LogIndex.Min(announced, verified);
 
+    /// <summary>R4, R11: an entry that was unloaded at startup may be uncommitted, and is replaced like any other.</summary>
+    public virtual bool MayTruncate(bool isUnloaded) => true;
+
     /// <summary>R1: a promise to a new leader ends the lease of the old one at once.</summary>
     public virtual bool PromiseEndsLease => true;
 

@@ -36,6 +36,6 @@ internal sealed record RecoveredReplica
     /// <summary>The last position that <see cref="State"/> covers; <see cref="LogPosition.Start"/> without a snapshot.</summary>
     public required LogPosition Snapshot { get; init; }
 
-    /// <summary>The entries after the snapshot, without gaps.</summary>
-    public required IReadOnlyList<Entry> Entries { get; init; }
+    /// <summary>The entries after the snapshot, without gaps. They may exceed the memory, so the replica enumerates them once.</summary>
+    public required IEnumerable<Entry> Entries { get; init; }
 }

@@ -76,7 +76,7 @@ internal sealed class Replica : IReplicaView
         _clock = clock;
         _time = new ClusterClock(clock);
         _incarnation = recovered.Incarnation;
-        _log = new ReplicaLog(recovered.Snapshot, recovered.Entries);
+        _log = new ReplicaLog(recovered.Snapshot);
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
         _localReads = new LocalReads(_leases, clock, recovered.State);
         _reads = new ReadQueue(settings, rules, nonce);
@@ -91,13 +91,20 @@ internal sealed class Replica : IReplicaView
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
-        _follower = new FollowerLog(_log, _applier, _disk, _tracer, Ready);
+        _follower = new FollowerLog(rules, _log, _applier, _disk, _tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
         _snapshots = new SnapshotExchange(settings, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
         _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
         _onEntryApplied = OnEntryApplied;
 
-        foreach (var entry in recovered.Entries) State.MarkPending(entry);
+        foreach (var entry in recovered.Entries)
+        {
+            State.MarkPending(entry);
+            RecoveredBytes += entry.EncodedLength;
+            _log.Append(entry);
+            _log.Unload(settings.ReplicaTailBytes);
+        }
+
         State.ReplayedUpTo = _log.Last.Index;
         _acceptor.Recover(recovered);
         _snapshots.OnTaken(recovered.Snapshot);
@@ -108,6 +115,9 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
     public Ready Ready { get; } = new();
+
+    /// <summary>The size of the entries after the snapshot at startup.</summary>
+    public long RecoveredBytes { get; }
 
     /// <summary>Serves reads under the lease, on any thread.</summary>
     public ILocalReads Reads => _localReads;
@@ -172,7 +182,7 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>The last entry that may be applied now.</summary>
     private LogIndex Committed => State.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
-        : LogIndex.Min(_rules.CommitUpTo(_leader.Commit, Matched), _log.Last.Index);
+        : LogIndex.Min(_rules.CommitUpTo(_leader.Commit, Matched), _applier.Entries.AvailableUpTo(Applied));
 
     /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
     private bool IsDiverged => _divergence.Repair.IsDiverged;
@@ -271,6 +281,7 @@ internal sealed class Replica : IReplicaView
         var now = _clock.Now;
         if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
+        _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
@@ -333,8 +344,11 @@ internal sealed class Replica : IReplicaView
     /// <param name="ticket">The effect's ticket.</param>
     /// <param name="previous">The position before the first entry; unspecified if there is none.</param>
     /// <param name="entries">Consecutive entries; empty if the log no longer has them.</param>
-    public void OnLogRead(long ticket, LogPosition previous, ImmutableArray<Entry> entries) =>
-        _fetches.OnLogRead(ticket, previous, entries);
+    public void OnLogRead(long ticket, LogPosition previous, ImmutableArray<Entry> entries)
+    {
+        if (ticket == LogReloader.Ticket) _applier.Entries.OnLogRead(entries);
+        else _fetches.OnLogRead(ticket, previous, entries);
+    }
 
     /// <summary>Records that a snapshot of this replica's own state is durable, so the log on disk may now begin after it.</summary>
     public void OnSnapshotTaken(LogPosition position) => _snapshots.OnTaken(position);
@@ -558,8 +572,8 @@ internal sealed class Replica : IReplicaView
         if (!IsDiverged) return;
         if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) Publish(now);
         if (_divergence.Repair.Advance(round, _leader.Peers, _log.BytesAfter(Applied), now) is not { } source) return;
-        Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, Applied.Next));
-        if (_log.Last.Index == Applied) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
+        Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, _follower.LoadedAfter.Next));
+        if (_log.Last.Index == _follower.LoadedAfter) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
     }
 
     private void OnLimitMemory(Message.LimitMemory limit)

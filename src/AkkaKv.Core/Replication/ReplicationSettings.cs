@@ -130,6 +130,12 @@ internal sealed record ReplicationSettings
     /// </summary>
     public int LogTailBytes { get; init; } = Limits.LogTailBytes;
 
+    /// <summary>
+    /// The bytes of applied entries that a replica retains, and of recovered entries that it loads. It is asked for entries only when the
+    /// leader's tail is too short, mainly after a failover, when followers lack what was in flight.
+    /// </summary>
+    public int ReplicaTailBytes => LogTailBytes / 8;
+
     /// <summary>The most bytes of entries in one message, unless a single entry is larger.</summary>
     public int MessageBytes { get; init; } = Limits.MessageBytesTarget;
 

@@ -6,12 +6,7 @@ namespace AkkaKv.Storage.Recovery;
 
 /// <summary>The result of recovery: the log's state and the point at which writing continues.</summary>
 /// <param name="HasSpare">An unused preallocated segment exists.</param>
-internal sealed record RecoveredLog(
-    LogState Content,
-    IReadOnlyList<Entry> Entries,
-    IReadOnlyList<LogSegment> Segments,
-    LogTail Tail,
-    bool HasSpare);
+internal sealed record RecoveredLog(LogState Content, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasSpare);
 
 /// <summary>
 /// Recovers the log at startup (rule R11). Everything it returns is durable. The last batches are rewritten and synced, because a crash
@@ -21,41 +16,21 @@ internal sealed class LogRecovery
 {
     private readonly IFileSystem _files;
     private readonly StoreId _store;
-    private readonly LogIndex _skipThrough;
     private readonly bool _isReadOnly;
     private readonly List<LogSegment> _segments = [];
     private LogReplay? _replay;
     private long _sequence;
     private uint _chain;
 
-    private LogRecovery(IFileSystem files, StoreId store, LogIndex skipThrough, bool isReadOnly) =>
-        (_files, _store, _skipThrough, _isReadOnly) = (files, store, skipThrough, isReadOnly);
+    private LogRecovery(IFileSystem files, StoreId store, bool isReadOnly) => (_files, _store, _isReadOnly) = (files, store, isReadOnly);
 
     /// <summary>Recovers a store's log.</summary>
     /// <param name="files">The data directory.</param>
     /// <param name="store">The store's id.</param>
-    /// <param name="newestSnapshot">
-    /// The newest snapshot file's index, or zero. The first pass assumes that this snapshot is current, as it nearly always is, and does
-    /// not load the entries it covers.
-    /// </param>
     /// <param name="isReadOnly">Inspects the log without rewriting or renaming anything.</param>
     /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
-    public static RecoveredLog Run(IFileSystem files, StoreId store, LogIndex newestSnapshot, bool isReadOnly = false) =>
-        (newestSnapshot > LogIndex.Zero ? new LogRecovery(files, store, newestSnapshot, isReadOnly).TryRun() : null)
-        ?? new LogRecovery(files, store, LogIndex.Zero, isReadOnly).Run();
-
-    /// <summary>Returns null if the log has to be read again without skipping entries.</summary>
-    private RecoveredLog? TryRun()
-    {
-        try
-        {
-            return Run();
-        }
-        catch (DamagedDataException)
-        {
-            return null;
-        }
-    }
+    public static RecoveredLog Run(IFileSystem files, StoreId store, bool isReadOnly = false) =>
+        new LogRecovery(files, store, isReadOnly).Run();
 
     private RecoveredLog Run()
     {
@@ -92,7 +67,7 @@ internal sealed class LogRecovery
         }
 
         var tail = new LogTail(scanner.Offset, _sequence + 1, _chain);
-        return new RecoveredLog(_replay.Content, _replay.Entries, _segments, tail, found.Next == NextSegmentState.Unused);
+        return new RecoveredLog(_replay.Content, _segments, tail, found.Next == NextSegmentState.Unused);
     }
 
     private SegmentScanner ReadSegment(FoundSegment found, SegmentScanner? previous)
@@ -126,7 +101,7 @@ internal sealed class LogRecovery
         var header = found.Header;
         if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file's length does not match its header");
 
-        _replay ??= new LogReplay(header, _skipThrough);
+        _replay ??= new LogReplay(header);
         if (header.StoreId != _store || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))
             throw scanner.Damage(0, "the segment does not follow the previous one");
     }

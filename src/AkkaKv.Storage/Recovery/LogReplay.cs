@@ -1,27 +1,22 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage.Recovery;
 
-/// <summary>Replays records during recovery and collects the entries after the snapshot.</summary>
+/// <summary>Replays records during recovery. It retains no entries, because the log may be larger than the memory.</summary>
 /// <param name="header">The first segment's header.</param>
-/// <param name="skipThrough">
-/// Entries up to this index are not loaded. The result is valid only if a snapshot turns out to cover them; see <see cref="IsComplete"/>.
-/// </param>
-internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
+internal sealed class LogReplay(SegmentHeader header)
 {
-    private LogPosition _lastSkipped;
-    private bool _isUncertain;
+    /// <summary>The positions of the replayed entries, which end with the log's last entry.</summary>
+    private readonly LogPositions _positions = new();
 
     public LogState Content { get; } = new(header);
 
-    /// <summary>The loaded entries, which are consecutive and end with the log's last entry.</summary>
-    public List<Entry> Entries { get; } = [];
-
-    /// <summary>True if <see cref="Entries"/> contains every entry after the snapshot.</summary>
-    public bool IsComplete => Entries.Count == Content.Last - Content.Base.Index && !_isUncertain;
+    /// <summary>True if every entry after the snapshot was replayed.</summary>
+    public bool IsComplete => Content.Last == Content.Base.Index || _positions.Contains(Content.Base.Index.Next);
 
     /// <summary>Continues the replay with the next segment.</summary>
     /// <param name="header">The segment's header.</param>
@@ -58,7 +53,6 @@ internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
     /// <summary>Applies the truncations and snapshot changes that were recorded in superseded segments.</summary>
     private void Adopt(in SegmentHeader header)
     {
-        _isUncertain |= skipThrough > LogIndex.Zero; // A skipped entry may be needed to match the snapshot to this log.
         if (header.Last < Content.Last) Truncate(header.Last.Next);
         if (header.Base != Content.Base && !(header.Base.Index <= Content.Last && Checkpoint(header.Base))) Restart(header.Base);
         Content.Adopt(header);
@@ -100,39 +94,25 @@ internal sealed class LogReplay(SegmentHeader header, LogIndex skipThrough)
         if (consumed != content.Length) return false;
 
         Content.Append(position.Index, batch.Segment, batch.Offset, record.Offset);
-        if (position.Index <= skipThrough)
-        {
-            _lastSkipped = position;
-            return true;
-        }
-
-        Invariant.Holds(EntryCodec.TryRead(content, int.MaxValue, out var entry, out _) == OperationStatus.Done);
-        Entries.Add(entry!);
+        _positions.Add(position);
         return true;
     }
 
     private void Truncate(LogIndex from)
     {
         Content.Truncate(from);
-        while (Entries is [.., var last] && last.Index >= from) Entries.RemoveAt(Entries.Count - 1);
+        _positions.TruncateFrom(from);
     }
 
     private void Restart(LogPosition position)
     {
         Content.Restart(position);
-        Entries.Clear();
+        _positions.Clear();
     }
 
     private bool Checkpoint(LogPosition position)
     {
         Content.Checkpoint(position);
-        if (position.Index == _lastSkipped.Index) return position == _lastSkipped;
-        if (Entries is not [var first, ..] || first.Index > position.Index) return true;
-
-        var covered = (int)(position.Index - first.Index) + 1;
-        if (Entries[covered - 1].Position != position) return false;
-
-        Entries.RemoveRange(0, covered);
-        return true;
+        return !_positions.Contains(position.Index) || _positions[position.Index] == position;
     }
 }

@@ -12,9 +12,20 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     /// <summary>The smallest read buffer. Small reads avoid allocating the full megabyte.</summary>
     private const int WindowBytesMin = 64 * 1024;
 
+    private const int BytesPerRead = 4 * 1024 * 1024;
+
     private readonly List<Entry> _entries = [];
     private FileWindow? _window;
     private long _bytes;
+
+    /// <summary>Enumerates all entries after an index, and holds only the result of one read in memory.</summary>
+    /// <param name="index">The entry before the first one.</param>
+    /// <param name="read">Calls <see cref="Read"/> on a new reader.</param>
+    public static IEnumerable<Entry> ReadAfter(LogIndex index, Func<LogIndex, int, IReadOnlyList<Entry>> read)
+    {
+        for (; read(index.Next, BytesPerRead) is { Count: > 0 } entries; index = entries[^1].Index)
+            foreach (var entry in entries) yield return entry;
+    }
 
     public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax)
     {

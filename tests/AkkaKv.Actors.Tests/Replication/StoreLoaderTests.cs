@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
 
@@ -17,16 +18,16 @@ public sealed class StoreLoaderTests : IDisposable
 
         // The first store's lock would block this one.
         await using var again = Begin();
-        Assert.Equal(2, (await again.Take()).Replica.Incarnation);
+        Assert.Equal(2, (await again.Take(CreateReplica)).Store.Log.Incarnation);
     }
 
     [Fact]
     public async Task Store_can_be_taken_only_once()
     {
         await using var opening = Begin();
-        await opening.Take();
+        await opening.Take(CreateReplica);
 
-        Assert.Throws<InvalidOperationException>(() => { _ = opening.Take(); });
+        Assert.Throws<InvalidOperationException>(() => { _ = opening.Take(CreateReplica); });
     }
 
     [Fact]
@@ -36,9 +37,12 @@ public sealed class StoreLoaderTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_directory, "identity"), "nonsense");
 
         var opening = Begin();
-        await Assert.ThrowsAsync<DamagedDataException>(opening.Take);
+        await Assert.ThrowsAsync<DamagedDataException>(() => opening.Take(CreateReplica));
         await opening.DisposeAsync();
     }
+
+    private static Replica CreateReplica(DurableStore store, RecoveredReplica recovered) =>
+        new(new() { Self = store.Identity.Server, Roster = Roster.Configured(1), Configuration = 1 }, recovered, nonce: 1, new BootClock());
 
     private StoreLoader Begin() => StoreLoader.Begin(
         new OsFileSystem(_directory),

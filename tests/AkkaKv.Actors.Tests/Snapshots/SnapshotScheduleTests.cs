@@ -220,7 +220,7 @@ public sealed class SnapshotScheduleTests
     public void Restart_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Slots, new SettableClock());
-        schedule.OnRecovered(snapshotLength: 10 * EntryBytes, Entries(8));
+        schedule.OnRecovered(snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
 
         // The snapshot is larger than the setting, so its size is the interval.
         AssertDueAfter(2, schedule);
@@ -230,7 +230,7 @@ public sealed class SnapshotScheduleTests
     public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Slots, new SettableClock());
-        schedule.OnRecovered(snapshotLength: null, Entries(5));
+        schedule.OnRecovered(snapshotLength: null, 5 * EntryBytes);
 
         AssertDueAfter(1, schedule);
     }

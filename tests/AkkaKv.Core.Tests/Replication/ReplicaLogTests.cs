@@ -18,7 +18,7 @@ public sealed class ReplicaLogTests
     {
         var random = new TestRandom(seed);
         var start = new LogPosition(new Epoch(1, 0, 5), new LogIndex(1_000));
-        var log = new ReplicaLog(start, []);
+        var log = new ReplicaLog(start);
         var model = new List<Entry>();
         var commit = start.Index;
         for (var step = 0; step < 2_000; step++)

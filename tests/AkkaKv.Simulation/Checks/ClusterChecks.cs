@@ -173,7 +173,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
 
         throw new SafetyViolationException(
             $"storage: {server.Id} had promised {server.Durable.Promised} and a log to {server.Durable.Last} on disk, and recovered "
-            + $"{recovered.Promised} and {(recovered.Entries.Count > 0 ? recovered.Entries[^1].Position : recovered.Snapshot)}");
+            + $"{recovered.Promised} and {recovered.Entries.LastOrDefault()?.Position ?? recovered.Snapshot}");
     }
 
     private bool IsVisible(LogPosition position) => position.Index <= Visible.Index && PositionOf(position.Index) == position;

@@ -86,8 +86,7 @@ internal sealed class MirrorLog
     public bool IsSameAs(RecoveredReplica recovered)
     {
         if (recovered.Promised != Promised || recovered.Mode != Mode || recovered.ClusterId != Cluster) return false;
-        var last = recovered.Entries.Count > 0 ? recovered.Entries[^1].Position : recovered.Snapshot;
-        if (last != Last) return false;
+        if ((recovered.Entries.LastOrDefault()?.Position ?? recovered.Snapshot) != Last) return false;
         return recovered.Entries.All(entry => entry.Index <= Base.Index || this[entry.Index]?.Position == entry.Position);
     }
 }

@@ -57,6 +57,11 @@ internal static class MutantCatalog
                 MillisecondsBetweenFaults = 40,
             },
         },
+        new("12b unloaded entries are never replaced")
+        {
+            Rules = static (_, _) => new MutantRules { KeepsUnloadedEntries = true },
+            AdjustPlan = static plan => Intensify(plan, CompetingLeaders) with { LogTailBytes = Plan.LogTailBytesToCrash },
+        },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("13b read with a read index ignores pending entries",
             new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex),

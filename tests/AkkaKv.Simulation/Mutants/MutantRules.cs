@@ -14,6 +14,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public Func<LogIndex, LogIndex, LogIndex>? CommitLimit { get; init; }
 
+    public bool KeepsUnloadedEntries { get; init; }
+
     public bool LeaseSurvivesPromise { get; init; }
 
     public bool CountsRepeatedHeartbeats { get; init; }
@@ -72,6 +74,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public override LogIndex CommitUpTo(LogIndex announced, LogIndex verified) =>
         CommitLimit?.Invoke(announced, verified) ?? base.CommitUpTo(announced, verified);
+
+    public override bool MayTruncate(bool isUnloaded) => !(KeepsUnloadedEntries && isUnloaded);
 
     public override bool PromiseEndsLease => !LeaseSurvivesPromise;
 

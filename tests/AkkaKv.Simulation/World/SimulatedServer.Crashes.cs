@@ -60,7 +60,7 @@ internal sealed partial class SimulatedServer
         var capacity = Disk.CapacityBytes;
         Disk.CapacityBytes = long.MaxValue; // Opening a store on a full disk may fail.
         var store = DurableStore.Open(Disk, Options());
-        var recovered = store.Load(LoadState);
+        var recovered = Load(store);
         _cluster.Checks.OnRecovered(this, recovered, _writing);
         _writing.Clear();
         Durable = new MirrorLog(recovered);

@@ -128,7 +128,7 @@ internal sealed partial class SimulatedServer
     {
         _store = store;
         _storeOnDisk = store.Identity.StoreId;
-        var recovered = store.Load(LoadState);
+        var recovered = Load(store);
 
         // A start that quarantined damaged files may have had no space for a new store, which a later start then created.
         var discarded = store.DiscardedInto is not null || (_discards && recovered.Mode == StoreMode.Blank);
@@ -159,6 +159,9 @@ internal sealed partial class SimulatedServer
     /// <summary>Returns whether the log and the promise are at least as recent as before the same store was rolled back.</summary>
     private bool HasCaughtUp() => Lost is null
         || (_storeBeforeRollback == _storeOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
+
+    /// <summary>Reads the entries only once, although several checkers enumerate them.</summary>
+    private RecoveredReplica Load(DurableStore store) => store.Load(LoadState) with { Entries = [.. store.Entries] };
 
     private KeyValueState LoadState(SnapshotFileReader? reader)
     {

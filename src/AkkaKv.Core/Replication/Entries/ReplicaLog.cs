@@ -3,8 +3,9 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// The in-memory end of a log: all uncommitted entries, and as many committed ones as fit in a byte limit. Older entries are only on disk.
-/// Committed entries that were moved into the <see cref="EntryTail"/> are called settled.
+/// The in-memory end of a log: the entries that are not applied, and as many applied ones as fit in a byte limit. Older entries are only on
+/// disk. Applied entries that were moved into the <see cref="EntryTail"/> are called settled. Recovered entries that are not applied and do
+/// not fit in memory are called unloaded; only their positions and the barriers among them are retained.
 /// </summary>
 internal sealed class ReplicaLog
 {
@@ -17,41 +18,55 @@ internal sealed class ReplicaLog
     /// <summary>For each entry in memory, the cumulative size of all entries up to and including it.</summary>
     private readonly NumberedRing<long> _ends = new();
 
+    /// <summary>The positions of the unloaded entries, and the one before them.</summary>
+    private readonly LogPositions _unloaded = new();
+
+    private readonly List<Entry> _unloadedBarriers = [];
     private LogPosition _lastSettled;
     private long _lastSettledTimestamp;
     private long _begin;
     private long _end;
 
-    /// <summary>Creates a log.</summary>
-    /// <param name="start">The position before the first entry.</param>
-    /// <param name="entries">Consecutive entries.</param>
-    public ReplicaLog(LogPosition start, IReadOnlyList<Entry> entries)
-    {
-        Restart(start);
-        foreach (var entry in entries) Append(entry);
-    }
+    /// <summary>Creates an empty log that continues after <paramref name="start"/>.</summary>
+    public ReplicaLog(LogPosition start) => Restart(start);
 
     /// <summary>The position before the first entry in memory.</summary>
     public LogPosition Base { get; private set; }
 
     public LogPosition Last => _entries.Count > 0 ? _entries[_entries.Next - 1].Position : _lastSettled;
 
-    /// <summary>The timestamp of the last entry; 0 if there has been none since the last restart.</summary>
+    /// <summary>
+    /// The timestamp of the last entry; 0 if there has been none since the last restart. It may be later if unloaded entries were removed.
+    /// </summary>
     public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Timestamp : _lastSettledTimestamp;
 
     /// <summary>Returns an entry in memory. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
 
-    /// <summary>Returns the position of an entry in memory, or of <see cref="Base"/>.</summary>
+    /// <summary>Returns the position of an index for which <see cref="KnowsPosition"/> is true.</summary>
     public LogPosition PositionOf(LogIndex index)
     {
+        if (index < Base.Index) return _unloaded[index];
         if (index == Base.Index) return Base;
         if (index == _lastSettled.Index) return _lastSettled;
         return IsSettled(index) ? _settled.PositionOf(index) : _entries[index.Value].Position;
     }
 
-    /// <summary>Returns true if the index is that of an entry in memory, or of <see cref="Base"/>.</summary>
-    public bool KnowsPosition(LogIndex index) => Base.Index <= index && index <= Last.Index;
+    /// <summary>Returns true if the index is that of an entry in memory, of an unloaded one, or of <see cref="Base"/>.</summary>
+    public bool KnowsPosition(LogIndex index) => (Base.Index <= index && index <= Last.Index) || _unloaded.Contains(index);
+
+    public bool IsUnloaded(LogIndex index) => _unloaded.Contains(index) && _unloaded.Contains(index.Previous);
+
+    /// <summary>Returns the barriers after the last applied entry, newest first.</summary>
+    public IEnumerable<Entry> BarriersAfter(LogIndex applied)
+    {
+        for (var index = Last.Index; LogIndex.Max(applied, Base.Index) < index; index = index.Previous)
+        {
+            if (this[index] is { Kind: EntryKind.Barrier } barrier) yield return barrier;
+        }
+
+        for (var i = _unloadedBarriers.Count - 1; i >= 0 && applied < _unloadedBarriers[i].Index; i--) yield return _unloadedBarriers[i];
+    }
 
     public void Append(Entry entry)
     {
@@ -64,6 +79,14 @@ internal sealed class ReplicaLog
     /// <summary>Removes an unsettled entry and all later ones.</summary>
     public void TruncateFrom(LogIndex index)
     {
+        if (IsUnloaded(index))
+        {
+            _unloaded.TruncateFrom(index);
+            _unloadedBarriers.RemoveAll(barrier => index <= barrier.Index);
+            ClearMemory(_unloaded[index.Previous]);
+            return;
+        }
+
         Invariant.Holds(Base.Index < index && index <= Last.Index);
         Invariant.Holds(!IsSettled(index));
         while (_entries.Next > index.Value) _end -= _entries.TakeLast().EncodedLength;
@@ -73,12 +96,23 @@ internal sealed class ReplicaLog
     /// <summary>Removes all entries. The log continues after <paramref name="start"/>.</summary>
     public void Restart(LogPosition start)
     {
-        _entries.Restart(start.Index.Next.Value);
-        _settled.Restart(start.Index.Next);
-        _ends.Restart(start.Index.Next.Value);
+        ClearMemory(start);
         _lastSettledTimestamp = 0;
-        _end = _begin = 0;
-        Base = _lastSettled = start;
+        _unloaded.Clear();
+        _unloadedBarriers.Clear();
+    }
+
+    /// <summary>Unloads the oldest entries until the log fits in a size. All entries must be durable, and none applied.</summary>
+    public void Unload(long bytesMax)
+    {
+        while (_end - _begin > bytesMax)
+        {
+            var entry = _entries[_entries.First];
+            if (!_unloaded.Contains(Base.Index)) _unloaded.Add(Base);
+            _unloaded.Add(entry.Position);
+            if (entry.Kind == EntryKind.Barrier) _unloadedBarriers.Add(entry);
+            DropFirst();
+        }
     }
 
     /// <summary>
@@ -113,10 +147,12 @@ internal sealed class ReplicaLog
         return entries.MoveToImmutable();
     }
 
-    /// <summary>Returns the size of the entries after an index, or <c>long.MaxValue</c> if some are no longer in memory.</summary>
+    /// <summary>
+    /// Returns the size of the entries after an index without the unloaded ones, or <c>long.MaxValue</c> if some have been dropped.
+    /// </summary>
     public long BytesAfter(LogIndex after)
     {
-        if (after < Base.Index) return long.MaxValue;
+        if (after < Base.Index) return IsUnloaded(after.Next) ? _end - _begin : long.MaxValue;
         if (after >= Last.Index) return 0;
         return _end - (after == Base.Index ? _begin : _ends[after.Value]);
     }
@@ -124,6 +160,15 @@ internal sealed class ReplicaLog
     private bool IsSettled(LogIndex index) => index.Value < _entries.First;
 
     private int LengthOf(LogIndex index) => IsSettled(index) ? _settled.LengthOf(index) : _entries[index.Value].EncodedLength;
+
+    private void ClearMemory(LogPosition start)
+    {
+        _entries.Restart(start.Index.Next.Value);
+        _settled.Restart(start.Index.Next);
+        _ends.Restart(start.Index.Next.Value);
+        _end = _begin = 0;
+        Base = _lastSettled = start;
+    }
 
     private void DropFirst()
     {

@@ -6,7 +6,8 @@ namespace AkkaKv.Core.Replication;
 /// A replica's side of log replication (R4): matches its log with the leader's, appends and truncates entries, and tracks how far the two
 /// are known to agree.
 /// </summary>
-internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQueue disk, EntryTracer tracer, Ready ready)
+internal sealed class FollowerLog(
+    ProtocolRules rules, ReplicaLog log, LogApplier applier, PersistQueue disk, EntryTracer tracer, Ready ready)
 {
     /// <summary>The result of <see cref="FindNewestBarrier"/>; null if the barriers in the log have changed since.</summary>
     private (LogIndex Index, StoreRegistry Stores)? _newestBarrier;
@@ -16,6 +17,9 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
 
     /// <summary>The last entry in memory that is known to match the log of this epoch's leader.</summary>
     public LogIndex Received { get; private set; } = applier.Applied;
+
+    /// <summary>The last entry that is applied or unloaded. All later entries are in memory.</summary>
+    public LogIndex LoadedAfter => LogIndex.Max(Applied, log.Base.Index);
 
     private LogIndex Applied => applier.Applied;
 
@@ -85,7 +89,7 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
         if (entry.Index <= Applied) return;
         if (entry.Index <= log.Last.Index)
         {
-            if (log.PositionOf(entry.Index) == entry.Position) return;
+            if (log.PositionOf(entry.Index) == entry.Position || !rules.MayTruncate(log.IsUnloaded(entry.Index))) return;
             Truncate(entry.Index);
         }
 
@@ -107,10 +111,9 @@ internal sealed class FollowerLog(ReplicaLog log, LogApplier applier, PersistQue
     /// <summary>Returns the newest barrier that is not applied; index zero if there is none.</summary>
     private (LogIndex Index, StoreRegistry Stores) FindNewestBarrier()
     {
-        for (var index = log.Last.Index; Applied < index; index = index.Previous)
+        foreach (var barrier in log.BarriersAfter(Applied))
         {
-            var entry = log[index];
-            if (entry.Kind == EntryKind.Barrier && StoreRegistry.TryDecode(entry.Payload.Span, out var stores)) return (index, stores);
+            if (StoreRegistry.TryDecode(barrier.Payload.Span, out var stores)) return (barrier.Index, stores);
         }
 
         return (LogIndex.Zero, StoreRegistry.Empty);

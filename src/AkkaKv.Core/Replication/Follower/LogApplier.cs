@@ -7,14 +7,10 @@ internal sealed class LogApplier(
     ReplicationSettings settings, IClock clock, ReplicaLog log, LeaseHolder leases, EntryTracer tracer, RequestForwarder forwarder,
     Ready ready, KeyValueState state)
 {
-    /// <summary>
-    /// A replica retains this fraction of the leader's log tail. It is asked for entries only when the leader's tail is too short, mainly
-    /// after a failover, when followers lack what was in flight.
-    /// </summary>
-    private const int TailDivisor = 8;
-
     private readonly CatchUpThrottle _throttle = new();
     private LargeEntry? _large;
+
+    public LogReloader Entries { get; } = new(settings, ready, log);
 
     public KeyValueState State { get; private set; } = Configure(state, settings);
 
@@ -68,7 +64,7 @@ internal sealed class LogApplier(
         var (bytes, workMax, began) = (0L, State.WorkDone + Limits.EntryWorkBytesMax, clock.Now);
         for (var index = Applied.Next; index <= commit && bytes < bytesMax && State.WorkDone < workMax; index = index.Next)
         {
-            var entry = log[index];
+            var entry = Entries[index];
             tracer.OnApplying(index, began);
             if (State.IsLarge(entry, out var isUpload))
             {
@@ -84,7 +80,7 @@ internal sealed class LogApplier(
         var now = clock.Now;
         settings.Times.Apply.Add(began, now);
         if (LowPriorityQueue.SlowThreshold <= now - began) forwarder.PauseLowPriority(ServiceClock.At(now), now - began);
-        log.Trim(Applied, settings.LogTailBytes / TailDivisor);
+        log.Trim(Applied, settings.ReplicaTailBytes);
         if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
         return true;
     }

@@ -8,7 +8,7 @@ internal sealed class TermLog(ProtocolRules rules, IClock clock, ClusterClock ti
     public Epoch Epoch { get; } = takeover.Epoch;
 
     /// <summary>The entries in memory. They continue the best log among the promises.</summary>
-    public ReplicaLog Log { get; } = new(takeover.Best.Last, []);
+    public ReplicaLog Log { get; } = new(takeover.Best.Last);
 
     /// <summary>The first entry of this term; <see cref="LogIndex.End"/> until the best log is adopted.</summary>
     public LogIndex Barrier { get; private set; } = LogIndex.End;

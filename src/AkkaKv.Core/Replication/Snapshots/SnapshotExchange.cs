@@ -72,6 +72,9 @@ internal sealed class SnapshotExchange(
         return true;
     }
 
-    /// <summary>A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25).</summary>
-    private bool Needs(LogPosition snapshot) => !log.HasPosition(snapshot) || (repair.IsFetching && applier.Applied < snapshot.Index);
+    /// <summary>
+    /// A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25). It must then cover the unloaded
+    /// entries, because the entries after it are marked as pending in the new state.
+    /// </summary>
+    private bool Needs(LogPosition snapshot) => !log.HasPosition(snapshot) || (repair.IsFetching && log.LoadedAfter < snapshot.Index);
 }

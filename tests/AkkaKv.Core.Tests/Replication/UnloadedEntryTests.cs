@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Core.Tests.Replication;
+
+/// <summary>Tests restarts with more log after the snapshot than a replica loads (rule R11).</summary>
+public sealed class UnloadedEntryTests
+{
+    private const int Overwrites = 200;
+    private const int ValueBytes = 1_000;
+
+    private readonly TestCluster _cluster =
+        TestCluster.Running(configure: static settings => settings with { LogTailBytes = 80_000, MessageBytes = 5_000 });
+
+    public UnloadedEntryTests()
+    {
+        Write("first", "1");
+        for (var i = 1; i <= Overwrites; i++) Write("k", ValueOf(i));
+    }
+
+    [Fact]
+    public void Starting_replica_retains_only_the_end_of_its_log()
+    {
+        var (replica, payloads) = RecoverFromCopies(_cluster.Servers[1]);
+
+        GC.Collect();
+
+        var retained = payloads.Sum(static payload => (payload.Target as byte[])?.Length ?? 0);
+        Assert.InRange(retained, ValueBytes, _cluster.Settings(default).ReplicaTailBytes + ValueBytes);
+        Assert.Equal(_cluster.Servers[1].Store.Entries[^1].Position, replica.Status.Last);
+        Assert.True(replica.State.LastWriteTo("first"u8) > replica.State.AppliedIndex);
+    }
+
+    [Fact]
+    public void Unloaded_entries_are_read_again_and_applied()
+    {
+        foreach (var server in _cluster.Servers) server.Kill();
+        foreach (var server in _cluster.Servers) server.Start();
+
+        _cluster.Servers[0].Lead();
+        _cluster.Run(2_000);
+
+        Assert.All(_cluster.Servers, server =>
+            Assert.Equal(("1", ValueOf(Overwrites)), (_cluster.LocalGet(server.Id.Slot, "first"), _cluster.LocalGet(server.Id.Slot, "k"))));
+    }
+
+    [Fact]
+    public void Uncommitted_unloaded_entries_are_replaced()
+    {
+        _cluster.Isolate(0);
+        _cluster.Put(0, "k", new string('x', 20_000));
+        _cluster.Run(10);
+        var uncommitted = _cluster.Servers[0].Store.Entries[^1];
+        _cluster.Servers[0].Kill();
+        _cluster.Servers[1].Lead();
+        _cluster.Run(2_000);
+
+        _cluster.Heal();
+        _cluster.Servers[0].Start();
+        _cluster.Run(2_000);
+
+        Assert.True(uncommitted.EncodedLength > _cluster.Settings(default).ReplicaTailBytes);
+        Assert.DoesNotContain(uncommitted, _cluster.Servers[0].Store.Entries);
+        Assert.Equal(ValueOf(Overwrites), _cluster.LocalGet(0, "k"));
+    }
+
+    [Fact]
+    public void Log_knows_the_positions_and_barriers_of_unloaded_entries_until_they_are_truncated()
+    {
+        _cluster.Servers[1].Lead();
+        _cluster.Run(2_000);
+        Write("last", "1");
+        var (entries, log) = (_cluster.Servers[2].Store.Entries, new ReplicaLog(LogPosition.Start));
+        var barriers = entries.Where(static entry => entry.Kind == EntryKind.Barrier).Reverse().ToList();
+        foreach (var entry in entries) log.Append(entry);
+
+        log.Unload(bytesMax: 0);
+
+        Assert.Equal(entries.Select(static entry => entry.Position), entries.Select(entry => log.PositionOf(entry.Index)));
+        Assert.Equal(barriers, log.BarriersAfter(LogIndex.Zero));
+        log.TruncateFrom(barriers[0].Index);
+        Assert.Equal(entries.Last(entry => entry.Index < barriers[0].Index).Position, log.Last);
+        Assert.Equal(barriers[1], log.BarriersAfter(LogIndex.Zero).First());
+    }
+
+    private static string ValueOf(int number) => $"{number}".PadLeft(ValueBytes);
+
+    private void Write(string key, string value)
+    {
+        _cluster.Put(0, key, value);
+        _cluster.Run(1);
+    }
+
+    /// <summary>Recovers a replica from entries that nothing else references, as those of a real disk.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private (Replica Replica, List<WeakReference> Payloads) RecoverFromCopies(TestServer server)
+    {
+        var (recovered, payloads) = (server.Store.Recover(), new List<WeakReference>());
+        var copies = recovered.Entries.Select(entry =>
+        {
+            var payload = entry.Payload.ToArray();
+            payloads.Add(new WeakReference(payload));
+            return new Entry(entry.Position, entry.Timestamp, entry.Kind, payload);
+        });
+        return (new Replica(_cluster.Settings(server.Id), recovered with { Entries = copies }, nonce: 1, server.Clock), payloads);
+    }
+}
