@@ -1,4 +1,5 @@
 using Akka.Hosting;
+using AkkaKv.Core;
 using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -20,10 +21,14 @@ public sealed class ApplicationFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _host = Build(OptionsFor(_folder), null);
+        // A server whose thread is starved for longer than its lease reports that it is not ready.
+        _host = Build(OptionsFor(_folder) with { Lease = TimeSpan.FromSeconds(10), RequestTimeout = Timeout }, null);
         await _host.StartAsync();
         using var timeout = new CancellationTokenSource(Timeout);
-        while ((await Health.CheckHealthAsync(timeout.Token)).Status != HealthStatus.Healthy)
+
+        // The entry that enables the newer commands follows the one that makes the server ready.
+        var view = ((KeyValueStore)Store).View;
+        while ((await Health.CheckHealthAsync(timeout.Token)).Status != HealthStatus.Healthy || view.State.Level < FeatureLevel.Current)
             await Task.Delay(20, timeout.Token);
     }
 

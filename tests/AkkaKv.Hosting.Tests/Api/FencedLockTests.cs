@@ -4,7 +4,7 @@ namespace AkkaKv.Hosting.Tests.Api;
 [Collection(nameof(SharedApplication))]
 public sealed class FencedLockTests(ApplicationFixture application) : IDisposable
 {
-    private static readonly LockOptions Brief = new() { Duration = TimeSpan.FromSeconds(2) };
+    private static readonly LockOptions Brief = new() { Duration = TimeSpan.FromSeconds(4), RenewalInterval = TimeSpan.FromSeconds(0.1) };
     private static readonly LockOptions Lasting = new() { Duration = TimeSpan.FromHours(1), RenewalInterval = TimeSpan.FromSeconds(0.01) };
 
     private readonly IKeyValueStore _store = application.Store;
@@ -39,7 +39,7 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
     {
         var link = new FaultyLink(_store);
         await using var first = await link.LockAsync("cut-off", Brief, _timeout.Token);
-        await link.WaitForCallsAsync(7, _timeout.Token); // The renewals have outlasted the duration.
+        await link.WaitForCallsAsync(42, _timeout.Token); // The renewals have outlasted the duration.
         Assert.Null(await _store.TryLockAsync("cut-off"));
 
         link.Fault = (_, cancellation) => new TaskCompletionSource<CommandReply>().Task.WaitAsync(cancellation);

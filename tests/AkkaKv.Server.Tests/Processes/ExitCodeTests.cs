@@ -95,6 +95,9 @@ public sealed class ExitCodeTests : IDisposable
     public async Task Server_stops_with_0_and_refuses_damaged_or_foreign_data()
     {
         var (config, ports) = _folder.Configure(1);
+
+        // The checks expect a ready and healthy server, which it is not after a pause or an fsync that outlasts its lease.
+        await File.AppendAllTextAsync(config, "akkakv.lease = 10s");
         string[] arguments = ["--config", config, "--server", "1", "--data", _folder.At("1")];
         await using (var program = new ServerProgram(arguments))
         {
