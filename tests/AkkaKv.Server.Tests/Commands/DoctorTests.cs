@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Server.Commands;
+using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Commands;
 
@@ -21,6 +22,19 @@ public sealed class DoctorTests
                 "d:4 is unreachable: Connection refused", "The servers run different versions: 1.0.0 and 1.1.0"],
             findings.Select(finding => finding.Message));
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
+    }
+
+    [Theory]
+    [InlineData("lease = 1s", "Good Warning")]
+    [InlineData("lease = 1ms", "Problem")]
+    public void Doctor_checks_the_configuration_of_a_joining_server(string setting, string severities)
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.At("joiner.conf"), $"akkakv.{setting}");
+
+        var checks = ConfigurationChecks.Run(folder.At("joiner.conf"), data: null);
+
+        Assert.Equal(severities, string.Join(' ', checks.Findings.Select(finding => finding.Severity)));
     }
 
     [Theory]
