@@ -19,8 +19,8 @@ internal static class PeerFacts
 
     /// <summary>
     /// Returns the entries that a replica lacks compared with the most advanced one. The local commit index is newer than the leader's
-    /// report, so a comparison with it would show every replica as lagging under load.
+    /// report, so a comparison with it would show every replica as lagging under load. Indexes that a recovery skipped do not count.
     /// </summary>
     public static long LagOf(this ReplicaStatus status, PeerStatus peer) =>
-        status.Peers.Max(static other => other.Match.Value) - peer.Match.Value;
+        (status.Peers.Max(static other => other.Match.Value) - peer.Match.Value) % Limits.RecoveryIndexGap;
 }

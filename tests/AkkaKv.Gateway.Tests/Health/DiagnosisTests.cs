@@ -30,6 +30,18 @@ public sealed class DiagnosisTests : IDisposable
         Assert.DoesNotContain("problem10", info.Keys);
     }
 
+    [Fact]
+    public void Lag_of_an_empty_server_leaves_out_the_indexes_that_recoveries_have_skipped()
+    {
+        _fixture.Replica.Peers =
+        [
+            new(new ReplicaId(0), new LogIndex((2 * Limits.RecoveryIndexGap) + 100), LeaseGranted: true, Reachable: true),
+            new(new ReplicaId(1), LogIndex.Zero, LeaseGranted: false, Reachable: true),
+        ];
+
+        Assert.Contains(",lag=100,", ReadInfo()["peer20"], StringComparison.Ordinal);
+    }
+
     [Theory]
     [MemberData(nameof(SickConditions))]
     public void Every_condition_has_its_own_cause_and_advice_that_clients_can_parse(PeerCondition condition)

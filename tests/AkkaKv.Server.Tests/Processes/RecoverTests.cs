@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using AkkaKv.Cli;
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Recovery;
@@ -75,7 +76,7 @@ public sealed class RecoverTests : IDisposable
         using var client = Terminal.Connect([new ServerAddress("127.0.0.1", survivor)]);
         Assert.Equal("allkeys-lru", client.Execute("CONFIG", "GET", "maxmemory-policy").Items[1].Text);
         var change = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items[0].Items[0].Text;
-        Assert.True(long.Parse(change.Split('-')[0], CultureInfo.InvariantCulture) > SurvivingData.IndexGap, change);
+        Assert.True(long.Parse(change.Split('-')[0], CultureInfo.InvariantCulture) > Limits.RecoveryIndexGap, change);
 
         // The new server has the id of an old one that is still running.
         var (free, address) = (FreePorts.Take(3), $"127.0.0.1:{survivor}");

@@ -55,7 +55,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         var stores = StoreRegistry.Empty.With(self.Slot, new StoreId(Guid.NewGuid())).With(roster);
         var (lastEpoch, lastIndex) = state.Applied;
         var position = new LogPosition(
-            new Epoch(lastEpoch.Round + 1, self.Slot.Slot, (ulong)Random.Shared.NextInt64()), lastIndex + SurvivingData.IndexGap);
+            new Epoch(lastEpoch.Round + 1, self.Slot.Slot, (ulong)Random.Shared.NextInt64()), lastIndex + Limits.RecoveryIndexGap);
         output.WriteLine("Writing the new store...");
 
         // The new store will not show which release wrote the data.

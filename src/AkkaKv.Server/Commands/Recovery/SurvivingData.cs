@@ -12,12 +12,6 @@ namespace AkkaKv.Server.Commands.Recovery;
 internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
 {
     /// <summary>
-    /// The amount by which a recovery raises the log index. The lost servers may have continued, and clients may have seen their indexes as
-    /// versions, fencing tokens and change-stream ids. At 10,000 entries a second they would need three years to get this far.
-    /// </summary>
-    public const long IndexGap = 1_000_000_000_000;
-
-    /// <summary>
     /// The commit index is not stored. But no leader appends to more than this many uncommitted entries (R18), so an entry is committed if
     /// that many of its epoch follow it.
     /// </summary>
