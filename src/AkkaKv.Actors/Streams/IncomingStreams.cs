@@ -118,7 +118,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
         // Reply even to a peer that is about to be rejected, so that it can log the reason.
         Span<byte> reply = stackalloc byte[StreamFormat.GreetingBytes];
-        StreamFormat.WriteGreeting(reply, _self, greeting.From);
+        StreamFormat.WriteGreeting(reply, _self, address is null ? StreamFormat.NoMember : greeting.From);
         _ = connection.Send(reply);
 
         if (address is null || greeting.From == _self || greeting.To != _self)

@@ -236,6 +236,8 @@ internal sealed class OutgoingStream(
             Warn("is not an AkkaKv server");
         else if (greeting.Version != StreamFormat.Version)
             Warn($"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
+        else if (greeting.To == StreamFormat.NoMember)
+            Warn("does not list this server as a member (it was recovered into a new cluster, or one of the two has missed a change)");
         else if (greeting.From != peer || greeting.To != self)
             Warn("is not the server that akkakv.servers lists for this address");
         else

@@ -42,6 +42,9 @@ internal static class StreamFormat
     private const byte HasMoreFlag = 0x40;
     private const byte ContinuationFlag = 0x80;
 
+    /// <summary>The receiver in the reply to a greeting from a slot that has no member. The connection is then closed.</summary>
+    public static ReplicaId NoMember => new(byte.MaxValue);
+
     private static ReadOnlySpan<byte> Magic => "AkkaKv"u8;
 
     public static void WriteGreeting(Span<byte> destination, ReplicaId from, ReplicaId to)

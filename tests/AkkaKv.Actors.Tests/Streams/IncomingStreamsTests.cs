@@ -38,6 +38,18 @@ public sealed class IncomingStreamsTests
     }
 
     [Fact]
+    public void Server_that_is_not_a_member_logs_why_it_is_refused()
+    {
+        var endpoints = StreamServer.CreateEndpoints(3);
+        using var listener = new StreamServer(0, endpoints[..1]);
+        using var sender = new StreamServer(2, endpoints);
+
+        sender.PingUntil(0, () => sender.Log.Lines.Any(line => line.Contains("does not list this server", StringComparison.Ordinal)));
+
+        Assert.Empty(listener.Log.Lines);
+    }
+
+    [Fact]
     public void Invalid_connection_cannot_exhaust_memory()
     {
         var endpoints = StreamServer.CreateEndpoints(2);
