@@ -7,9 +7,11 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Sentinel;
@@ -32,6 +34,7 @@ internal sealed class GatewayContext
 
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Lock _backupLock = new();
+    private readonly ListingObserver _listingObserver = new();
     private readonly GatewaySettings[] _settingsByLevel;
 
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
@@ -70,6 +73,12 @@ internal sealed class GatewayContext
 
     /// <summary>True if the server speaks the Redis Cluster protocol. A shard does so whatever its setting.</summary>
     public bool IsClusterMode => Settings.RedisCluster || View.State.Shard is not null;
+
+    /// <summary>
+    /// The listing of this server's own cluster, without a version; null while it is unknown. Any thread may read it. Each read takes a
+    /// lock and allocates, so it does not belong on the path of a data command.
+    /// </summary>
+    public ShardListing? OwnListing => _listingObserver.Observe(View.Status, Settings.Servers(), EventLoop.Clock);
 
     public RequestBudget RequestBudget { get; }
 

@@ -331,6 +331,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
         AnnounceLeaderChange();
         OnRefreshSentinel();
+        if (_gateway.IsClusterMode)
+            _ = _gateway.OwnListing; // Regular observations let the listing tell a failure from a brief gap in the leader's reports.
     }
 
     /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using AkkaKv.Core;
-using AkkaKv.Gateway;
 
 namespace AkkaKv.Hosting;
 

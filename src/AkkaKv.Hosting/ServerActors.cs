@@ -89,6 +89,7 @@ internal sealed class ServerActors
             Endpoint = self.ResolveEndpoint(self.ClientPort),
             SentinelEndpoint = self.SentinelPort == 0 ? null : self.ResolveEndpoint(self.SentinelPort),
             SentinelName = options.SentinelName,
+            RedisCluster = options.RedisCluster,
             Servers = () => store.Servers.Listings,
             SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
             FindAddressProblem = MemberAddressRules.FindProblem,

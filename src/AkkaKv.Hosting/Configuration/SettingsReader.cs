@@ -83,6 +83,7 @@ public static class SettingsReader
         StartupTimeout = section.ReadDuration("startup-timeout"),
         DownAfter = section.ReadDuration("down-after"),
         SentinelName = section.ReadString("sentinel-name"),
+        RedisCluster = section.ReadBoolean("redis-cluster"),
         MaxClients = section.ReadInteger("max-clients"),
         MaxClientsPerAddress = section.ReadInteger("max-clients-per-address"),
         ClientThreads = section.ReadInteger("client-threads"),

@@ -78,6 +78,12 @@ public sealed record KeyValueStoreOptions
     /// <summary>The name under which clients look up the cluster at a <see cref="ServerEndpoint.SentinelPort"/>.</summary>
     public string SentinelName { get; init; } = GatewaySettings.DefaultSentinelName;
 
+    /// <summary>
+    /// True to speak the Redis Cluster protocol, in which the keys of one command must share a hash slot. Servers may differ during a
+    /// rolling restart. A shard of a deployment speaks the protocol in any case.
+    /// </summary>
+    public bool RedisCluster { get; init; }
+
     /// <summary>The maximum number of client connections.</summary>
     public int MaxClients { get; init; } = 10_000;
 

@@ -31,10 +31,10 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <summary>The port for the Redis Sentinel protocol; 0 disables it.</summary>
     public int SentinelPort { get; init; }
 
-    /// <summary>The host that Sentinel clients are sent to, if they cannot connect to <see cref="Host"/>; otherwise null.</summary>
+    /// <summary>The host that Sentinel and cluster clients are sent to, if they cannot reach <see cref="Host"/>; otherwise null.</summary>
     public string? AnnounceHost { get; init; }
 
-    /// <summary>The port at which Sentinel clients reach <see cref="ClientPort"/>, if it is mapped to another one; otherwise 0.</summary>
+    /// <summary>The port at which Sentinel and cluster clients reach <see cref="ClientPort"/>, if it is mapped; otherwise 0.</summary>
     public int AnnounceClientPort { get; init; }
 
     /// <summary>The port at which Sentinel clients reach <see cref="SentinelPort"/>, if it is mapped to another one; otherwise 0.</summary>
@@ -55,6 +55,8 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort)
     {
         Slot = Slot,
+        PeerHost = Host,
+        StreamPort = StreamPort,
     };
 
     /// <summary>This server's part of the configuration hash that servers compare.</summary>

@@ -108,7 +108,7 @@ public sealed class SentinelPolicyTests
     }
 
     /// <summary>An unready server gets a report that would move the primary if it were trusted.</summary>
-    private static ReplicaStatus StatusOf(string servers) => servers == "unready" ? StatusOf("L--") with { Ready = false } : Template with
+    internal static ReplicaStatus StatusOf(string servers) => servers == "unready" ? StatusOf("L--") with { Ready = false } : Template with
     {
         Leader = new ReplicaId((byte)servers.IndexOfAny(['L', 'D'])),
         Peers = [.. servers.Select((state, slot) => new PeerStatus(new ReplicaId((byte)slot), default, false, state != '-'))],

@@ -13,7 +13,9 @@ public sealed class SentinelSettingsTests
     [InlineData("sentinel-port = 26379", "::1", 6379, 26379)]
     [InlineData(Announced, "kv.example", 1, 2)]
     public void Announced_addresses_default_to_the_bound_ones(string server, string host, int clientPort, int sentinelPort) =>
-        Assert.Equal(new ServerListing(1, "[::1]:6379", host, clientPort, sentinelPort), Parse(server).Self.Listing);
+        Assert.Equal(
+            new ServerListing(1, "[::1]:6379", host, clientPort, sentinelPort) { PeerHost = "::1", StreamPort = 4150 },
+            Parse(server).Self.Listing);
 
     [Fact]
     public void Sentinel_can_be_switched_on_by_a_rolling_restart() =>
