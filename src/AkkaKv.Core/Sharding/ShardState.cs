@@ -41,6 +41,9 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
 
     public SlotSet Owned => Directory.Slots.SlotsOf(Id);
 
+    /// <summary>The owned slots that the plan assigns to other shards.</summary>
+    public SlotSet Leaving => Owned.Except(Directory.Plan.Goal.SlotsOf(Id));
+
     /// <summary>True while slots are paused, see <see cref="SlotAccess.Paused"/>.</summary>
     public bool IsPausing => Outgoing?.Phase == MovePhase.Frozen || Incoming?.IsSealed == true;
 

@@ -7,6 +7,7 @@ using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
@@ -29,7 +30,7 @@ internal static class CommandTable
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
-        .. MemberCommands.Commands, .. RosterCommand.Commands,
+        .. MemberCommands.Commands, .. RosterCommand.Commands, .. ShardStateCommand.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =

@@ -22,6 +22,7 @@ public sealed class CommandTableTests
         ["backup: (unknown)"] = "a backup is a file in Redis",
         ["backup|begin: (unknown)"] = "a backup is a file in Redis",
         ["backup|next: (unknown)"] = "a backup is a file in Redis",
+        ["shard|state: (unknown)"] = "the subcommands discover a deployment with it",
         ["member: (unknown)"] = "the servers are a consensus group",
         ["member|roster: (unknown)"] = "the servers are a consensus group",
         ["member|list: (unknown)"] = "the servers are a consensus group",

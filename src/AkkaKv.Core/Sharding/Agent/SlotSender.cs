@@ -42,7 +42,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
     private MoveAttempt? NextMove(ShardState shard)
     {
         if (ReferenceEquals(shard, _settled)) return null;
-        var (directory, leaving) = (shard.Directory, shard.Owned.Except(shard.Directory.Plan.Goal.SlotsOf(shard.Id)));
+        var (directory, leaving) = (shard.Directory, shard.Leaving);
         var isHot = leaving.Except(_hot).IsEmpty;
         var candidates = isHot ? leaving : leaving.Except(_hot);
         var targets = candidates.Select(slot => directory.Plan.Goal[slot].Shard).Distinct()
