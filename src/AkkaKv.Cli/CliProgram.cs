@@ -31,7 +31,7 @@ internal static class CliProgram
 
         var credentials = Credentials.From(options.User, options.Password ?? host.Password);
         var servers = options.Servers.Select(server => server with { Tls = options.Tls, Credentials = credentials }).ToList();
-        using var connection = new FailoverConnection(servers) { Database = options.Database };
+        using var connection = new RedirectingConnection(servers, options.Database);
         var style = options.Style ?? (host.OutputIsTerminal ? OutputStyle.Human : OutputStyle.Raw);
         var shell = new Shell(connection, host, style, hasColor: host.OutputIsTerminal && !options.NoColor && !host.NoColor);
         if (options.Command.Length > 0)

@@ -27,6 +27,8 @@ internal static class ReplyPrinter
         "MISCONF" => "Not executed. Delete keys, or add disk space to the servers.",
         "NOREPLICAS" => "Not executed. A majority of the servers must be running and able to reach each other.",
         "UNCERTAIN" => "Unknown whether the command was executed. Read the key before you retry.",
+        "MOVED" => "Not executed. The key is on another shard, but a transaction and its watched keys must stay on one; end it first.",
+        "CROSSSLOT" => "Not executed. The keys need the same hash tag, as in {user1}:name and {user1}:age.",
         "NOAUTH" => "Not executed. This server requires a password: send AUTH, or set the variable AKKAKV_AUTH.",
         _ => null,
     };

@@ -8,20 +8,22 @@ namespace AkkaKv.Cli;
 /// <summary>Runs commands and prints their replies: a single command, lines from a pipe, or an interactive session.</summary>
 internal sealed class Shell
 {
-    private readonly FailoverConnection _connection;
+    private readonly RedirectingConnection _connection;
     private readonly CliHost _host;
     private readonly OutputStyle _style;
     private readonly bool _hasColor;
     private readonly CommandReference _reference = new();
     private bool _showsTimings;
 
-    public Shell(FailoverConnection connection, CliHost host, OutputStyle style, bool hasColor)
+    public Shell(RedirectingConnection connection, CliHost host, OutputStyle style, bool hasColor)
     {
         _connection = connection;
         _host = host;
         _style = style;
         _hasColor = hasColor;
         _connection.OnFailover = text => _host.Error.WriteLine(Dim(text));
+        if (host.IsInteractive)
+            _connection.OnRedirect = _connection.OnFailover;
     }
 
     /// <summary>Runs one command, and returns the exit code for its reply.</summary>

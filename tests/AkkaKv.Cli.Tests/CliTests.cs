@@ -186,7 +186,7 @@ public sealed class CliTests
             "+OK\r\n");
         var output = new StringWriter { NewLine = "\n" };
         var host = new CliHost(TextReader.Null, output, TextWriter.Null);
-        using var connection = new FailoverConnection([server.Parsed]);
+        using var connection = new RedirectingConnection([server.Parsed], database: "0");
         var shell = new Shell(connection, host, OutputStyle.Human, hasColor: false);
 
         Assert.True(shell.TryRunBuiltIn("help get"));

@@ -38,6 +38,9 @@ internal sealed class ScriptedServer : IDisposable
         }
     }
 
+    /// <summary>Extends the script before a client connects, with replies that name servers.</summary>
+    public void Add(params string[] replies) => Array.ForEach(replies, _replies.Enqueue);
+
     public void Dispose() => _listener.Dispose();
 
     private async Task ServeAsync()

@@ -7,7 +7,8 @@ namespace AkkaKv.Cli;
 
 /// <summary>
 /// A client connection that fails over between servers. After a server is lost, the next command goes to another one. A command that got no
-/// reply is retried only if it is read-only. The login and the selected database carry over to the new server; a transaction does not.
+/// reply is retried only if it is read-only. The login, the protocol and the selected database carry over to the new server; a transaction
+/// does not.
 /// </summary>
 internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) : IDisposable
 {
@@ -27,6 +28,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
 
     private readonly byte[] _chunk = new byte[64 * 1024];
     private readonly ArrayBufferWriter<byte> _request = new();
+    private IReadOnlyList<ServerAddress> _servers = servers;
     private Socket? _socket;
     private Stream? _stream;
 
@@ -48,6 +50,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
 
     /// <summary>The credentials of the last successful AUTH or HELLO command. They override those of the addresses.</summary>
     private Credentials? _login;
+    private string _protocol = "3";
 
     /// <summary>The current server; null before the first connection and after a connection is lost.</summary>
     public ServerAddress? Server { get; private set; }
@@ -122,7 +125,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
                 var lost = Server;
                 _isInTransaction = false;
                 MarkServerLost();
-                if (isRead && attempt < servers.Count)
+                if (isRead && attempt < _servers.Count)
                     continue;
 
                 throw new ServerLostException(isRead
@@ -193,16 +196,16 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
         }
 
         var reasons = new List<(ServerAddress Server, string Reason)>();
-        for (var i = 0; i < servers.Count; i++)
+        for (var i = 0; i < _servers.Count; i++)
         {
-            var server = servers[(_nextServer + i) % servers.Count];
+            var server = _servers[(_nextServer + i) % _servers.Count];
             if (TryConnect(server) is { } reason)
             {
                 reasons.Add((server, reason));
                 continue;
             }
 
-            _nextServer = (_nextServer + i) % servers.Count;
+            _nextServer = (_nextServer + i) % _servers.Count;
             if (_lostServer is not null || reasons.Count > 0)
             {
                 OnFailover(
@@ -215,6 +218,13 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
 
         var all = string.Join(", ", reasons.Select(static tried => $"{tried.Server} ({tried.Reason})"));
         throw new ServerLostException($"Could not connect to any server: {all}.") { Reason = reasons[^1].Reason };
+    }
+
+    /// <summary>Closes the connection, which discards its transaction. The next command goes to one of the given servers.</summary>
+    public void SwitchTo(IReadOnlyList<ServerAddress> others)
+    {
+        Close();
+        (_servers, _nextServer, _lostServer, _isInTransaction) = (others, 0, null, false);
     }
 
     public void Dispose() => Close();
@@ -251,10 +261,10 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
         return server.Tls is null ? stream : await server.Tls.AuthenticateAsync(stream, server.Host, timeout.Token).ConfigureAwait(false);
     }
 
-    /// <summary>Authenticates, and selects RESP3 and the database. A server without HELLO stays with RESP2.</summary>
+    /// <summary>Authenticates, and selects the protocol and the database. A server without HELLO stays with RESP2.</summary>
     private void Handshake(Credentials? credentials)
     {
-        string[] hello = credentials is null ? ["HELLO", "3"] : ["HELLO", "3", "AUTH", credentials.User, credentials.Password];
+        string[] hello = credentials is null ? ["HELLO", _protocol] : ["HELLO", _protocol, "AUTH", credentials.User, credentials.Password];
         if (Exchange(hello) is { IsError: true, Text: var error })
         {
             if (error.StartsWith("WRONGPASS", StringComparison.Ordinal)
@@ -286,7 +296,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
             error.StartsWith("ERR unknown command", StringComparison.Ordinal) ? "the server supports neither HELLO nor AUTH" : error);
     }
 
-    /// <summary>Records the session state that a command changed on the server: the database, the login and an open transaction.</summary>
+    /// <summary>Records the session state that a command changed on the server: database, login, protocol and transaction.</summary>
     private void TrackSessionState(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
     {
         if (reply.IsError || command.Count == 0)
@@ -303,6 +313,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
                 break;
             case "HELLO" when !isQueued:
                 _login = CredentialsOfHello(command) ?? _login;
+                _protocol = command.Count > 1 ? TextOf(command[1]) : _protocol;
                 break;
             case "MULTI" or "WATCH":
                 _isInTransaction = true;
@@ -424,7 +435,7 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
     private void MarkServerLost()
     {
         _lostServer = Server;
-        _nextServer = (_nextServer + 1) % servers.Count;
+        _nextServer = (_nextServer + 1) % _servers.Count;
         Close();
     }
 

@@ -1,0 +1,61 @@
+using System.Text;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Cli;
+
+/// <summary>Records the open transaction of a connection, so that it can be queued again at another shard.</summary>
+internal sealed class TransactionRecord
+{
+    private readonly List<IReadOnlyList<ReadOnlyMemory<byte>>> _queued = [];
+
+    /// <summary>True between MULTI and EXEC.</summary>
+    public bool IsOpen { get; private set; }
+
+    public bool IsWatching { get; private set; }
+
+    /// <summary>True if the server refused a command after MULTI. Queuing only the others elsewhere would execute a part.</summary>
+    public bool HasFailed { get; private set; }
+
+    /// <summary>The commands after MULTI that the server has accepted.</summary>
+    public IReadOnlyList<IReadOnlyList<ReadOnlyMemory<byte>>> Queued => _queued;
+
+    public static string NameOf(IReadOnlyList<ReadOnlyMemory<byte>> command) =>
+        Encoding.Latin1.GetString(command[0].Span).ToUpperInvariant();
+
+    /// <summary>Returns the database that the transaction leaves selected; null if it selects none.</summary>
+    /// <param name="results">The reply to EXEC.</param>
+    public string? FindSelectedDatabase(RespValue results) => _queued.Zip(results.Items)
+        .Where(static pair => NameOf(pair.First) == "SELECT" && !pair.Second.IsError)
+        .Select(static pair => Encoding.ASCII.GetString(pair.First[1].Span)).LastOrDefault();
+
+    public void Add(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
+    {
+        switch (NameOf(command))
+        {
+            case "EXEC" when IsOpen:
+            case "DISCARD" or "RESET" when !reply.IsError:
+                Clear();
+                break;
+            case var _ when IsOpen && reply.IsError:
+                HasFailed = true;
+                break;
+            case var _ when IsOpen:
+                _queued.Add(command);
+                break;
+            case "MULTI" when !reply.IsError:
+                IsOpen = true;
+                break;
+            case "WATCH" or "UNWATCH" when !reply.IsError:
+                IsWatching = NameOf(command) == "WATCH";
+                break;
+            default:
+                break;
+        }
+    }
+
+    public void Clear()
+    {
+        (IsOpen, IsWatching, HasFailed) = (false, false, false);
+        _queued.Clear();
+    }
+}
