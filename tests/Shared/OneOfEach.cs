@@ -1,8 +1,14 @@
+using System.Text;
+using AkkaKv.Core.Sharding;
+
 namespace AkkaKv.TestSupport;
 
 /// <summary>Example commands, with arguments separated by spaces.</summary>
 internal static class OneOfEach
 {
+    private static readonly string Listing = Encoding.Latin1.GetString(ShardEncoder.Encode(TestShards.Listing(1)));
+    private static readonly string Directory = Encoding.Latin1.GetString(ShardEncoder.Encode(TestShards.Directory(2)));
+
     /// <summary>One valid request for each command.</summary>
     public static readonly string[] Operations =
     [
@@ -64,6 +70,10 @@ internal static class OneOfEach
         "SCRIPT LIMIT SHORT",
         "STAGE BEGIN 7 REPLACE", "STAGE APPEND 7 0 bytes", "STAGE COMMIT 7 5 0 HOLD", "STAGE RENEW 7", "STAGE END 7", "EXPIRESTAGING",
         "LARGECOMMAND 1000000000 100000000", "UPLOADCHUNK 1 10 100000000 0 bytes", "UPLOADCOMMIT 1 10 0 1 1 0 1000000000 100000000 key",
+        $"SHARD CREATE {Listing}", $"SHARD ADD {Listing}", $"SHARD JOIN 1 {Directory}", $"SHARD DESCRIBE {Listing}",
+        $"SHARD LEARN {Directory}", "SHARD LEAVE", "SHARD REBALANCE", "SHARD REMOVE 1", "SHARD MOVE 0-9,20 1 1000000", "SHARD EXPORT 1 0-9",
+        "SHARD FREEZE 5", "SHARD RELEASE 5", "SHARD ABORT 5 reason", "SHARD FINISH 5", "SHARD PURGE 0", "SHARD IMPORT 1 5 0-9",
+        "SHARD APPEND 1 5 0 bytes", "SHARD SEAL 1 5 0 0 0", "SHARD OWN 1 5 1 0", "SHARD CANCEL 1 5",
         "FCALL function 1 key value", "FCALL_RO function 0", "SCRIPT LOAD return(1)", "SCRIPT FLUSH SYNC", "FUNCTION LOAD REPLACE code",
         "FUNCTION DELETE library", "FUNCTION FLUSH ASYNC", "FUNCTION RESTORE \n\0]\u009B\\@\u000F\u007F\u00A2\u00DA FLUSH",
     ];

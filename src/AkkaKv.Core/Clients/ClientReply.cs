@@ -37,6 +37,9 @@ internal enum ReplyStatus : byte
 
     /// <summary>Never executed: this server's state differs from the majority's (rule R25). Another server can execute it.</summary>
     Diverged,
+
+    /// <summary>Never executed: the slot was changing its owner for the whole request timeout (rule S1).</summary>
+    SlotPaused,
 }
 
 /// <summary>The reply to one <see cref="ClientRequest"/>.</summary>

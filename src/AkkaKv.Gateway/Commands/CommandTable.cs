@@ -62,6 +62,10 @@ internal static class CommandTable
 
     public static readonly CommandSpec Watch = Find("watch"u8)!;
 
+    public static readonly CommandSpec ShardPublish = Find("spublish"u8)!;
+
+    public static readonly CommandSpec ShardSubscribe = Find("ssubscribe"u8)!;
+
     public static readonly CommandSpec Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
 
     /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>

@@ -382,11 +382,11 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     /// <summary>
     /// Paused clients are not read ahead, since a pause is short and would buffer the input of all clients. A client that only waits for
-    /// invalidations gets its replies even after a half-close.
+    /// invalidations or for a slot gets its replies even after a half-close.
     /// </summary>
     private void WatchWhileWaiting() => _socket.Watch(_processor.Wait.Reason switch
     {
-        WaitReason.Invalidations => 0,
+        WaitReason.Invalidations or WaitReason.Slot => 0,
         WaitReason.Command when InputBytes < BlockedInputBytesMax => NativeSocket.In | NativeSocket.PeerClosed,
         _ => NativeSocket.PeerClosed,
     });

@@ -38,6 +38,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly ReadExecutor _reads;
     private readonly WriteExecutor _writes;
     private readonly InvalidationBarrier _invalidations;
+    private readonly SlotWait _slotWait = new();
     private Continuation _next;
 
     /// <summary>The route of the command that runs on the thread pool.</summary>
@@ -221,7 +222,7 @@ internal sealed class CommandProcessor : IDisposable
         if (Replies.Length >= (Client.User is null ? UnauthenticatedOutputBytesMax : OutputBytesMax))
             return ProcessorStep.Send;
         if (_writes.HasDeferred)
-            return Submit();
+            return _writes.IsSlotPaused ? WaitForSlot() ?? RefuseDeferred() : Submit();
         if (Client.IsClosing)
             return SubmitOr(ProcessorStep.Close);
         if (_context.IsTimeSliceOver)
@@ -475,6 +476,7 @@ internal sealed class CommandProcessor : IDisposable
         ReadOutcome.NeedsReplica when _reads.IsKeyRead || _reads.TryAdmit() =>
             ReadOnReplica(Continuation.AfterReplicaRead, _reads.Scope, _reads.OnReplica),
         ReadOutcome.NeedsReplica => Suspend(Continuation.AfterPermit),
+        ReadOutcome.SlotPaused => WaitForSlot() ?? Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
         _ => ProcessorStep.Continue,
     };
 
@@ -503,8 +505,20 @@ internal sealed class CommandProcessor : IDisposable
         return Suspend(Continuation.AfterSubmission);
     }
 
+    /// <summary>Returns null if the client must not wait any longer.</summary>
+    private ProcessorStep? WaitForSlot() =>
+        _slotWait.Next(_loop.Now, _gateway.Settings.RequestTimeout) is { } until ? WaitFor(WaitReason.Slot, until) : null;
+
+    private ProcessorStep RefuseDeferred()
+    {
+        Call.Refuse(ReplyStatus.SlotPaused);
+        WriteReplies();
+        return ProcessorStep.Continue;
+    }
+
     private void WriteReplies()
     {
+        _slotWait.End();
         if (!Client.Blocking.IsBlocked)
             _writes.WriteReplies();
         else if (_writes.TryWriteAttemptReply())
@@ -586,6 +600,7 @@ internal sealed class CommandProcessor : IDisposable
             _gateway.Monitors.Publish(Client, command, Requests.Arguments);
         Client.EndCommand(command);
         _context.Condition.End();
+        _slotWait.End();
         _reads.EndCommand();
         _writes.ReleaseBuffer();
         _progress = RoutingFlags.None;

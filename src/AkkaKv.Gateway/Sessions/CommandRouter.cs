@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
@@ -9,6 +10,31 @@ namespace AkkaKv.Gateway.Sessions;
 /// <summary>Decides how and where a command is executed. Pure, and therefore callable from any thread.</summary>
 internal static class CommandRouter
 {
+    public const string CrossSlotError = "CROSSSLOT Keys in request don't hash to the same slot";
+
+    /// <summary>
+    /// Finds the shard of a request in cluster mode, and returns the error that rejects or redirects it; null if it is routed here. The
+    /// state may be outdated, so ownership is checked again when the command is executed (rule S1).
+    /// </summary>
+    /// <param name="shard">Null if the store is not part of a deployment, and so has all slots.</param>
+    /// <param name="allowsCrossSlot">True if the keys only have to be in this shard.</param>
+    /// <param name="slot">The slot of the request's keys or shard channels; null if it has none.</param>
+    public static string? Locate(CommandSpec command, RequestArguments arguments, ShardState? shard, bool allowsCrossSlot, out int? slot)
+    {
+        slot = null;
+        var keys = command == CommandTable.ShardPublish ? KeySpec.One : command == CommandTable.ShardSubscribe ? KeySpec.All : command.Keys;
+        foreach (var next in new RequestSlots(keys, arguments))
+        {
+            if ((slot ??= next) != next && !allowsCrossSlot)
+                return CrossSlotError;
+        }
+
+        // The source may have released an incoming slot before this server has applied that. A redirect would then go in a circle.
+        return slot is { } own && shard?.AccessTo(own) == SlotAccess.Elsewhere && shard.Incoming?.Slots.Contains(own) != true
+            ? shard.MovedError(own)
+            : SlotCheck.FindForbidden(command, arguments);
+    }
+
     /// <summary>Returns the route of a request that has passed <see cref="CommandValidator"/>.</summary>
     public static Route Choose(CommandSpec command, RequestArguments arguments, RoutingFlags client)
     {

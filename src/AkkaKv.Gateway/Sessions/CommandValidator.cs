@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
 
-/// <summary>The checks that every request passes before it is routed: name, arity, feature level, permissions and client mode.</summary>
+/// <summary>The checks that every request passes before it is routed: name, arity, feature level, permissions, mode and slot.</summary>
 internal static class CommandValidator
 {
     /// <summary>The bytes of a name and of its arguments that the error for an unknown command repeats.</summary>
@@ -34,9 +34,19 @@ internal static class CommandValidator
         }
 
         // An HTTP upload that is sent to this port by mistake also starts with PUT.
-        return command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8)
-            ? RejectUnknown(client, arguments)
-            : null;
+        if (command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8))
+            return RejectUnknown(client, arguments);
+        return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments) : null;
+    }
+
+    /// <summary>The embedding application is no cluster client, so its keys only have to be in this shard.</summary>
+    private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments)
+    {
+        var client = context.Client;
+        var error = CommandRouter.Locate(command, arguments, context.Gateway.View.State.Shard, client.IsInProcess, out var slot);
+        if (slot is not null && client is { IsInTransaction: true, IsInProcess: false })
+            client.Transaction!.AddSlot(slot.Value);
+        return error;
     }
 
     private static string? CheckPermissions(CommandContext context, CommandSpec command, RequestArguments arguments, bool logsDenial)

@@ -44,4 +44,7 @@ internal enum WaitReason : byte
 
     /// <summary>Invalidation messages must precede the reply.</summary>
     Invalidations,
+
+    /// <summary>The command's slot is changing its owner.</summary>
+    Slot,
 }

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Transactions;
@@ -21,6 +22,9 @@ internal enum ReadOutcome : byte
 
     /// <summary>The read has made progress, which is recorded in its arguments, and must be executed again.</summary>
     Restart,
+
+    /// <summary>The slot is changing its owner, so the read must wait and start over.</summary>
+    SlotPaused,
 }
 
 /// <summary>
@@ -55,7 +59,7 @@ internal sealed class ReadExecutor : IDisposable
         {
             _isInline = false;
             ReadStore(state);
-            IsResolved |= _kind == RouteKind.Blocking;
+            IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.SlotPaused;
         };
     }
 
@@ -135,7 +139,7 @@ internal sealed class ReadExecutor : IDisposable
         if (IsResolved)
             return true;
         _kind = RouteKind.Blocking;
-        return IsResolved = TryReadStore();
+        return IsResolved = TryReadStore() && Outcome != ReadOutcome.SlotPaused;
     }
 
     /// <summary>
@@ -234,12 +238,7 @@ internal sealed class ReadExecutor : IDisposable
                 TransactionCommands.TryWatch(_context, _requests.Arguments, state);
                 break;
             case RouteKind.Exec:
-                var work = _context.Client.Transaction!.Read(state, _context.Replies, _isInline ? FullEnvironment.Inline : FullEnvironment);
-
-                // A transaction that exceeds its budget has no reply.
-                IsLarge = !_isInline && _context.ReplyBytes == 0;
-                if (IsLarge || (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes)))
-                    Escalate(null);
+                ReadTransaction(state);
                 break;
             default:
                 Resolve(state);
@@ -247,11 +246,37 @@ internal sealed class ReadExecutor : IDisposable
         }
     }
 
+    private void ReadTransaction(KeyValueState state)
+    {
+        var environment = _isInline ? FullEnvironment.Inline : FullEnvironment;
+        if (_context.Client.Transaction!.Read(state, _context.Replies, environment) is not { } work)
+        {
+            Outcome = ReadOutcome.SlotPaused;
+            return;
+        }
+
+        // A transaction that exceeds its budget has no reply.
+        IsLarge = !_isInline && _context.ReplyBytes == 0;
+        if (IsLarge || (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes)))
+            Escalate(null);
+    }
+
+    /// <summary>Returns false if the shard does not serve the slot. The reply is then a redirect, or the read must wait.</summary>
+    private bool IsServed(KeyValueState state)
+    {
+        var access = state.Shard?.Admit(Operation, _requests.Arguments, _context.Replies) ?? SlotAccess.Served;
+        if (access != SlotAccess.Served)
+            (Outcome, _pinned, Keys) = (access == SlotAccess.Paused ? ReadOutcome.SlotPaused : ReadOutcome.Done, null, default);
+        return access == SlotAccess.Served;
+    }
+
     /// <summary>Runs a single-key read, or its fast part. May run several times; the last result counts.</summary>
     private void ReadKey(Item? item)
     {
         _context.DiscardReply();
         (Outcome, _pinned, Keys) = (ReadOutcome.Done, null, (1, item is null ? 0 : 1));
+        if (!IsServed(_gateway.View.State))
+            return;
         var operation = Operation;
         var arguments = _requests.Arguments;
         if (ReadSet.CanRunInline(operation, arguments, item))
@@ -267,6 +292,8 @@ internal sealed class ReadExecutor : IDisposable
 
     private void ReadKeys(KeyValueState state)
     {
+        if (!IsServed(state))
+            return;
         var operation = Operation;
         var arguments = _requests.Arguments;
         var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
@@ -295,7 +322,10 @@ internal sealed class ReadExecutor : IDisposable
             return;
         if (!_context.Client.Blocking.IsBlocked)
             _requests.Rewritten = null; // An earlier run may have seen an inconsistent state.
-        _requests.Rewritten = blocking.ResolveRelativeIds(_requests.Arguments, state, _context.Client.Database);
+        if (state.Shard?.FindUnserved(Operation, _requests.Arguments) is not null)
+            Outcome = ReadOutcome.SlotPaused; // The stream may be about to arrive, so its absence here means nothing.
+        else
+            _requests.Rewritten = blocking.ResolveRelativeIds(_requests.Arguments, state, _context.Client.Database);
     }
 
     /// <summary>Reads a bounded part of the change log from disk.</summary>

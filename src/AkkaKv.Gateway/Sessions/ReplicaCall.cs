@@ -116,6 +116,9 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
             Complete(status);
     }
 
+    /// <summary>Sets the outcome of a request that is not sent.</summary>
+    public void Refuse(ReplyStatus status) => (Status, Results) = (status, default);
+
     /// <summary>Releases the results.</summary>
     public void ClearResults() => (Results, Trace) = (default, null);
 

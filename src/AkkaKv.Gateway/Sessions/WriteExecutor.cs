@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
@@ -53,6 +54,17 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
 
     /// <inheritdoc cref="WriteBatch.HasDeferred"/>
     public bool HasDeferred => _batch.HasDeferred;
+
+    /// <summary>True if the first deferred command would only be deferred again, because its slot is changing its owner.</summary>
+    public bool IsSlotPaused
+    {
+        get
+        {
+            var commands = _batch.Submitted.Span;
+            return _gateway.View.State.Shard is { IsPausing: true } shard && new OperationReader().TryRead(ref commands, out var first)
+                && shard.FindUnserved(first.Operation, first.Arguments) is { } slot && shard.AccessTo(slot) == SlotAccess.Paused;
+        }
+    }
 
     /// <inheritdoc cref="WriteBatch.MayGather"/>
     public bool MayGather => _batch.MayGather;

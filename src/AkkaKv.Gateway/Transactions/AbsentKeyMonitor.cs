@@ -46,8 +46,10 @@ internal sealed class AbsentKeyMonitor(IReplicaView view) : IChangeListener
         if (key.CreatedAt > watchedAt)
             return WatchCondition.Violated;
 
-        // A snapshot has skipped entries: only the removal history knows about them.
-        return state.RestoredIndex > watchedAt ? key.Seen : key.Seen with { UnchangedUpTo = LogIndex.Max(watchedAt, recorded) };
+        // The monitor has seen neither the entries that a snapshot has skipped, nor those of a shard that had the slot meanwhile.
+        return state.RestoredIndex > watchedAt || state.Shard?.SlotsChangedAt > watchedAt
+            ? key.Seen
+            : key.Seen with { UnchangedUpTo = LogIndex.Max(watchedAt, recorded) };
     }
 
     public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>

@@ -4,6 +4,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
@@ -27,10 +28,16 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     private static readonly byte[] Aborted = ImmediateReply.Error("EXECABORT Transaction discarded because of previous errors.");
 
+    private static readonly byte[] CrossSlot = ImmediateReply.Error(CommandRouter.CrossSlotError);
+
     private readonly OperationWriter _commands = new();
     private long _localBytes;
     private int _expensiveCommands;
     private bool _hasScripts;
+
+    /// <summary>In cluster mode, the slot of the first queued key.</summary>
+    private int? _slot;
+    private bool _isCrossSlot;
 
     /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
     private OperationWriter? _prepared;
@@ -75,6 +82,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     public void Abort() => IsAborted = true;
+
+    /// <summary>Records the slot of a queued command in cluster mode. As in Redis, EXEC reports that the slots differ.</summary>
+    public void AddSlot(int slot) => _isCrossSlot |= (_slot ??= slot) != slot;
 
     /// <summary>Returns the existing bytes that must be copied to grow the buffer by <paramref name="bytes"/>.</summary>
     public int BytesMovedToFit(int bytes) => _commands.Free < bytes ? _commands.Length : 0;
@@ -145,6 +155,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (OnlyReads && tracker is not null)
             Track(gateway.TrackedKeys!, tracker);
         return IsAborted ? Aborted
+            : _isCrossSlot ? CrossSlot
             : CheckPermissions(user) is { } denial ? ImmediateReply.Error(denial.ToError(user.Name))
             : Watched.IsViolated ? ImmediateReply.NullArray
             : NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection ? ImmediateReply.Error(rejection)
@@ -207,13 +218,15 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     /// <summary>Executes a read-only transaction against the state; see <see cref="OnlyReads"/>.</summary>
-    /// <returns>The work done, in the units that reads report.</returns>
-    public long Read(KeyValueState state, ReplyWriter replies, in ReadEnvironment environment)
+    /// <returns>The work done, in the units that reads report; null if a slot is paused.</returns>
+    public long? Read(KeyValueState state, ReplyWriter replies, in ReadEnvironment environment)
     {
         var writer = new OperationWriter();
         WriteTo(writer);
         var written = writer.Written;
         Invariant.Holds(new OperationReader().TryRead(ref written, out var transaction));
+        if (state.Shard?.Admit(transaction.Operation, transaction.Arguments, replies) is { } access and not SlotAccess.Served)
+            return access == SlotAccess.Paused ? null : 0;
         using var readSet = ReadSet.Of(transaction.Operation, transaction.Arguments, state);
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }

@@ -1,8 +1,10 @@
 using System.Buffers;
+using System.Diagnostics;
 using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Resp;
@@ -14,6 +16,8 @@ namespace AkkaKv.Hosting;
 /// </summary>
 internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions options, ReplicaView view) : StoreClient(startup)
 {
+    private static readonly TimeSpan SlotPollInterval = TimeSpan.FromMilliseconds(5);
+
     /// <summary>
     /// A running replica always replies within the request timeout. This longer timeout covers a replica that has stopped.
     /// </summary>
@@ -29,9 +33,21 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
             throw new KeyValueStoreException(error);
 
-        var reply = request.Operation.Is(CommandFlags.ReadOnly)
-            ? await ReadAsync(actors.Replica, request, cancellation).ConfigureAwait(false)
-            : await WriteAsync(actors.Replica, request, cancellation).ConfigureAwait(false);
+        // An empty reply means that the command was not executed: the entry's budget was exhausted, or the slot is changing its owner.
+        var (reply, started) = (ReadOnlyMemory<byte>.Empty, Stopwatch.GetTimestamp());
+        while (reply.IsEmpty)
+        {
+            reply = request.Operation.Is(CommandFlags.ReadOnly)
+                ? await ReadAsync(actors.Replica, request, cancellation).ConfigureAwait(false)
+                : await WriteAsync(actors.Replica, request, cancellation).ConfigureAwait(false);
+            while (reply.IsEmpty && view.State.Shard?.AccessTo(HashSlot.Of(request.Key.Span)) == SlotAccess.Paused)
+            {
+                if (Stopwatch.GetElapsedTime(started) > options.RequestTimeout)
+                    throw KeyValueStoreException.FromStatus(ReplyStatus.SlotPaused);
+                await Task.Delay(SlotPollInterval, cancellation).ConfigureAwait(false);
+            }
+        }
+
         var status = new ReplyReader().Read(reply.Span, out var value, out _);
         Invariant.Holds(status == OperationStatus.Done);
         return value!;
@@ -46,18 +62,12 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
                 .ConfigureAwait(false);
     }
 
-    private async Task<ReadOnlyMemory<byte>> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
+    private Task<ReadOnlyMemory<byte>> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
     {
         var writer = new OperationWriter();
         writer.Write(request.Operation, request.Arguments, ValueBytesMax);
         var command = writer.Take();
-        while (true)
-        {
-            var reply = await SendToReplicaAsync(replica, call => new ClientRequest(command, 1, call), request, cancellation)
-                .ConfigureAwait(false);
-            if (!reply.IsEmpty)
-                return reply; // An empty reply means that the entry's budget was exhausted and the command was deferred.
-        }
+        return SendToReplicaAsync(replica, call => new ClientRequest(command, 1, call), request, cancellation);
     }
 
     private async Task<ReadOnlyMemory<byte>> SendToReplicaAsync(
@@ -105,11 +115,12 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 
         public ReadOnlyMemory<byte> Key => _request[1];
 
-        /// <summary>Executes a read-only command and returns its RESP3 reply.</summary>
+        /// <summary>Executes a read-only command and returns its RESP3 reply, which is empty while the slot is paused.</summary>
         public byte[] Read(Item? item, ReplicaView view)
         {
             using var reply = new ReplyWriter(256) { IsResp3 = true };
-            operation.Read(Arguments, item, reply, new ReadEnvironment(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
+            if (view.State.Shard?.Admit(operation, Arguments, reply) is null or SlotAccess.Served)
+                operation.Read(Arguments, item, reply, new ReadEnvironment(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
             return reply.Written.ToArray();
         }
     }

@@ -1,3 +1,5 @@
+using AkkaKv.Core.Sharding;
+
 namespace AkkaKv.Hosting;
 
 /// <summary>
@@ -7,9 +9,9 @@ namespace AkkaKv.Hosting;
 internal sealed class LockCommands(ICommandExecutor store, string key, LockOptions options)
 {
     /// <summary>The last fencing token. All locks share it, so that a lock leaves no key behind.</summary>
-    private const string TokenKey = "akkakv:fencing-token";
-
-    /// <summary>Log timestamps never decrease, so tokens continue to increase after their key is flushed or restored.</summary>
+    /// <summary>
+    /// Log timestamps never decrease, so the last token is needed only to order the holders of one millisecond, and its key may expire.
+    /// </summary>
     private const string AcquireScript = """
         local value = redis.call('GET', KEYS[1])
         if value then
@@ -20,7 +22,7 @@ internal sealed class LockCommands(ICommandExecutor store, string key, LockOptio
         end
         local time = redis.call('TIME')
         local token = string.format('%.0f', math.max(time[1] * 1000000 + time[2], (redis.call('GET', KEYS[2]) or 0) + 1))
-        redis.call('SET', KEYS[2], token)
+        redis.call('SET', KEYS[2], token, 'PX', 60000)
         redis.call('SET', KEYS[1], token .. ' ' .. ARGV[1], 'PX', ARGV[2])
         return token
         """;
@@ -37,6 +39,9 @@ internal sealed class LockCommands(ICommandExecutor store, string key, LockOptio
     public string Key => key;
 
     public LockOptions Options => options;
+
+    /// <summary>The key of the last token. It is in the lock's hash slot, so that the two are always in the same shard.</summary>
+    private string TokenKey => $"akkakv:fencing-token:{{{HashSlot.TagFor(HashSlot.Of(KeyValueStore.Utf8.GetBytes(key)))}}}";
 
     private long Milliseconds => (long)options.Duration.TotalMilliseconds;
 

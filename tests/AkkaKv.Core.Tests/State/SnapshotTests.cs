@@ -174,7 +174,7 @@ public sealed class SnapshotTests
         return items.Select(item => $"{Text(item.Key)}={Describe(item)} {item.Version} {item.ExpireAt}").Order(StringComparer.Ordinal);
     }
 
-    private static string Describe(Item item)
+    internal static string Describe(Item item)
     {
         if (item is not CollectionItem collection) return Text(item.Value);
         var text = new StringBuilder($"{item.Type} ending {collection.DueAt} {collection.Times?.EndsAt} ");

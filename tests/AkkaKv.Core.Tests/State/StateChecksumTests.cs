@@ -58,14 +58,15 @@ public sealed class StateChecksumTests
 
     /// <summary>A false alarm would take a healthy server out of service.</summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void No_command_depends_on_snapshots_captures_or_memory_layout(int seed)
+    [InlineData(1, FeatureLevel.V3)]
+    [InlineData(2, FeatureLevel.V3)]
+    [InlineData(3, FeatureLevel.Current)]
+    public void No_command_depends_on_snapshots_captures_or_memory_layout(int seed, int level)
     {
         var random = new TestRandom((ulong)seed);
-        var (plain, busy) = (TestLog.AtLevel(FeatureLevel.V3), TestLog.AtLevel(FeatureLevel.V3).State);
+        var (plain, busy) = (TestLog.AtLevel(level), TestLog.AtLevel(level).State);
         var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
-            .Where(static arguments => !TestCommands.FindFor(arguments).IsInternal).ToArray();
+            .Where(arguments => TestCommands.FindFor(arguments) is { IsInternal: false } operation && operation.Level <= level).ToArray();
         PointInTimeView? view = null;
         for (var sequence = 1; sequence <= 2_000; sequence++)
         {

@@ -4,6 +4,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.State;
@@ -32,7 +33,7 @@ internal sealed class TestLog : IResultSink
         if (state is null) Session = OpenSession(slot: 0, incarnation: 1);
     }
 
-    public KeyValueState State { get; }
+    public KeyValueState State { get; private set; }
 
     /// <summary>The results of the last request.</summary>
     public string LastResults => _decided[^1].Results;
@@ -126,6 +127,9 @@ internal sealed class TestLog : IResultSink
 
     public Entry NextEntry(ReadOnlyMemory<byte> payload, long ahead = 0) =>
         new(new LogPosition(new Epoch(1, 0, 7), State.AppliedIndex.Next + ahead), Timestamp, EntryKind.Requests, payload);
+
+    /// <summary>Continues with the state that a snapshot of the current one contains.</summary>
+    public void Reload() => State = TestStore.Decode(TestStore.Encode(State));
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 }

@@ -141,6 +141,7 @@ internal abstract class ImportOperation(int code, string line, string summary, C
     private protected static void Drop(ref Execution x, ShardState shard)
     {
         x.Log.Staging.EndMove();
+        x.Log.Databases.NotifyAll(); // Clients may be blocked on the slots.
         x.Log.Shard = shard with { Incoming = null };
     }
 }

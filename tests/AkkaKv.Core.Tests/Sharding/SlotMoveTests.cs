@@ -1,0 +1,317 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
+using AkkaKv.Core.Tests.State;
+using AkkaKv.TestSupport;
+
+namespace AkkaKv.Core.Tests.Sharding;
+
+/// <summary>Rules S1 to S5 without replication. The tag <c>{a}</c> has the slot that most tests move.</summary>
+public sealed class SlotMoveTests : IDisposable
+{
+    private const int Slot = 15495;
+
+    private static readonly string[] AllTypes =
+    [
+        "SET {a}text blue", "SET {a}session 1 PXAT 4102444800000", "RPUSH {a}list a b c d e", "SADD {a}set a b c d e",
+        "ZADD {a}scores 1.5 a -inf b 2 c", "HSET {a}hash a 1 b 2 c 3", "HPEXPIREAT {a}hash 4102444800000 FIELDS 2 a c",
+        "XADD {a}stream 1-1 a 1", "XGROUP CREATE {a}stream g 0", "XREADGROUP GROUP g first STREAMS {a}stream >",
+        "XGROUP CREATE {a}unused g $ MKSTREAM", "COPY {a}hash {a}copy DB 3", "SET b stays",
+    ];
+
+    private TestDeployment _shards = new(3, new MoveLimits { ChunkBytes = 100 });
+
+    public void Dispose() => _shards.Dispose();
+
+    [Fact]
+    public void Store_grows_to_three_shards_and_shrinks_to_two_with_all_its_keys()
+    {
+        Restart(MoveLimits.Default with { Keys = 5_000 });
+        for (var batch = 0; batch < 60; batch++)
+            _shards[0].Do(["MSET", .. Enumerable.Range(batch * 500, 500).SelectMany(static i => new[] { $"key:{i}", $"{i}" })]);
+        Fill();
+        var contents = _shards.Contents();
+
+        _shards.Do<ShardRebalance>(0);
+        _shards.Settle();
+
+        Assert.Equal(["0-5461", "5462-10922", "10923-16383"], Enumerable.Range(0, 3).Select(id => $"{_shards.Shard(id).Owned}"));
+        Assert.Equal(contents, _shards.Contents());
+
+        _shards.Do<ShardRemove>(0, 1);
+        _shards.Settle();
+
+        Assert.Equal([0, 2], _shards.Shard(2).Directory.Members);
+        Assert.Equal((8192, 8192), (_shards.Shard(0).Owned.Count, _shards.Shard(2).Owned.Count));
+        Assert.Equal(contents, _shards.Contents());
+        Assert.Equal(contents.Count, _shards[0].State.Count + _shards[2].State.Count);
+        Assert.StartsWith("-TRYAGAIN", _shards.Do<ShardImport>(1, 0, long.MaxValue / 8, Slot), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Slot_with_many_keys_and_a_large_collection_moves()
+    {
+        Restart(MoveLimits.Default);
+        for (var batch = 0; batch < 100; batch++)
+        {
+            _shards[0].Do(["MSET", .. Enumerable.Range(batch * 500, 500).SelectMany(static i => new[] { $"{{a}}{i}", $"{i}" })]);
+            _shards[0].Do(["ZADD", "{a}scores", .. Enumerable.Range(batch * 500, 500).SelectMany(static i => new[] { $"{i}", $"m{i}" })]);
+        }
+
+        var contents = _shards.Contents();
+
+        Move();
+        _shards.Settle();
+
+        Assert.Equal((0, 50_001), (_shards[0].State.Count, _shards[1].State.CountIn(Slot)));
+        Assert.Equal(contents, _shards.Contents());
+    }
+
+    [Fact]
+    public void Every_command_that_runs_during_a_move_has_the_effect_that_it_has_without_one()
+    {
+        var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
+            .Where(static tokens => tokens.Contains("key") && TestCommands.FindFor(tokens) is var operation
+                && operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Composed)
+                && !operation.IsInternal && tokens[0] is not ("SORT" or "SPOP"))
+            .Select(static tokens => string.Join(' ', tokens.Select(token => token is "key" or "other" or "value" ? "{a}" + token : token)))
+            .ToList();
+        string[] seeds = ["SET {a}key 1", "RPUSH {a}key a element", "HSET {a}key field 1", "SADD {a}key member", "ZADD {a}key 1 member",
+            "XGROUP CREATE {a}key group 0 MKSTREAM"];
+        Assert.InRange(commands.Count, 100, 1000);
+        foreach (var (command, index) in commands.Select(static (command, index) => (command, index)))
+        {
+            // The command runs after the first round has been copied, and must change what the target has.
+            var source = index % 2;
+            _shards.Route("DEL {a}key {a}other {a}value");
+            _shards.Route(seeds["SLHAZX".IndexOf(TypeLetterOf(command), StringComparison.Ordinal)]);
+            List<string>? expected = null;
+            _shards.Delivers = call =>
+            {
+                if (TestDeployment.NameOf(call) != "freeze") return true;
+                _shards.Route(command);
+                _shards[source].Timestamp = _shards[1 - source].Timestamp += 10;
+                _shards[source].Do("SET", "{a}clock", "1");
+                expected = _shards.Contents();
+                return true;
+            };
+
+            Move(to: 1 - source);
+            _shards.Settle();
+
+            Assert.Equal([command, .. expected!], [command, .. _shards.Contents()]);
+        }
+
+        static char TypeLetterOf(string command) => TestCommands.FindFor(command.Split(' ')).Group switch
+        {
+            "list" => 'L',
+            "hash" => 'H',
+            "set" => 'A',
+            "sorted-set" or "geo" => 'Z',
+            "stream" => 'X',
+            _ => 'S',
+        };
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Move_completes_after_a_restart_at_any_step(int restarted)
+    {
+        for (var (steps, wasSettled) = (1, false); !wasSettled; steps++)
+        {
+            Restart(new MoveLimits { ChunkBytes = 200 });
+            Fill();
+            var contents = _shards.Contents();
+            Move();
+            for (var step = 0; step < steps; step++) _shards.Step();
+            wasSettled = _shards.IsSettled;
+
+            _shards.Reload(restarted, keepsAgent: steps % 2 == 0);
+            _shards.Settle();
+
+            Assert.Equal(contents, _shards.Contents());
+            Assert.Equal((1, null), (_shards[0].State.Count, _shards[1].State.Staging.Area));
+        }
+    }
+
+    [Fact]
+    public void Late_copies_of_all_calls_change_nothing()
+    {
+        var calls = new List<ShardCall>();
+        _shards.Delivers = call =>
+        {
+            calls.Add(call);
+            return true;
+        };
+        Fill();
+        Move();
+        _shards.Settle();
+        _shards.Route("SET {a}text changed");
+        Move(to: 0);
+        _shards.Settle();
+        var contents = _shards.Contents();
+
+        foreach (var call in calls.ToArray())
+            _shards[call.Shard].Do([.. Enumerable.Range(0, call.Request.Arguments.Count).Select(i => TestLog.Text(call.Request[i].Span))]);
+        _shards.Settle();
+
+        Assert.Equal(contents, _shards.Contents());
+        Assert.Equal((HashSlot.Count, 0), (_shards.Shard(0).Owned.Count, _shards.Shard(1).Owned.Count));
+    }
+
+    [Fact]
+    public void Released_keys_are_invisible_until_they_are_deleted()
+    {
+        Fill();
+        _shards.Delivers = static call => TestDeployment.NameOf(call) != "purge";
+        Move();
+        _shards.RunUntil(() => _shards.Shard(1).Owned.Contains(Slot));
+
+        Assert.Equal(10, _shards[0].State.Count);
+        Assert.Equal("[1, [b], [0, [b]], b]", Script("{redis.call('dbsize'), redis.call('keys', '*'), "
+            + "redis.call('scan', 0, 'count', 100), redis.call('randomkey')}"));
+        Assert.Contains("non local key", Script("redis.call('get', '{a}text')"), StringComparison.Ordinal);
+        Assert.Equal($"-MOVED {Slot} shard1:7001", _shards[0].Do("MGET", "b", "{a}text"));
+        Assert.StartsWith("-ERR slots are moving", _shards[0].Do("STAGE", "BEGIN", "1", "REPLACE"), StringComparison.Ordinal);
+
+        string Script(string result) => _shards[0].Do("EVAL", "return " + result, "0");
+    }
+
+    [Fact]
+    public void Flush_during_a_move_is_not_undone()
+    {
+        Fill();
+        Move();
+        _shards.RunUntil(() => _shards.Shard(1).Incoming?.IsSealed == true);
+
+        Assert.Equal("OK", _shards[0].Do("FLUSHALL"));
+        _shards.Settle();
+
+        Assert.Empty(_shards.Contents());
+    }
+
+    [Fact]
+    public void Target_with_a_late_clock_does_not_revive_an_expired_key()
+    {
+        _shards[0].Timestamp += 500;
+        _shards.Route("SET {a} 1 PX 1");
+        _shards[0].Timestamp++;
+        _shards[0].Do("SET", "b", "1");
+        Move();
+
+        _shards.RunUntil(() => _shards.Shard(1).Owned.Contains(Slot));
+
+        Assert.Equal(("nil", 1), (_shards.Route("GET {a}"), _shards.Calls.Count(static call => call == "release")));
+    }
+
+    [Fact]
+    public void Move_is_refused_while_the_clocks_differ_too_much()
+    {
+        _shards[1].Timestamp += 5_000;
+        Move();
+
+        _shards.RunUntil(() => _shards.Shard(0).Problem != "");
+
+        Assert.StartsWith("the clocks of shards 0 and 1 differ by", _shards.Shard(0).Problem, StringComparison.Ordinal);
+        Assert.DoesNotContain("freeze", _shards.Calls);
+    }
+
+    [Fact]
+    public void Source_serves_its_slots_again_if_the_target_vanishes_while_they_are_frozen()
+    {
+        Fill();
+        Move();
+        _shards.RunUntil(() => _shards.Shard(0).IsPausing);
+        _shards.Delivers = static call => call.Shard != 1;
+        var frozenAt = _shards[0].Timestamp;
+        Assert.Equal("", _shards.Route("GET {a}text"));
+
+        _shards.RunUntil(() => !_shards.Shard(0).IsPausing);
+
+        Assert.InRange(_shards[0].Timestamp - frozenAt, 1, MoveLimits.Default.Freeze.TotalMilliseconds + 10);
+        Assert.Equal(("\"blue\"", "shard 1 does not reply"), (_shards.Route("GET {a}text"), _shards.Shard(0).Problem));
+    }
+
+    [Fact]
+    public void Key_that_changes_faster_than_it_can_be_copied_is_named_and_holds_up_no_other_slot()
+    {
+        Restart(new MoveLimits { ChunkBytes = 100, Freeze = TimeSpan.FromMilliseconds(50) });
+        _shards.Route($"SET {{a}}hot {new string('x', 5_000)}");
+        _shards.Do<ShardMove>(0, "15000-16000", 1);
+        _shards.Delivers = _ => _shards.Route("SETRANGE {a}hot 0 y") is not null;
+
+        _shards.RunUntil(() => _shards.Shard(1).Owned.Count == 1000 && _shards.Shard(0).Problem != "");
+
+        Assert.EndsWith($"the largest is '{{a}}hot' in slot {Slot}", _shards.Shard(0).Problem, StringComparison.Ordinal);
+        _shards.Delivers = static _ => true;
+        _shards.Settle();
+        Assert.Equal(("5000", ""), (_shards[1].Do("STRLEN", "{a}hot"), _shards.Shard(0).Problem));
+    }
+
+    [Fact]
+    public void Copying_keeps_to_the_planned_rate()
+    {
+        Restart(MoveLimits.Default);
+        _shards.Route($"SET {{a}} {new string('x', 1_000_000)}");
+        var start = _shards[0].Timestamp;
+
+        _shards.Do<ShardMove>(0, Slot, 1, 100_000);
+        _shards.Settle();
+
+        Assert.InRange(_shards[0].Timestamp - start, 10_000, 10_100);
+    }
+
+    [Fact]
+    public void Plan_is_carried_out_without_shard_0_and_a_settled_deployment_is_silent()
+    {
+        Fill();
+        Move();
+        _shards.Settle();
+        Move(to: 2);
+        _shards.RunUntil(() => _shards.Shard(1).Outgoing is not null);
+        _shards.Delivers = static call => call.Shard != 0;
+
+        _shards.RunUntil(() => _shards[2].Do("GET", "{a}text") == "\"blue\"");
+
+        _shards.Delivers = static _ => true;
+        _shards.Settle();
+        for (var step = 0; step < 10_000; step++)
+        {
+            if (step == 5_000) _shards.Calls.Clear();
+            _shards.Step();
+        }
+
+        Assert.Empty(_shards.Calls);
+    }
+
+    [Fact]
+    public void Restore_delays_a_move_and_cannot_commit_keys_of_other_shards()
+    {
+        _shards[1].Do("STAGE", "BEGIN", "7", "REPLACE");
+        Move();
+        _shards.RunUntil(() => _shards.Calls.Count(static call => call == "cancel") == 2);
+        var record = new List<byte>();
+        _shards.Route("SET {a} 1");
+        new RecordWriter((bytes, _) => record.AddRange(bytes)).Write(0, _shards[0].State.Find("{a}"u8)!);
+        _shards[1].Do("STAGE", "APPEND", "7", "0", TestLog.Text([.. record]));
+
+        var reply = _shards[1].Do("STAGE", "COMMIT", "7", $"{record.Count}", $"{Crc32C.Compute([.. record])}");
+
+        Assert.StartsWith("-ERR the staged data has keys of other shards", reply, StringComparison.Ordinal);
+        _shards[1].Do("STAGE", "END", "7");
+        _shards.Settle();
+        Assert.Equal("\"1\"", _shards[1].Do("GET", "{a}"));
+    }
+
+    private void Fill() => Assert.All(AllTypes, command => Assert.NotEqual('-', _shards.Route(command)[0]));
+
+    private void Move(int to = 1) => Assert.Equal("OK", _shards.Do<ShardMove>(0, Slot, to));
+
+    private void Restart(MoveLimits limits)
+    {
+        _shards.Dispose();
+        _shards = new TestDeployment(3, limits);
+    }
+}
