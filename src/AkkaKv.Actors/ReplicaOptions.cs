@@ -22,6 +22,9 @@ internal sealed record ReplicaOptions
     /// <summary>The certificate for mutual TLS between servers; null for unauthenticated plain TCP.</summary>
     public PeerCertificate? Certificate { get; init; }
 
+    /// <summary>Takes over the connections from other shards; null for a server that cannot be part of a deployment.</summary>
+    public IncomingLinks? Links { get; init; }
+
     /// <summary>This server's durable store. The caller owns it, and disposes it after the actors have stopped.</summary>
     public required StoreLoader Store { get; init; }
 

@@ -62,6 +62,7 @@ internal sealed class GatewayContext
         settings.Statistics.Attach(this);
         Monitors = new Monitors(this);
         Publications = new Publications(keyValue);
+        CrossShardMessages = new CrossShardMessages(this);
         Log = new RecentLog(view);
         Scripts = new ScriptEncoder(this);
         AbsentKeys = new AbsentKeyMonitor(view);
@@ -103,6 +104,8 @@ internal sealed class GatewayContext
 
     /// <summary>The published messages that are forwarded to the other servers.</summary>
     public Publications Publications { get; }
+
+    public CrossShardMessages CrossShardMessages { get; }
 
     /// <summary>
     /// The connected clients by ID. Any thread may read it; only the gateway actor adds and removes entries.

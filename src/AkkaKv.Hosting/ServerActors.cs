@@ -28,10 +28,18 @@ internal sealed class ServerActors
         (_store, _system) = (store, system);
         (_drained, _stopped) = (new(DrainAsync), new(StopReplicaAsync));
         var removed = new TaskCompletionSource();
-        var replica = OptionsFor(store, system) with { OnRemoved = removed.SetResult };
+        var shards = new ShardServices(store, system);
+        var replica = OptionsFor(store, system) with
+        {
+            OnRemoved = removed.SetResult,
+            Links = shards.Incoming,
+            BetweenEntries = store.BetweenEntries + shards.Watch,
+        };
         _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
-        _gateway = system.ActorOf(TcpGatewayActor.Props(GatewaySettingsFor(store), store.View, _keyValue), "akkakv-gateway");
+        var gateway = GatewaySettingsFor(store) with { ShardLinks = shards.Links };
+        _gateway = system.ActorOf(TcpGatewayActor.Props(gateway, store.View, _keyValue), "akkakv-gateway");
+        shards.Start(_keyValue);
         store.Attach(_keyValue, _gateway);
         RegisterShutdownSteps();
         _ = StopAfterRemovalAsync(removed.Task);
@@ -71,7 +79,6 @@ internal sealed class ServerActors
             Store = store.OpenFor(system),
             SnapshotAfter = options.SnapshotAfter,
             Clock = new BootClock(),
-            BetweenEntries = store.BetweenEntries,
             View = store.View,
             OnFatal = reason => store.Fail(system, reason),
         };

@@ -60,6 +60,15 @@ internal sealed class PolledSocket : PolledConnection
         }
     }
 
+    /// <summary>Takes the socket off the loop, which ends the use of this object. Returns a stream that owns the socket.</summary>
+    public NetworkStream Detach()
+    {
+        _socket.Blocking = true;
+        var stream = new NetworkStream(_socket, ownsSocket: true);
+        _member.Loop.Unregister(_member, _socket);
+        return stream;
+    }
+
     /// <inheritdoc/>
     public override void Dispose()
     {

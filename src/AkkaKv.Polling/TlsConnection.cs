@@ -173,6 +173,26 @@ internal sealed class TlsConnection : PolledConnection
             _socket.ShutdownSend();
     }
 
+    /// <summary>
+    /// Takes the connection off the loop, which ends the use of this object. Returns a stream that owns it, once the peer sends again.
+    /// </summary>
+    public async Task<Stream> DetachAsync()
+    {
+        try
+        {
+            var network = _socket.Detach();
+            _isDisposed = true;
+            await _stream.SwitchToAsync(network).ConfigureAwait(false);
+            await _readable.ConfigureAwait(false); // SslStream allows one read at a time.
+            return _tls;
+        }
+        catch
+        {
+            await _tls.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
     /// <inheritdoc/>
     public override void Dispose()
     {

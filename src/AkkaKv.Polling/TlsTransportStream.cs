@@ -22,6 +22,9 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
     private bool _isReadable;
     private int _readBudget;
 
+    /// <summary>The stream that has replaced the polled socket; null while the loop polls it.</summary>
+    private Stream? _detached;
+
     /// <summary>True if no written bytes are waiting to be sent.</summary>
     public bool IsFlushed => _unsent.IsEmpty;
 
@@ -74,9 +77,21 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
         return true;
     }
 
+    /// <summary>Continues on an asynchronous stream, which this one then owns. Completes with the pending read, if there is one.</summary>
+    public async Task SwitchToAsync(Stream detached)
+    {
+        _detached = detached;
+        if (!IsFlushed)
+            throw Failure();
+        if (_isReading)
+            _read.SetResult(await detached.ReadAsync(_buffer).ConfigureAwait(false));
+    }
+
     /// <summary>Reads from the socket. With an empty buffer it only waits for data, so idle connections need no memory.</summary>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (_detached is not null)
+            return _detached.ReadAsync(buffer, cancellationToken);
         var received = !_isReadable || _readBudget <= 0 ? NativeSocket.WouldBlock : buffer.IsEmpty ? 0 : Receive(buffer.Span);
         if (received == NativeSocket.Broken)
             return ValueTask.FromException<int>(Failure());
@@ -90,6 +105,8 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        if (_detached is not null)
+            return _detached.WriteAsync(buffer, cancellationToken);
         var rest = buffer.Span;
         if (_unsent.IsEmpty)
         {
@@ -136,7 +153,11 @@ internal sealed class TlsTransportStream(PolledSocket socket) : Stream, IValueTa
     protected override void Dispose(bool disposing)
     {
         if (disposing)
+        {
             _unsent.Dispose();
+            _detached?.Dispose();
+        }
+
         base.Dispose(disposing);
     }
 

@@ -43,7 +43,7 @@ internal sealed class PeerDirectory : IDisposable
     {
         (_system, _runQueue) = (system, runQueue);
         (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
-        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log);
+        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log) { Links = options.Links };
         FollowAddresses();
     }
 

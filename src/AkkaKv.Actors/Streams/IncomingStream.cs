@@ -39,11 +39,8 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     {
         if (_hasEnded)
             return;
-        _hasEnded = true;
         _connection.Dispose();
-        _input.Dispose();
-        _inbox?.Clear();
-        _streams.Remove(this);
+        End();
     }
 
     /// <inheritdoc/>
@@ -92,6 +89,14 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         Dispose();
     }
 
+    private void End()
+    {
+        _hasEnded = true;
+        _input.Dispose();
+        _inbox?.Clear();
+        _streams.Remove(this);
+    }
+
     private void Read()
     {
         if (_inbox is null && !TryReadGreeting())
@@ -114,6 +119,12 @@ internal sealed class IncomingStream : LoopMember, IDisposable
 
     private bool TryReadGreeting()
     {
+        if (LinkHello.MayBegin(_input.Unread))
+        {
+            ReadHello();
+            return false;
+        }
+
         var greeting = StreamFormat.ReadGreeting(_input.Unread);
         if (greeting is { Version: 0 })
             return false;
@@ -127,5 +138,16 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         Peer = known.From;
         _inbox = new Inbox();
         return true;
+    }
+
+    /// <summary>Hands over the link of another shard. Its sender waits for the verdict, so no bytes may follow the hello.</summary>
+    private void ReadHello()
+    {
+        if (_input.UnreadBytes < LinkHello.Bytes)
+            return;
+        if (_input.UnreadBytes == LinkHello.Bytes && _streams.Links?.TryAccept(LinkHello.Read(_input.Unread), _connection) == true)
+            End();
+        else
+            Dispose();
     }
 }

@@ -8,8 +8,8 @@ using AkkaKv.Polling;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Accepts one stream from each other server. Any other connection is closed as soon as it is identified. Silent connections cannot lock a
-/// server out, because the oldest one is closed when the limit is reached.
+/// Accepts one stream from each other server, and passes on the links of other shards. Any other connection is closed as soon as it is
+/// identified. Silent connections cannot lock a server out, because the oldest one is closed when the limit is reached.
 /// </summary>
 internal sealed class IncomingStreams : LoopMember, IDisposable
 {
@@ -63,6 +63,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public PeerCertificate? Certificate { get; }
 
     public ILoggingAdapter Log { get; }
+
+    /// <summary>Takes over the connections from other shards; null to close them.</summary>
+    public IncomingLinks? Links { get; init; }
 
     /// <summary>Starts listening, unless already started.</summary>
     /// <exception cref="SocketException">The port cannot be bound.</exception>

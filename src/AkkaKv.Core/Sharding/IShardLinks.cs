@@ -8,4 +8,8 @@ internal interface IShardLinks
     /// <summary>Submits a command to the log of a shard, which may be this server's own.</summary>
     /// <param name="onReply">Called once, on any thread, with the reply as <see cref="ShardCall.Complete"/> takes it.</param>
     void Call(int shard, OwnedRequest request, Action<RespValue?> onReply);
+
+    /// <summary>Queues published messages for one server of every other shard. They stay in order, and are dropped if it is down.</summary>
+    /// <param name="messages">Immutable bytes in a format that only gateways know. Two such batches may be concatenated.</param>
+    void Publish(ReadOnlyMemory<byte> messages);
 }

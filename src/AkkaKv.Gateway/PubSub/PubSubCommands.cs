@@ -109,7 +109,14 @@ internal static class PubSubCommands
         else if (!context.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
             context.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
         else
-            context.Replies.Integer(context.CountReceivers(context.Gateway.Channels.Publish(kind, arguments[1], arguments[2])));
+            context.Replies.Integer(context.CountReceivers(Deliver(context.Gateway, kind, arguments[1], arguments[2])));
+    }
+
+    private static int Deliver(GatewayContext gateway, ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
+    {
+        if (kind == ChannelKind.Channel)
+            gateway.CrossShardMessages.Forward(channel, content);
+        return gateway.Channels.Publish(kind, channel, content);
     }
 
     private static void PubSub(CommandContext context, RequestArguments arguments)

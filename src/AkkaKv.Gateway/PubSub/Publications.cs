@@ -19,12 +19,12 @@ internal enum PublicationKind : byte
 }
 
 /// <summary>
-/// Batches published messages: those of local clients for the other servers, or those of scripts for local clients. Messages accumulate
-/// while the previous batch is in flight.
+/// Batches published messages: those of local clients for the other servers and shards, or those of scripts for local clients. Messages
+/// accumulate while the previous batch is in flight.
 /// <code>publication: kind u8 | length of channel i32 | channel | length of content i32 | content</code>
 /// </summary>
-/// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
-internal sealed class Publications(IActorRef recipient)
+/// <param name="send">Passes each <see cref="Broadcast"/> to another thread.</param>
+internal sealed class Publications(Action<Broadcast> send)
 {
     /// <summary>
     /// The maximum bytes that may accumulate; beyond that, publishing fails until the batch is sent. A single message always fits.
@@ -35,6 +35,12 @@ internal sealed class Publications(IActorRef recipient)
     private readonly Lock _lock = new();
     private ArrayBufferWriter<byte> _pending = new();
     private bool _isInFlight;
+
+    /// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
+    public Publications(IActorRef recipient)
+        : this(batch => recipient.Tell(batch, ActorRefs.NoSender))
+    {
+    }
 
     /// <summary>Adds a message to the next batch.</summary>
     /// <returns>False if the batch is full.</returns>
@@ -93,7 +99,7 @@ internal sealed class Publications(IActorRef recipient)
             _pending = new ArrayBufferWriter<byte>();
         else
             _pending.ResetWrittenCount();
-        recipient.Tell(new Broadcast(bytes, OnTaken), ActorRefs.NoSender);
+        send(new Broadcast(bytes, OnTaken));
     }
 
     private void OnTaken()

@@ -18,13 +18,27 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 {
     private static readonly TimeSpan SlotPollInterval = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>
-    /// A running replica always replies within the request timeout. This longer timeout covers a replica that has stopped.
-    /// </summary>
-    private readonly TimeSpan _replyTimeout = options.RequestTimeout * 2;
-
     private int ValueBytesMax =>
         view.State.Level >= FeatureLevel.V3 ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+
+    /// <summary>
+    /// Waits for the replica's reply. A running replica replies within the request timeout, unless large commands delay it (rule R27).
+    /// </summary>
+    /// <exception cref="TimeoutException">The replica has stopped.</exception>
+    public static async Task<T> WaitAsync<T>(Task<T> reply, IReplicaView view, TimeSpan requestTimeout, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await reply.WaitAsync(requestTimeout * 2, cancellation).ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (view.Status is { HasLargeCommands: true, Ready: true })
+            {
+                // The replica is working, and will reply.
+            }
+        }
+    }
 
     protected override async Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
@@ -77,7 +91,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         replica.Tell(message(call), ActorRefs.NoSender);
         try
         {
-            var reply = await WaitAsync(call.Reply, cancellation).ConfigureAwait(false);
+            var reply = await WaitAsync(call.Reply, view, options.RequestTimeout, cancellation).ConfigureAwait(false);
             if (call.Trace is { } trace)
                 CommandActivities.AddStages(Activities, trace.Times, trace.RepliedAt);
             return reply;
@@ -86,22 +100,6 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         {
             throw KeyValueStoreException.FromStatus(
                 request.Operation.Is(CommandFlags.ReadOnly) ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
-        }
-    }
-
-    /// <summary>Waits for a reply. The timeout starts again while large commands delay it (rule R27).</summary>
-    private async Task<ReadOnlyMemory<byte>> WaitAsync(Task<ReadOnlyMemory<byte>> reply, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            try
-            {
-                return await reply.WaitAsync(_replyTimeout, cancellation).ConfigureAwait(false);
-            }
-            catch (TimeoutException) when (view.Status is { HasLargeCommands: true, Ready: true })
-            {
-                // The replica is working, and will reply.
-            }
         }
     }
 

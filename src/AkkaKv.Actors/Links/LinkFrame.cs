@@ -1,0 +1,39 @@
+namespace AkkaKv.Actors;
+
+/// <summary>The kinds of frames on a link. The numbers are part of the wire format.</summary>
+internal enum LinkFrameKind : byte
+{
+    /// <summary>A request with one command for the log, as <c>OperationWriter</c> encodes it.</summary>
+    Call = 1,
+
+    /// <summary>A request with published messages.</summary>
+    Publication = 2,
+
+    /// <summary>A request for the receiver's encoded directory.</summary>
+    Directory = 3,
+
+    /// <summary>The request was executed. For a call, the payload is its reply in RESP2.</summary>
+    Done = 16,
+
+    /// <summary>The request was not executed, and another server may be able to execute it.</summary>
+    Unavailable = 17,
+
+    /// <summary>The request may or may not take effect.</summary>
+    Uncertain = 18,
+
+    /// <summary>Sent periodically while requests are in progress, so that a slow call is not mistaken for a frozen server.</summary>
+    Heartbeat = 19,
+}
+
+/// <summary>A request or a reply on a link.</summary>
+internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byte> Payload = default);
+
+/// <summary>Executes the requests of other shards on this server. Called on any thread.</summary>
+internal interface ILinkHandler
+{
+    /// <summary>Submits a command to this server's replica, and returns the reply frame. The bytes have not been validated.</summary>
+    Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command);
+
+    /// <summary>Delivers published messages to the subscribers of this shard. The bytes have not been validated.</summary>
+    void Deliver(ReadOnlySpan<byte> messages);
+}

@@ -1,0 +1,70 @@
+using System.Collections.Concurrent;
+using Akka.Event;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Actors;
+
+/// <summary>This server's links to the other shards.</summary>
+/// <param name="local">Executes the calls for this server's own shard.</param>
+/// <param name="requestTimeout">How long a request waits for a shard that has no leader.</param>
+internal sealed class ShardLinks(
+    IReplicaView view, ILinkHandler local, LinkConnector connector, TimeSpan requestTimeout, ILoggingAdapter log) : IShardLinks
+{
+    private readonly ConcurrentDictionary<int, ShardRoute> _routes = new();
+    private readonly ConcurrentDictionary<int, PublicationQueue> _publications = new();
+
+    /// <inheritdoc/>
+    public void Call(int shard, OwnedRequest request, Action<RespValue?> onReply) => _ = CallAsync(shard, request, onReply);
+
+    /// <inheritdoc/>
+    public void Publish(ReadOnlyMemory<byte> messages)
+    {
+        if (view.State.Shard is not { Listing.IsRemoved: false } own) return;
+        foreach (var shard in own.Directory.Members)
+        {
+            if (shard != own.Id && own.Directory.Shards[shard].HasJoined)
+                _publications.GetOrAdd(shard, static (id, links) => new PublicationQueue(links.RouteTo(id)), this).Add(messages);
+        }
+    }
+
+    /// <summary>Returns another shard's copy of the directory; null if that shard is unreachable.</summary>
+    public async Task<ShardDirectory?> ReadDirectoryAsync(int shard) =>
+        await RouteTo(shard).SendAsync(new LinkFrame(LinkFrameKind.Directory), isRepeatable: true).ConfigureAwait(false) is { } bytes
+            ? ShardDecoder.DecodeDirectory(bytes.Span)
+            : null;
+
+    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, log));
+
+    private async Task CallAsync(int shard, OwnedRequest request, Action<RespValue?> onReply)
+    {
+        RespValue? reply = null;
+        try
+        {
+            if (await SendAsync(shard, request).ConfigureAwait(false) is { } bytes)
+                _ = new ReplyReader().Read(bytes.Span, out reply, out _);
+        }
+        catch (Exception failure)
+        {
+            log.Error(failure, "A call to shard {0} failed", shard);
+        }
+
+        onReply(reply);
+    }
+
+    private async Task<ReadOnlyMemory<byte>?> SendAsync(int shard, OwnedRequest request)
+    {
+        if (OperationTable.Find(request.Arguments) is not { } operation) return "-ERR unknown command\r\n"u8.ToArray();
+        var writer = new OperationWriter();
+        writer.Write(operation, request.Arguments, Limits.ValueBytesMax);
+        if (writer.Length > LinkChannel.PayloadBytesMax) return "-ERR the command is too long to be sent to another shard\r\n"u8.ToArray();
+        var call = new LinkFrame(LinkFrameKind.Call, writer.Take());
+        if (shard != view.State.Shard?.Id) return await RouteTo(shard).SendAsync(call, operation is ShardOperation).ConfigureAwait(false);
+
+        var reply = await local.SubmitAsync(call.Payload).ConfigureAwait(false);
+        return reply.Kind == LinkFrameKind.Done ? reply.Payload : default(ReadOnlyMemory<byte>?);
+    }
+}
