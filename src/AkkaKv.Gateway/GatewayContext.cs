@@ -81,6 +81,15 @@ internal sealed class GatewayContext
     /// </summary>
     public ShardListing? OwnListing => _listingObserver.Observe(View.Status, Settings.Servers(), EventLoop.Clock);
 
+    /// <summary>The id of this server; 0 if it is not among the current servers.</summary>
+    public int OwnServerId => Settings.Servers().FirstOrDefault(server => server.Slot == View.Status.Id)?.Id ?? 0;
+
+    /// <summary>
+    /// In cluster mode, the primary of this server's shard if that is another server; otherwise null. StackExchange.Redis takes a server's
+    /// role from INFO, and its primary from CLUSTER NODES, so the two must agree.
+    /// </summary>
+    public ShardServer? ReplicaOf => IsClusterMode && OwnListing?.Primary is { } primary && primary.Id != OwnServerId ? primary : null;
+
     public RequestBudget RequestBudget { get; }
 
     public IReplicaView View { get; }

@@ -59,7 +59,7 @@ public abstract class LibraryTestsBase(LibraryFixture fixture, ITestOutputHelper
     /// <summary>Retries while the condition is false or throws, as applications do during a failover.</summary>
     /// <param name="condition">The condition.</param>
     /// <param name="timeout">The timeout; null for one minute.</param>
-    private protected static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? timeout = null)
+    internal static async Task UntilAsync(Func<Task<bool>> condition, TimeSpan? timeout = null)
     {
         var limit = timeout ?? Timeout;
         var start = Stopwatch.GetTimestamp();

@@ -4,6 +4,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
@@ -28,7 +29,7 @@ internal static class CommandTable
         .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
-        .. PubSubCommands.Commands,
+        .. PubSubCommands.Commands, .. ClusterCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
         .. MemberCommands.Commands, .. RosterCommand.Commands, .. ShardStateCommand.Commands,
     ]);

@@ -25,7 +25,7 @@ internal sealed record ConfigParameter(
         new("bind", static gateway => gateway.Settings.Endpoint.Address.ToString()),
         new("client-output-buffer-limit", static gateway => string.Create(
             CultureInfo.InvariantCulture, $"normal 0 0 0 slave 0 0 0 pubsub {gateway.Settings.MessageBytesMax} 0 0")),
-        Fixed("cluster-enabled", "no"),
+        new("cluster-enabled", static gateway => gateway.IsClusterMode ? "yes" : "no"),
         Fixed("databases", Text(Limits.DatabasesMax)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
             static (gateway, value) => gateway.Latency.Threshold = value),

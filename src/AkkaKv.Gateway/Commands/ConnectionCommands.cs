@@ -27,10 +27,6 @@ internal static class ConnectionCommands
         new("connection", "SELECT index", "Selects one of the 16 databases.", BaseFlags, Select),
         new("connection", "QUIT [argument ...]", "Closes the connection.", TeardownFlags, Quit),
         new("connection", "RESET", "Resets the state of the connection.", TeardownFlags, Reset, PubSubCommands.HasManySubscriptions),
-        new("cluster", "READONLY", "Accepted for cluster clients; every server serves reads.", BaseFlags,
-            static (context, _) => context.Replies.Ok()) { Categories = Categories.Connection },
-        new("cluster", "READWRITE", "Accepted for cluster clients; every server accepts writes.", BaseFlags,
-            static (context, _) => context.Replies.Ok()) { Categories = Categories.Connection },
     ];
 
     private static void Ping(CommandContext context, RequestArguments arguments)
@@ -105,11 +101,11 @@ internal static class ConnectionCommands
         replies.Bulk("id"u8);
         replies.Integer(context.Client.Id);
         replies.Bulk("mode"u8);
-        replies.Bulk(isSentinel ? "sentinel"u8 : "standalone"u8);
+        replies.Bulk(isSentinel ? "sentinel"u8 : context.Gateway.IsClusterMode ? "cluster"u8 : "standalone"u8);
         if (!isSentinel)
         {
             replies.Bulk("role"u8);
-            replies.Bulk("master"u8);
+            replies.Bulk(context.Gateway.ReplicaOf is null ? "master"u8 : "replica"u8);
         }
 
         replies.Bulk("modules"u8);

@@ -10,8 +10,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Commands;
 
 /// <summary>
-/// INFO: the Redis fields that clients and tools read, and an AkkaKv section. Every server reports the role <c>master</c>, because every
-/// server accepts writes and clients send writes only to a master.
+/// INFO: the Redis fields that clients and tools read, and an AkkaKv section. Outside cluster mode every server reports the role
+/// <c>master</c>, because every server accepts writes and clients send writes only to a master.
 /// </summary>
 internal static class InfoCommand
 {
@@ -80,7 +80,7 @@ internal static class InfoCommand
         Field(text, "redis_version", RedisVersion);
         Field(text, "redis_git_sha1", "00000000"); // Redis reports this for builds without Git information.
         Field(text, "akkakv_version", gateway.Settings.ProductVersion);
-        Field(text, "redis_mode", "standalone");
+        Field(text, "redis_mode", gateway.IsClusterMode ? "cluster" : "standalone");
         Field(text, "os", RuntimeInformation.OSDescription);
         Field(text, "arch_bits", nint.Size * 8);
         Field(text, "multiplexing_api", "epoll");
@@ -134,14 +134,25 @@ internal static class InfoCommand
     }
 
     /// <summary>
-    /// Writes the replication section. The other servers count as replicas but are not listed: each reports itself as a master, which would
-    /// confuse clients that discover the topology from this list.
+    /// Writes the replication section. The other servers count as replicas but are not listed: each may report itself as a master, which
+    /// would confuse clients that discover the topology from this list.
     /// </summary>
     private static void Replication(GatewayContext gateway, StringBuilder text)
     {
         var status = gateway.View.Status;
-        Field(text, "role", "master");
-        Field(text, "connected_slaves", status.Peers.Count(peer => peer.Reachable && peer.Id != status.Id));
+        var primary = gateway.ReplicaOf;
+        Field(text, "role", primary is null ? "master" : "slave");
+        if (primary is not null)
+        {
+            Field(text, "master_host", primary.ClientHost);
+            Field(text, "master_port", primary.ClientPort);
+            Field(text, "master_link_status", "up");
+            Field(text, "master_sync_in_progress", 0);
+            Field(text, "slave_repl_offset", status.Commit.Value);
+            Field(text, "slave_read_only", 0);
+        }
+
+        Field(text, "connected_slaves", primary is null ? status.Peers.Count(peer => peer.Reachable && peer.Id != status.Id) : 0);
         Field(text, "master_failover_state", "no-failover");
         Field(text, "master_replid", gateway.RunId);
         Field(text, "master_repl_offset", status.Commit.Value);
@@ -158,7 +169,8 @@ internal static class InfoCommand
         Field(text, "used_cpu_user_children", "0.000000");
     }
 
-    private static void Cluster(GatewayContext gateway, StringBuilder text) => Field(text, "cluster_enabled", 0);
+    private static void Cluster(GatewayContext gateway, StringBuilder text) =>
+        Field(text, "cluster_enabled", gateway.IsClusterMode ? 1 : 0);
 
     private static void Keyspace(GatewayContext gateway, StringBuilder text)
     {

@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>The server commands, and the cluster and Sentinel commands that client libraries probe for.</summary>
+/// <summary>The server commands, and the Sentinel command that client libraries probe for.</summary>
 internal static class ServerCommands
 {
     private const CommandFlags BaseFlags = CommandFlags.Loading | CommandFlags.Stale;
@@ -25,7 +25,7 @@ internal static class ServerCommands
             GetTimeout = GetSleepMilliseconds,
         },
         new("server", "LOLWUT [VERSION version]", "Displays a drawing and the version.", CommandFlags.ReadOnly | CommandFlags.Fast, Draw),
-        new("server", "ROLE", "Returns the role master: every server accepts writes.",
+        new("server", "ROLE", "Returns master, or in cluster mode the role in CLUSTER NODES. Every server accepts writes.",
             BaseFlags | CommandFlags.NoScript | CommandFlags.Fast, Role) { Categories = Categories.Admin | Categories.Dangerous },
         new("server", "TIME", "Returns this server's clock: Unix seconds and microseconds.", BaseFlags | CommandFlags.Fast, Time),
         new("server", "LASTSAVE", "Returns the current time: acknowledged writes are already on disk.", BaseFlags | CommandFlags.Fast,
@@ -38,10 +38,6 @@ internal static class ServerCommands
             static (context, _) => context.Replies.SimpleString("Background append only file rewriting started"u8)),
         new("server", "MODULE|LIST", "Returns an empty list: there are no modules.", AdminFlags, static (context, _) =>
             context.Replies.Array(0)),
-        new("cluster", "CLUSTER INFO|HELP [argument ...]", "Reports that cluster mode is off: every server serves all keys.",
-            CommandFlags.None, Cluster),
-        new("cluster", "ASKING", "", CommandFlags.Unlisted,
-            static (context, _) => context.Replies.Error("ERR This instance has cluster support disabled")),
         new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
             static (context, arguments) => context.Replies.Error(UnknownNoSentinel(arguments))),
     ];
@@ -63,6 +59,17 @@ internal static class ServerCommands
 
     private static void Role(CommandContext context, RequestArguments arguments)
     {
+        if (context.Gateway.ReplicaOf is { } primary)
+        {
+            context.Replies.Array(5);
+            context.Replies.Bulk("slave"u8);
+            context.Replies.Bulk(primary.ClientHost);
+            context.Replies.Integer(primary.ClientPort);
+            context.Replies.Bulk("connected"u8);
+            context.Replies.Integer(context.Gateway.View.Status.Commit.Value);
+            return;
+        }
+
         context.Replies.Array(3);
         context.Replies.Bulk("master"u8);
         context.Replies.Integer(context.Gateway.View.Status.Commit.Value);
@@ -79,14 +86,6 @@ internal static class ServerCommands
 
     private static void LastSave(CommandContext context, RequestArguments arguments) =>
         context.Replies.Integer(context.Gateway.View.UnixMicroseconds / 1_000_000);
-
-    private static void Cluster(CommandContext context, RequestArguments arguments)
-    {
-        if (ArgumentText.Is(arguments[1], "INFO"u8))
-            context.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");
-        else
-            context.Replies.Error("ERR This instance has cluster support disabled");
-    }
 
     private static string UnknownNoSentinel(RequestArguments arguments) =>
         $"ERR unknown command 'SENTINEL', with args beginning with: '{ArgumentText.Decode(arguments[1])}' ";

@@ -27,9 +27,11 @@ internal static class Subcommands
             ? Find(parent, arguments[1]) ?? parent
             : command;
 
-    public static CommandSpec? Find(LocalCommand parent, ReadOnlySpan<byte> name)
+    public static CommandSpec? Find(LocalCommand parent, ReadOnlySpan<byte> name) => Find(parent, parent.Subcommands, name);
+
+    public static CommandSpec? Find(CommandSpec parent, ImmutableArray<CommandSpec> subcommands, ReadOnlySpan<byte> name)
     {
-        foreach (var command in parent.Subcommands)
+        foreach (var command in subcommands)
         {
             if (Ascii.EqualsIgnoreCase(name, command.Name.AsSpan(parent.Name.Length + 1)))
                 return command;

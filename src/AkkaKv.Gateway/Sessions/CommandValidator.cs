@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
@@ -23,7 +24,7 @@ internal static class CommandValidator
             return Errors.WrongNumberOfArguments(command.Name);
         if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
-        if (command is Operation { Level: > 1 } newer && newer.Level > context.Gateway.View.State.Level)
+        if (command is Operation { Level: > 1 } newer and not KeysInSlot && newer.Level > context.Gateway.View.State.Level)
             return Errors.NotYetSupported(command.Name);
         if (client.User is not { IsUnrestricted: true } && CheckPermissions(context, command, arguments, logsDenial) is { } rejection)
             return rejection;

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Polling;
@@ -75,7 +76,12 @@ internal sealed class RequestCursor(GatewayContext gateway, bool isSentinel) : I
         if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > RequestBudget.FreeBytesMax && !TryReserve())
             return Skip();
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
+        {
             Command = (isSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
+            if (Command == ClusterCommands.Parent)
+                Command = ClusterCommands.Resolve(gateway, arguments);
+        }
+
         return status;
     }
 

@@ -25,7 +25,7 @@ internal static class ShardStateCommand
         var report = ShardReport.Of(gateway.View.State) with
         {
             Listing = gateway.OwnListing,
-            ServerId = gateway.Settings.Servers().FirstOrDefault(server => server.Slot == status.Id)?.Id ?? 0,
+            ServerId = gateway.OwnServerId,
             IsReady = status.Ready,
             IsRedisClusterOn = gateway.Settings.RedisCluster,
         };

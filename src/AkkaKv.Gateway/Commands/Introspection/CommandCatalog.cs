@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Cluster;
 
 namespace AkkaKv.Gateway.Commands.Introspection;
 
@@ -13,7 +14,6 @@ internal static class CommandCatalog
     /// <summary>The subcommands without an entry in the command table, apart from HELP.</summary>
     private static readonly (string Line, string Summary)[] DispatchedByParent =
     [
-        ("CLUSTER|INFO", "Reports that cluster mode is off."),
         ("COMMAND|COUNT", "Counts the commands."),
         ("COMMAND|DOCS [command-name ...]", "Returns the summaries and arguments of commands."),
         ("COMMAND|GETKEYS command [arg ...]", "Returns the keys of a request."),
@@ -50,7 +50,7 @@ internal static class CommandCatalog
     {
         List<CommandSpec> subcommands =
         [
-            .. (parent as LocalCommand)?.Subcommands ?? [],
+            .. parent == ClusterCommands.Parent ? ClusterCommands.InClusterMode : (parent as LocalCommand)?.Subcommands ?? [],
             .. DispatchedByParent.Where(entry => entry.Line.StartsWith(parent.Name + "|", StringComparison.OrdinalIgnoreCase))
                 .Select(entry => new Description(parent, entry.Line, entry.Summary, parent.Keys)),
         ];

@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Cluster;
+
+/// <summary>Writes a <see cref="ClusterTopology"/> in the formats of Redis Cluster.</summary>
+internal static class TopologyReplies
+{
+    /// <summary>Writes CLUSTER SLOTS. Like Redis, it omits the replicas that are down.</summary>
+    public static void WriteSlots(ReplyWriter replies, ClusterTopology topology)
+    {
+        var ranges = topology.Shards.SelectMany(static shard => shard.Slots.Ranges.Select(range => (range.First, range.Last, Shard: shard)))
+            .OrderBy(static range => range.First).ToList();
+        replies.Array(ranges.Count);
+        foreach (var (first, last, shard) in ranges)
+        {
+            var nodes = shard.Nodes.RemoveAll(static node => node.Server.IsDown && !node.IsPrimary);
+            replies.Array(2 + nodes.Length);
+            replies.Integer(first);
+            replies.Integer(last);
+            foreach (var node in nodes)
+            {
+                replies.Array(4);
+                replies.Bulk(node.Server.ClientHost);
+                replies.Integer(node.Server.ClientPort);
+                replies.Bulk(node.Id);
+                replies.Map(0);
+            }
+        }
+    }
+
+    /// <summary>Writes CLUSTER SHARDS.</summary>
+    /// <param name="usesTls">True if clients connect with TLS. Some then read only <c>tls-port</c>, and others only <c>port</c>.</param>
+    public static void WriteShards(ReplyWriter replies, ClusterTopology topology, bool usesTls)
+    {
+        replies.Array(topology.Shards.Length);
+        foreach (var shard in topology.Shards)
+        {
+            replies.Map(2);
+            replies.Bulk("slots"u8);
+            var ranges = shard.Slots.Ranges.ToList();
+            replies.Array(2 * ranges.Count);
+            foreach (var (first, last) in ranges)
+            {
+                replies.Integer(first);
+                replies.Integer(last);
+            }
+
+            replies.Bulk("nodes"u8);
+            replies.Array(shard.Nodes.Length);
+            foreach (var node in shard.Nodes)
+            {
+                replies.Map(usesTls ? 8 : 7);
+                Text("id"u8, node.Id);
+                Number("port"u8, node.Server.ClientPort);
+                if (usesTls)
+                    Number("tls-port"u8, node.Server.ClientPort);
+                Text("ip"u8, node.Server.ClientHost);
+                Text("endpoint"u8, node.Server.ClientHost);
+                Text("role"u8, node.IsPrimary ? "master" : "replica");
+                Number("replication-offset"u8, shard.Listing.Version);
+                Text("health"u8, node.Server.IsDown ? "fail" : "online");
+            }
+        }
+
+        void Text(ReadOnlySpan<byte> name, string value)
+        {
+            replies.Bulk(name);
+            replies.Bulk(value);
+        }
+
+        void Number(ReadOnlySpan<byte> name, long value)
+        {
+            replies.Bulk(name);
+            replies.Integer(value);
+        }
+    }
+
+    /// <summary>Returns a node's line of CLUSTER NODES. The stream port stands for the cluster bus, and there are no pings.</summary>
+    public static string LineOf(ClusterNode node, ClusterTopology topology)
+    {
+        var (server, shard) = (node.Server, node.Shard);
+        var isSelf = ReferenceEquals(node, topology.Self);
+        var flags = (isSelf ? "myself," : "") + (node.IsPrimary ? "master" : "slave") + (server.IsDown ? ",fail" : "");
+        var slots = node.IsPrimary && !shard.Slots.IsEmpty ? " " + shard.Slots.ToString().Replace(',', ' ') : "";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{node.Id} {server.ClientAddress}@{server.StreamPort} {flags} {(node.IsPrimary ? "-" : shard.Primary.Id)} 0 0 {shard.Epoch} "
+            + $"{(server.IsDown && !isSelf ? "disconnected" : "connected")}{slots}");
+    }
+
+    /// <summary>Returns the text of CLUSTER INFO. Without a topology the state is <c>fail</c>.</summary>
+    public static string InfoOf(ClusterTopology? topology)
+    {
+        var text = new StringBuilder();
+        InfoCommand.Field(text, "cluster_state", topology is null ? "fail" : "ok");
+        InfoCommand.Field(text, "cluster_slots_assigned", HashSlot.Count);
+        InfoCommand.Field(text, "cluster_slots_ok", topology is null ? 0 : HashSlot.Count);
+        InfoCommand.Field(text, "cluster_slots_pfail", topology is null ? HashSlot.Count : 0);
+        InfoCommand.Field(text, "cluster_slots_fail", 0);
+        InfoCommand.Field(text, "cluster_known_nodes", topology?.Nodes.Count() ?? 1);
+        InfoCommand.Field(text, "cluster_size", topology?.Shards.Count(static shard => !shard.Slots.IsEmpty) ?? 0);
+        InfoCommand.Field(text, "cluster_current_epoch", topology?.Shards.Max(static shard => shard.Epoch) ?? 0);
+        InfoCommand.Field(text, "cluster_my_epoch", topology?.Own.Epoch ?? 0);
+        InfoCommand.Field(text, "cluster_stats_messages_sent", 0);
+        InfoCommand.Field(text, "cluster_stats_messages_received", 0);
+        return text.ToString();
+    }
+}
