@@ -9,6 +9,9 @@ internal static class SharedSettings
     /// <summary>The hash of the configured servers. It matters only until the servers first change.</summary>
     public const string ConfigurationHash = "configuration";
 
+    public const string PeerTls = "tls-between-servers";
+    public const string Passwords = "requirepass-or-users-file";
+
     /// <summary>
     /// Returns the settings by name. Passwords may differ between servers, but a server without any would let every client read the data.
     /// </summary>
@@ -16,8 +19,8 @@ internal static class SharedSettings
     [
         ("lease", string.Create(CultureInfo.InvariantCulture, $"{options.Lease.TotalMilliseconds}ms")),
         ("count-received", OnOrOff(options.CountReceived)),
-        ("tls-between-servers", OnOrOff(options.UsesPeerTls)),
-        ("requirepass-or-users-file", options.Requirepass.Length > 0 || options.UsersFile.Length > 0 ? "set" : "not set"),
+        (PeerTls, OnOrOff(options.UsesPeerTls)),
+        (Passwords, options.Requirepass.Length > 0 || options.UsersFile.Length > 0 ? "set" : "not set"),
     ];
 
     /// <summary>Returns the value of <see cref="ConfigurationHash"/>.</summary>

@@ -19,6 +19,12 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
 
     public string DataDirectory { get; } = dataDirectory;
 
+    /// <summary>The name by which the output refers to the server.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The variables that override the configuration file.</summary>
+    public required IReadOnlyDictionary<string, string> Variables { get; init; }
+
     /// <summary>Whether the server has been removed from the cluster, and so cannot start again.</summary>
     public bool WasRemoved => StartingRoster.WasRemoved(Server.Id, DataDirectory);
 
@@ -40,6 +46,8 @@ internal sealed class ChildServer(ServerEndpoint server, string config, string d
         foreach (var argument in new[] { "serve", "--config", config, "--server", $"{Server.Id}", "--data", DataDirectory })
             start.ArgumentList.Add(argument);
         start.Environment[SupervisedVariable] = "1";
+        foreach (var (name, value) in Variables)
+            start.Environment[name] = value;
 
         _process?.Dispose();
         _process = Process.Start(start) ?? throw new InvalidOperationException("The process did not start.");

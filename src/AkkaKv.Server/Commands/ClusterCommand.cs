@@ -1,7 +1,9 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands;
 
@@ -18,13 +20,16 @@ internal static class ClusterCommand
     /// <summary>The default configuration: three servers on the loopback interface.</summary>
     public static string DefaultConfigFile { get; } = Path.Combine(AppContext.BaseDirectory, "hocon", "cluster.conf");
 
-    public static async Task<int> RunAsync(string? file, string? directory, TextWriter output)
+    /// <param name="shards">The number of shards; null for those that the data has.</param>
+    /// <param name="user">The user that joins the shards; null for the default user.</param>
+    public static async Task<int> RunAsync(string? file, string? directory, int? shards, string? user, TextWriter output)
     {
         var config = Path.GetFullPath(file ?? DefaultConfigFile);
         var settings = SettingsReader.ReadWithEnvironment(config);
         var data = Path.GetFullPath(directory ?? settings.DataDirectory);
         var writer = TextWriter.Synchronized(output);
-        if (FindPortProblem(settings) is { } problem)
+        var layout = LocalLayout.Of(settings.Servers, data, shards);
+        if (FindPortProblem(layout.Stores.SelectMany(static store => store.Servers)) is { } problem)
         {
             writer.WriteLine(problem);
             return ExitCode.RuntimeFailure;
@@ -40,24 +45,30 @@ internal static class ClusterCommand
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
-        var children = settings.Servers.Select(server => new ChildServer(server, config, Path.Combine(data, $"{server.Id}"))).ToList();
+        var children = layout.Stores.SelectMany(static store => store.Servers, (store, server) => CreateChild(layout, store, server, config))
+            .ToList();
         foreach (var removed in children.FindAll(static child => child.WasRemoved))
         {
-            writer.WriteLine($"server {removed.Server.Id} was removed from the cluster and is not started");
+            writer.WriteLine($"{removed.Name} was removed from the cluster and is not started");
             children.Remove(removed);
         }
 
         if (children.Count == 0)
             return ExitCode.BadConfiguration;
         writer.WriteLine($"Starting {children.Count} servers with their data in {data}");
+        layout.Save();
+        var password = Environment.GetEnvironmentVariable(Credentials.PasswordVariable)
+            ?? (settings.Requirepass.Length > 0 ? settings.Requirepass : null);
+        var deployment = layout.Stores.Length == 1
+            ? null
+            : new LocalDeployment(layout, Credentials.From(user, password), DoctorCommand.ToClientTls(settings.Tls), writer);
         try
         {
-            var ready = AnnounceReadyAsync(children, writer, stop.Token);
+            var ready = AnnounceReadyAsync(children, deployment, writer, stop.Token);
             var codes = await Task.WhenAll(children.Select(child => SuperviseAsync(child, writer, stop))).ConfigureAwait(false);
             // If all servers have exited by themselves, the readiness announcement would wait forever.
             await stop.CancelAsync().ConfigureAwait(false);
-            await ready.ConfigureAwait(false);
-            return codes.Max();
+            return Math.Max(codes.Max(), await ready.ConfigureAwait(false));
         }
         finally
         {
@@ -66,9 +77,16 @@ internal static class ClusterCommand
         }
     }
 
+    private static ChildServer CreateChild(LocalLayout layout, LocalStore store, ServerEndpoint server, string config) =>
+        new(server, config, Path.Combine(store.Directory, $"{server.Id}"))
+        {
+            Name = layout.Stores.Length == 1 ? $"server {server.Id}" : $"shard {store.Number} server {server.Id}",
+            Variables = layout.EnvironmentOf(store),
+        };
+
     private static async Task<int> SuperviseAsync(ChildServer child, TextWriter output, CancellationTokenSource stop)
     {
-        var name = $"server {child.Server.Id}";
+        var name = child.Name;
         while (true)
         {
             child.Start(line => output.WriteLine($"{name} | {line}"));
@@ -107,20 +125,30 @@ internal static class ClusterCommand
         }
     }
 
-    private static async Task AnnounceReadyAsync(List<ChildServer> children, TextWriter output, CancellationToken stop)
+    /// <summary>If the shards cannot be joined, the servers keep running, because the remedy needs them.</summary>
+    /// <param name="deployment">Null if there is only one store.</param>
+    private static async Task<int> AnnounceReadyAsync(
+        List<ChildServer> children, LocalDeployment? deployment, TextWriter output, CancellationToken stop)
     {
         try
         {
             await Task.WhenAll(children.Select(child => AnnounceReadyAsync(child, output, stop))).ConfigureAwait(false);
-            var first = children[0].Server;
-            output.WriteLine(
-                $"All servers are ready. Clients may connect to any of them, for example redis-cli -p {first.ClientPort}. "
-                + "Ctrl-C stops them all.");
+            if (deployment is not null)
+                await Task.Run(() => deployment.FormAsync(stop), stop).WaitAsync(stop).ConfigureAwait(false);
+            var example = $"redis-cli {(deployment is null ? "" : "-c ")}-p {children[0].Server.ClientPort}";
+            output.WriteLine($"All servers are ready. Clients may connect to any of them, for example {example}. Ctrl-C stops them all.");
         }
         catch (OperationCanceledException)
         {
             // The cluster was stopped before all servers were ready.
         }
+        catch (Exception e) when (e is IOException or ServerLostException)
+        {
+            output.WriteLine($"The servers are running, but the deployment is incomplete. {e.Message}");
+            return ExitCode.RuntimeFailure;
+        }
+
+        return ExitCode.Success;
     }
 
     private static async Task AnnounceReadyAsync(ChildServer child, TextWriter output, CancellationToken stop)
@@ -129,15 +157,15 @@ internal static class ClusterCommand
         await child.Ready.WaitAsync(stop).ConfigureAwait(false);
         var status = server.HttpPort == 0 ? "" : $", status at http://{server.HttpAddress}/";
         var sentinel = server.SentinelPort == 0 ? "" : $", Sentinel at {server.FormatAddress(server.SentinelPort)}";
-        output.WriteLine($"server {server.Id} is ready: clients at {server.FormatAddress(server.ClientPort)}{status}{sentinel}");
+        output.WriteLine($"{child.Name} is ready: clients at {server.FormatAddress(server.ClientPort)}{status}{sentinel}");
     }
 
     /// <summary>
     /// Checks all ports before any server starts. Otherwise the servers that can start might join another cluster that has the other ports.
     /// </summary>
-    private static string? FindPortProblem(KeyValueStoreOptions settings)
+    private static string? FindPortProblem(IEnumerable<ServerEndpoint> servers)
     {
-        var endpoints = settings.Servers.SelectMany(server => server.Ports, (server, port) => (server, port));
+        var endpoints = servers.SelectMany(server => server.Ports, (server, port) => (server, port));
         foreach (var (server, port) in endpoints)
         {
             using var listener = new TcpListener(server.ResolveEndpoint(port));

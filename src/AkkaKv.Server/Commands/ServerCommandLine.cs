@@ -4,6 +4,7 @@ using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Recovery;
+using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 using AkkaKv.Verification.Load;
@@ -72,18 +73,35 @@ internal static class ServerCommandLine
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
         CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
-        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(), RecoverCommandLine.Create(),
+        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()
     {
         var config = Config("The configuration file. Default: three servers on this machine.");
         var data = Data("The directory in which each server gets a subdirectory. Default: the data-directory setting.");
+        var shards = new Option<int?>("--shards")
+        {
+            Description = $"Run a Redis Cluster of 1 to {LocalLayout.ShardsMax} shards, each with the configured servers on its own ports. "
+                + "Default: the shards that the data has.",
+            HelpName = "N",
+        };
+        shards.Validators.Add(static parsed =>
+        {
+            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count is >= 1 and <= LocalLayout.ShardsMax))
+                parsed.AddError($"--shards must be between 1 and {LocalLayout.ShardsMax}, not '{token.Value}'");
+        });
+        var user = new Option<string?>("--user")
+        {
+            Description = $"The ACL user that joins the shards. Its password is {Credentials.PasswordVariable}, or else requirepass.",
+            HelpName = "NAME",
+        };
         var command = new Command("cluster", "Starts all servers of a configuration on this machine, as separate processes.")
         {
-            config, data,
+            config, data, shards, user,
         };
-        command.SetAction((parsed, _) => ClusterCommand.RunAsync(parsed.GetValue(config), parsed.GetValue(data), Console.Out));
+        command.SetAction((parsed, _) => ClusterCommand.RunAsync(
+            parsed.GetValue(config), parsed.GetValue(data), parsed.GetValue(shards), parsed.GetValue(user), Console.Out));
         return command;
     }
 
@@ -113,7 +131,8 @@ internal static class ServerCommandLine
     private static Command CreateStatus()
     {
         var servers = new ServersOption();
-        var command = new Command("status", "Shows all servers. Exit code: 0 if all are healthy, 1 if not, 2 if none is reachable.");
+        var command = new Command(
+            "status", "Shows all servers of all shards. Exit code: 0 if all are healthy, 1 if not, 2 if none is reachable.");
         command.SetAction((parsed, _) => StatusCommand.RunAsync(servers.Read(parsed), Console.Out));
         return servers.AddTo(command);
     }
@@ -130,7 +149,8 @@ internal static class ServerCommandLine
         };
         var command = new Command(
             "restart",
-            "Restarts the servers one at a time, without downtime. Example: akkakv restart -- ssh {host} systemctl restart akkakv")
+            "Restarts the servers one at a time, without downtime. Example: akkakv restart -- ssh {host} systemctl restart akkakv\n"
+            + "In a deployment, it acts on the shard of --servers.")
         {
             timeout, restartCommand,
         };

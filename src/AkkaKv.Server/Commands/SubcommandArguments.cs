@@ -8,10 +8,11 @@ internal static class SubcommandArguments
     /// <summary>The names are case-sensitive, because some are also server commands.</summary>
     private static readonly string[] Subcommands =
     [
-        "cluster", "serve", "status", "member", "restart", "backup", "restore", "recover", "import", "export", "doctor", "verify", "bench",
+        "cluster", "serve", "status", "member", "shard", "restart", "backup", "restore", "recover", "import", "export", "doctor", "verify",
+        "bench",
     ];
 
-    private static readonly string[] ServerCommands = ["cluster", "restore", "member"];
+    private static readonly string[] ServerCommands = ["cluster", "restore", "member", "shard"];
 
     /// <summary>These imply <c>serve</c>, for compatibility with releases that had no subcommands.</summary>
     private static readonly string[] ServeOptions = ["--config", "--server", "--data", "--discard-damaged"];
@@ -36,7 +37,7 @@ internal static class SubcommandArguments
             return impliesServe ? ["serve", .. args] : null;
 
         // `akkakv -p 7001 cluster info` is a server command, as it is for redis-cli.
-        var end = Math.Min(args.Length, index + (args[index] == "member" ? 2 : 1));
+        var end = Math.Min(args.Length, index + (args[index] is "member" or "shard" ? 2 : 1));
         string[] arranged = [.. args[index..end], .. WithServersOption(args[..index]), .. args[end..]];
         return index == 0 || impliesServe || !ServerCommands.Contains(args[index]) || ServerCommandLine.IsValid(arranged) ? arranged : null;
     }

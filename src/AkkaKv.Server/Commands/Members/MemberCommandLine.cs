@@ -7,7 +7,9 @@ namespace AkkaKv.Server.Commands.Members;
 internal static class MemberCommandLine
 {
     public static Command Create() => new(
-        "member", "Lists, adds, removes and replaces servers while clients keep working. Each change can be interrupted and run again.")
+        "member",
+        "Lists, adds, removes and replaces servers while clients keep working. Each change can be interrupted and run again. In a "
+        + "deployment, it acts on the shard of --servers.")
     {
         CreateList(), CreateAdd(), CreateRemove(), CreateReplace(),
     };

@@ -5,7 +5,9 @@ using AkkaKv.Core.Sharding;
 namespace AkkaKv.Server.Commands.Shards;
 
 /// <summary>A shard as a subcommand reaches it.</summary>
-/// <param name="Id">The shard's id. The ids of a deployment have gaps once shards have been removed.</param>
+/// <param name="Id">
+/// The shard's id; ids have gaps once shards have been removed. In a map without a directory, it is only the shard's position.
+/// </param>
 /// <param name="Slots">Its slots, as one server knew them. They may have moved since, and a new shard has none.</param>
 /// <param name="Servers">Its servers, with the login and TLS settings of the command line.</param>
 internal sealed record MappedShard(int Id, SlotSet Slots, ImmutableArray<ServerAddress> Servers);

@@ -1,0 +1,81 @@
+using System.Globalization;
+using AkkaKv.Cli;
+using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Shards;
+using AkkaKv.Hosting;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>What <c>shard add</c> knows of a store before it changes anything.</summary>
+/// <param name="Server">The server that was asked.</param>
+/// <param name="Settings">See <see cref="SharedSettings"/>; empty if the server is not ready.</param>
+internal sealed record StoreFacts(ServerAddress Server, ShardReport Report, IReadOnlyDictionary<string, string> Settings)
+{
+    /// <summary>The store's servers that have <c>redis-cluster</c> off. This matters only outside a deployment.</summary>
+    public IReadOnlyList<ServerAddress> Standalone { get; init; } = [];
+}
+
+/// <summary>Decides whether a store can become a shard beside another.</summary>
+internal static class AdmissionRules
+{
+    private static readonly string[] MatchingSettings = [SharedSettings.PeerTls, SharedSettings.Passwords];
+
+    /// <summary>Returns why the store cannot be added, and what to do; null if it can.</summary>
+    /// <param name="first">Shard 0, or the store that becomes it.</param>
+    /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
+    public static string? FindProblem(StoreFacts first, StoreFacts added) =>
+        FindUnavailable(first) ?? FindUnavailable(added) ?? FindMismatch(first, added)
+        ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added.Server) : FindUnfit(first, added));
+
+    private static string? FindUnavailable(StoreFacts store) => store.Report switch
+    {
+        { IsReady: false } or { Listing: null } =>
+            $"The store at {store.Server} is not ready; see `akkakv status --servers {store.Server}`.",
+        { Level: < FeatureLevel.V5 and var level } =>
+            $"The store at {store.Server} is at feature level {level}, and shards need level {FeatureLevel.V5}. It gets there once all its "
+            + "servers are up and run this release.",
+        _ => null,
+    };
+
+    private static string? FindMismatch(StoreFacts first, StoreFacts added) => MatchingSettings
+        .Select(name => (Name: name, First: first.Settings.GetValueOrDefault(name), Added: added.Settings.GetValueOrDefault(name)))
+        .Where(static setting => setting.First != setting.Added)
+        .Select(setting => $"{setting.Name} is {setting.First} at {first.Server}, but {setting.Added} at {added.Server}. "
+            + "Start the new store with the same security settings as the existing one.")
+        .FirstOrDefault();
+
+    private static string? FindForeign(ShardDirectory? directory, ShardState state, ServerAddress server) =>
+        state.Directory.Deployment != directory?.Deployment
+            ? $"The store at {server} is shard {state.Id} of another deployment. Use a store with empty data directories."
+        : state.Listing.IsRemoved || directory.Shards.ElementAtOrDefault(state.Id)?.IsRemoved != false
+            ? $"The store at {server} was shard {state.Id}, which has been removed. Start its servers with empty data directories."
+        : null;
+
+    private static string? FindUnfit(StoreFacts first, StoreFacts added)
+    {
+        var (listing, server) = (added.Report.Listing!, added.Server);
+        if (listing.Cluster == first.Report.Listing!.Cluster)
+            return $"{server} is a server of the existing store. Start a separate, empty store, and name one of its servers.";
+        if (added.Report.Keys is > 0 and var keys)
+            return string.Create(CultureInfo.InvariantCulture, $"The store at {server} holds {keys:N0} keys, and must be empty.");
+        if (added.Report.StagedBytes > 0)
+            return $"A restore or an import is running at {server}, and the store must be empty.";
+        if (first.Standalone.Count > 0)
+        {
+            return $"redis-cluster is off at {string.Join(", ", first.Standalone)}, and clients without cluster support would get MOVED "
+                + "errors. Set redis-cluster = on, apply it with `akkakv restart`, and switch the clients to their cluster mode.";
+        }
+
+        var directory = first.Report.State?.Directory ?? ShardDirectory.Of(first.Report.Listing);
+        var taken =
+            from shard in directory.Members
+            where directory.Shards[shard].Cluster != listing.Cluster
+            from address in directory.Shards[shard].Servers.Select(static listed => listed.ClientAddress)
+            where listing.Servers.Any(own => own.ClientAddress == address)
+            select $"The store at {server} announces {address}, which is listed for shard {shard}. " + (directory.Shards[shard].HasJoined
+                ? "Give it another address."
+                : $"That shard never joined: run `akkakv shard remove {shard}` first.");
+        return taken.FirstOrDefault();
+    }
+}

@@ -1,0 +1,44 @@
+using System.Globalization;
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>Describes a <see cref="DeploymentView"/> to an operator.</summary>
+internal static class ShardText
+{
+    /// <summary>The number of slot ranges that a table shows for one shard.</summary>
+    private const int RangesMax = 4;
+
+    private static readonly string[] Headers = ["shard", "slots", "keys", "memory", "state", "servers", "ranges"];
+
+    /// <summary>Returns a table of the shards, followed by their problems and the remaining moves.</summary>
+    public static string Format(DeploymentView view)
+    {
+        var notes = view.Shards.Select(static shard => shard.Failure is { } failure ? $"Shard {shard.Id} is unreachable. {failure}" : null)
+            .Append(new PlanProgress(view.Directory).Describe(view, TimeSpan.Zero)).OfType<string>().ToList();
+        return FormatTable(view) + (notes.Count == 0 ? "" : $"\n{string.Join('\n', notes)}\n");
+    }
+
+    public static string FormatTable(DeploymentView view) =>
+        new TextTable([Headers, .. view.Shards.Select(shard => FormatRow(view, shard))]).ToString();
+
+    /// <summary>Returns the ranges of a set, abridged if there are many.</summary>
+    public static string FormatRanges(SlotSet slots) => slots.Ranges.Count() - RangesMax is > 0 and var more
+        ? $"{SlotSet.Of(slots.Ranges.Take(RangesMax))} and {more} more"
+        : slots.ToString();
+
+    private static string[] FormatRow(DeploymentView view, ShardView shard)
+    {
+        var (slots, leader) = (view.SlotsOf(shard), view.LeaderOf(shard));
+        var servers = view.ListingOf(shard).Servers.OrderBy(static server => server.Id).Select(server =>
+            server.ClientAddress + (server == leader ? " (leader)" : leader is not null && server.IsDown ? " (down)" : ""));
+        return
+        [
+            $"{shard.Id}", FormatCount(slots.Count), shard.Report is { } counted ? FormatCount(counted.Keys) : "?",
+            shard.Report is { } measured ? TextTable.FormatBytes(measured.MemoryBytes) : "?", view.StateOf(shard),
+            string.Join(", ", servers), slots.IsEmpty ? "none" : $"[{FormatRanges(slots)}]",
+        ];
+    }
+
+    private static string FormatCount(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+}
