@@ -44,6 +44,9 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// <summary>The owned slots that the plan assigns to other shards.</summary>
     public SlotSet Leaving => Owned.Except(Directory.Plan.Goal.SlotsOf(Id));
 
+    /// <summary>True if the shard has slots to send, and its last move failed with a <see cref="Problem"/>.</summary>
+    public bool IsStuck => Problem.Length > 0 && !Leaving.IsEmpty;
+
     /// <summary>True while slots are paused, see <see cref="SlotAccess.Paused"/>.</summary>
     public bool IsPausing => Outgoing?.Phase == MovePhase.Frozen || Incoming?.IsSealed == true;
 

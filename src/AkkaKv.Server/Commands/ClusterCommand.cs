@@ -45,8 +45,8 @@ internal static class ClusterCommand
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
 
-        var children = layout.Stores.SelectMany(static store => store.Servers, (store, server) => CreateChild(layout, store, server, config))
-            .ToList();
+        var children = layout.Stores
+            .SelectMany(static store => store.Servers, (store, server) => CreateChild(layout, store, server, config)).ToList();
         foreach (var removed in children.FindAll(static child => child.WasRemoved))
         {
             writer.WriteLine($"{removed.Name} was removed from the cluster and is not started");

@@ -31,6 +31,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public bool IsChecksumDisputed => Servers.Any(static server => server.IsChecksumDisputed);
 
+    public bool IsHealthy => ServingCount == Count && !IsChecksumDisputed;
+
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
         CollectAsync(named, ServerReport.QueryAllAsync, ConfirmationDelay);
 

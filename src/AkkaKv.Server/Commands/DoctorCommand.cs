@@ -5,6 +5,7 @@ using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Members;
+using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands;
 
@@ -42,7 +43,8 @@ internal static class DoctorCommand
 
         // An invalid configuration provides no server addresses.
         var cluster = configuration.IsInvalid ? new([], []) : await CollectAsync(servers, options).ConfigureAwait(false);
-        Print(CheckCluster(cluster));
+        var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
+        Print(deployment is null ? CheckCluster(cluster) : CheckDeployment(deployment));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));
         output.WriteLine(worst switch
         {
@@ -66,7 +68,13 @@ internal static class DoctorCommand
         .Concat(MemberChecks.Run(cluster))
         .Append(cluster.StandbyLeader).OfType<Finding>();
 
-    /// <summary>Checks each server's INFO report, and compares the servers' versions.</summary>
+    public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => deployment.Shards
+        .SelectMany(static shard => CheckCluster(shard.Cluster).Select(found => found with { Message = $"{shard.Title}: {found.Message}" }))
+        .Concat(deployment.View is null
+            ? [new(Severity.Warning, "The slots and moves were not checked", "That requires the permission for SHARD STATE (@admin).")]
+            : deployment.Findings.DefaultIfEmpty(new(Severity.Good, "Every slot has an owner, and no move is stuck")));
+
+    /// <summary>Checks each server's INFO report, and compares the servers' versions and modes.</summary>
     public static IEnumerable<Finding> CheckServers(IReadOnlyList<ServerReport> reports, IReadOnlyList<SickServer>? sick = null)
     {
         foreach (var report in reports)
@@ -111,6 +119,15 @@ internal static class DoctorCommand
             yield return new(
                 Severity.Warning, $"The servers run different versions: {string.Join(" and ", versions)}",
                 "This is normal during an upgrade. New commands work once all servers run the new version.");
+        }
+
+        var modes = reports.Where(static report => report.IsReady)
+            .ToLookup(static report => report.IsClusterMode, static report => report.Server);
+        if (modes.Count > 1)
+        {
+            yield return new(
+                Severity.Warning, $"redis-cluster is on at {string.Join(", ", modes[true])}, but off at {string.Join(", ", modes[false])}",
+                "This is normal during the rolling restart that switches it. Cluster clients work only once all servers have it on.");
         }
     }
 

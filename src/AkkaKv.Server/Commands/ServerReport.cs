@@ -13,6 +13,9 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
 {
     public bool IsReady => Text("ready") == "1";
 
+    /// <summary>The server speaks the Redis Cluster protocol.</summary>
+    public bool IsClusterMode => Text("cluster_enabled") == "1";
+
     /// <summary>The server's data differs from the majority's.</summary>
     public bool IsDiverged => Text("divergence") is not ("" or "none");
 

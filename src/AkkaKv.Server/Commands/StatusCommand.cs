@@ -1,23 +1,34 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.Cli;
+using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands;
 
-/// <summary>Prints one table of all servers of the cluster, whichever of them are named.</summary>
+/// <summary>Prints one table of all servers of the cluster, whichever of them are named; in a deployment, one for each shard.</summary>
 internal static class StatusCommand
 {
     private static readonly string[] Headers =
         ["server", "role", "epoch", "index", "lag", "reads", "keys", "data", "memory", "clients", "version", "clock"];
 
-    /// <returns>0 if all serve, 1 if some do not or their data is disputed, 2 if none answers.</returns>
+    /// <returns>0 if all serve, 1 if some do not, their data is disputed or a move is stuck, 2 if none answers.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)
     {
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
-        output.Write(Format(cluster));
-        return cluster.ServingCount == cluster.Count && !cluster.IsChecksumDisputed ? ExitCode.Success
+        var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
+        output.Write(deployment is null ? Format(cluster) : Format(deployment));
+        return (deployment?.IsHealthy ?? cluster.IsHealthy) ? ExitCode.Success
             : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
+    }
+
+    public static string Format(DeploymentReport deployment)
+    {
+        var (healthy, all) = (deployment.Shards.Count(static shard => shard.Cluster.IsHealthy), deployment.Shards.Length);
+        return string.Concat(deployment.Shards.Select(static shard => $"{shard.Title}\n{Format(shard.Cluster)}\n"))
+            + (deployment.View is { } view ? $"{ShardText.Format(view)}\n" : "")
+            + string.Concat(deployment.Findings.Select(Format))
+            + $"{(healthy == all ? "All" : $"{healthy} of {all}")} shards have only healthy servers.\n";
     }
 
     public static string Format(ClusterReport cluster)
@@ -33,13 +44,14 @@ internal static class StatusCommand
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
-            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>()
-                .Select(static finding => $"{finding.Message}.\n  {finding.Advice}\n"));
+            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>().Select(Format));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} servers serve reads and writes.\n";
     }
+
+    private static string Format(Finding finding) => $"{finding.Message}.\n  {finding.Advice}\n";
 
     private static string[] FormatRow(UnreachedServer server) => [server.Member.ShortName, Join(server.Member.RoleLabel, server.Summary)];
 

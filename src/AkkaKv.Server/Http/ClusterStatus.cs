@@ -7,33 +7,15 @@ namespace AkkaKv.Server.Http;
 
 /// <summary>
 /// Collects the status of all servers for the status page. The page may query only its own origin, so this server queries the others with
-/// the page's credentials. The result is cached briefly, however many pages are open.
+/// the page's credentials.
 /// </summary>
 internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : IDisposable
 {
-    private const long CacheMilliseconds = 300;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(600);
 
     /// <summary>Lazy, because most servers never show their status page.</summary>
     private readonly Lazy<HttpClient> _http = new(static () =>
         new HttpClient(new SocketsHttpHandler { ConnectTimeout = RequestTimeout, UseProxy = false }) { Timeout = RequestTimeout });
-
-    private readonly Lock _lock = new();
-    private Task<string>? _cached;
-    private string _cachedAuthorization = "";
-    private long _cachedAt;
-
-    /// <param name="authorization">The request's Authorization header; empty if it has none.</param>
-    public Task<string> GetAsync(string authorization)
-    {
-        lock (_lock)
-        {
-            var now = Environment.TickCount64;
-            if (_cached is null || now - _cachedAt > CacheMilliseconds || _cachedAuthorization != authorization)
-                (_cached, _cachedAuthorization, _cachedAt) = (QueryAllAsync(authorization), authorization, now);
-            return _cached;
-        }
-    }
 
     public void Dispose()
     {
@@ -41,7 +23,8 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
             _http.Value.Dispose();
     }
 
-    private async Task<string> QueryAllAsync(string authorization)
+    /// <param name="authorization">The request's Authorization header; empty if it has none.</param>
+    public async Task<string> GetAsync(string authorization)
     {
         var servers = await Task.WhenAll(store.Servers.Members.Select(member => QueryAsync(member, authorization))).ConfigureAwait(false);
         return new JsonObject { ["self"] = store.Options.ServerId, ["servers"] = new JsonArray(servers) }.ToJsonString();

@@ -22,6 +22,9 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
     private const string Plain = "text/plain; charset=utf-8";
     private const string Json = "application/json";
 
+    private readonly ResponseCache _cluster = new(cluster.GetAsync);
+    private readonly ResponseCache _shards = new(authorization => DeploymentStatus.QueryAsync(store, authorization));
+
     /// <returns>The running application, or null if HTTP is disabled.</returns>
     /// <exception cref="IOException">The port is in use, or the address does not belong to this machine.</exception>
     public static async Task<WebApplication?> StartAsync(KeyValueStore store, RecentEvents events, ILoggerFactory loggers)
@@ -99,7 +102,9 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
             case "/status":
                 return (StatusCodes.Status200OK, Json, ServerStatus.Create(store, events).ToJsonString());
             case "/cluster":
-                return (StatusCodes.Status200OK, Json, await cluster.GetAsync($"{request.Headers.Authorization}").ConfigureAwait(false));
+                return (StatusCodes.Status200OK, Json, await _cluster.GetAsync($"{request.Headers.Authorization}").ConfigureAwait(false));
+            case "/shards":
+                return (StatusCodes.Status200OK, Json, await _shards.GetAsync($"{request.Headers.Authorization}").ConfigureAwait(false));
             case "/keys" when HttpMethods.IsPost(request.Method):
                 var (status, body) = await keys.HandleAsync(request).ConfigureAwait(false);
                 return (status, Json, body);

@@ -1,6 +1,9 @@
 using System.Buffers.Text;
 using System.Text;
+using AkkaKv.Cli;
 using AkkaKv.Core.Access;
+using AkkaKv.Hosting;
+using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Http;
 
@@ -23,6 +26,14 @@ internal static class HttpLogin
         return Read(authorization) is { } login && users.Find(login.User) is { } user
             && user.IsPassword(Encoding.UTF8.GetBytes(login.Password));
     }
+
+    /// <summary>Returns a server's own client address with the viewer's credentials, so that the viewer's permissions apply.</summary>
+    public static ServerAddress ToClientAddress(KeyValueStoreOptions options, string? authorization) =>
+        new(options.Self.Host, options.Self.ClientPort)
+        {
+            Tls = DoctorCommand.ToClientTls(options.Tls),
+            Credentials = Read(authorization) is { } login ? new(login.User, login.Password) : null,
+        };
 
     /// <summary>Parses a Basic Authorization header. Returns null if it is missing or malformed.</summary>
     public static (string User, string Password)? Read(string? authorization)

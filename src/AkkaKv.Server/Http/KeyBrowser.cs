@@ -6,7 +6,6 @@ using AkkaKv.Cli;
 using AkkaKv.Core.Operations;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
-using AkkaKv.Server.Commands;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Server.Http;
@@ -46,12 +45,7 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
             if (commands.Count > CommandsMax || !commands.TrueForAll(IsReadOnly))
                 return (StatusCodes.Status400BadRequest, Problem("only read-only commands are allowed, up to 256 per request"));
 
-            var self = store.Options.Self;
-            var address = new ServerAddress(self.Host, self.ClientPort)
-            {
-                Tls = DoctorCommand.ToClientTls(store.Options.Tls),
-                Credentials = Credentials.From(login?.User, login?.Password),
-            };
+            var address = HttpLogin.ToClientAddress(store.Options, request.Headers.Authorization);
             using var connection = new FailoverConnection([address]) { Database = $"{(int)body["database"]!}" };
             var replies = await Task.Run(() => connection.ExecuteAll(
                 [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())]))

@@ -19,6 +19,7 @@ internal static class ServerStatus
         return new JsonObject
         {
             ["id"] = options.ServerId,
+            ["shard"] = statistics.State.Shard?.Id,
             ["version"] = typeof(ServerStatus).Assembly.GetName().Version!.ToString(3),
             ["started"] = new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds(),
             ["time"] = store.View.UnixMicroseconds / 1000,

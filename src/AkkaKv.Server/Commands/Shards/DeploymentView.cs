@@ -13,7 +13,7 @@ internal sealed record ShardView(int Id, ShardReport? Report, string? Failure = 
     public ShardState? Current => Report is { IsReady: true } ? Report.State : null;
 
     /// <summary>Why the shard's moves fail; null if they do not, or if it has nothing to send.</summary>
-    public string? MoveProblem => Current is { Problem.Length: > 0, Leaving.IsEmpty: false } state ? state.Problem : null;
+    public string? MoveProblem => Current is { IsStuck: true } state ? state.Problem : null;
 }
 
 /// <summary>The reports of all shards of a deployment. They are taken at nearly the same time, but are no snapshot.</summary>

@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -15,6 +14,9 @@ internal sealed class PlanProgress(ShardDirectory start)
     /// <summary>The most keys that were ever left. A shard counts its keys only once it has received the plan.</summary>
     private long _keysPeak;
 
+    /// <summary>Describes the progress from a single view, and therefore without a rate.</summary>
+    public static string? Describe(DeploymentView view) => new PlanProgress(view.Directory).Describe(view, TimeSpan.Zero);
+
     /// <summary>Returns what the plan waits for; null once all slots are in place, the old keys deleted, and the shards agree.</summary>
     /// <param name="elapsed">The time since the first view.</param>
     public string? Describe(DeploymentView view, TimeSpan elapsed)
@@ -26,8 +28,8 @@ internal sealed class PlanProgress(ShardDirectory start)
             .OfType<string>().ToList();
         if (slots > 0)
         {
-            var rate = _keysPeak > keys && elapsed > TimeSpan.Zero ? (_keysPeak - keys) / elapsed.TotalSeconds : 0;
-            waits.Insert(0, string.Create(CultureInfo.InvariantCulture, $"{slots:N0} slots and {keys:N0} keys left, {rate:N0} keys/s."));
+            var rate = _keysPeak > keys ? FormattableString.Invariant($", {(_keysPeak - keys) / elapsed.TotalSeconds:N0} keys/s") : "";
+            waits.Insert(0, FormattableString.Invariant($"{slots:N0} slots and {keys:N0} keys left to move{rate}."));
         }
 
         return waits.Count == 0 ? null : string.Join(' ', waits);
@@ -51,8 +53,8 @@ internal sealed class PlanProgress(ShardDirectory start)
     {
         null => null,
         _ when !view.HasJoined(shard) => null,
-        { Leftover.IsEmpty: false } => string.Create(
-            CultureInfo.InvariantCulture, $"Shard {shard.Id} is deleting {shard.Report!.LeftoverKeys:N0} moved keys."),
+        { Leftover.IsEmpty: false } =>
+            FormattableString.Invariant($"Shard {shard.Id} is deleting {shard.Report!.LeftoverKeys:N0} moved keys."),
         { IsMoving: true } => $"Shard {shard.Id} is finishing a move.",
         _ when view.Directory.Plan.Draining.Contains(shard.Id) => $"Shard {shard.Id} is leaving.",
         { Directory: var own } when !own.Misplaced.IsEmpty || own.Members.Except(view.Directory.Members).Any() =>

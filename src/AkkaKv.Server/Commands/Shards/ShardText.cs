@@ -15,12 +15,10 @@ internal static class ShardText
     public static string Format(DeploymentView view)
     {
         var notes = view.Shards.Select(static shard => shard.Failure is { } failure ? $"Shard {shard.Id} is unreachable. {failure}" : null)
-            .Append(new PlanProgress(view.Directory).Describe(view, TimeSpan.Zero)).OfType<string>().ToList();
-        return FormatTable(view) + (notes.Count == 0 ? "" : $"\n{string.Join('\n', notes)}\n");
+            .Append(PlanProgress.Describe(view)).OfType<string>().ToList();
+        var table = new TextTable([Headers, .. view.Shards.Select(shard => FormatRow(view, shard))]);
+        return notes.Count == 0 ? $"{table}" : $"{table}\n{string.Join('\n', notes)}\n";
     }
-
-    public static string FormatTable(DeploymentView view) =>
-        new TextTable([Headers, .. view.Shards.Select(shard => FormatRow(view, shard))]).ToString();
 
     /// <summary>Returns the ranges of a set, abridged if there are many.</summary>
     public static string FormatRanges(SlotSet slots) => slots.Ranges.Count() - RangesMax is > 0 and var more

@@ -162,7 +162,8 @@ function showHealth(servers) {
   health.className = serving === 0 ? 'bad' : serving < servers.length || isFull || isSick ? 'warn' : 'good';
   const leader = servers.find(server => server.state === 'leader');
   find('leader').textContent = leader
-    ? `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
+    ? `${ownShard === null ? '' : `This is shard ${ownShard}. `}`
+      + `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
       + `since ${clock(leader.epochSince)}).${leader.leaderStandby ? " It is a standby until the singleton's server is healthy." : ''}`
     : 'There is no leader.';
   document.title = `AkkaKv: ${serving} of ${servers.length}`;
@@ -174,6 +175,40 @@ function showEvents(servers) {
   find('events').tBodies[0].replaceChildren(...all.slice(0, 80).map(([time, level, text, id]) => row(
     make('span', clock(time), 'muted'), make('span', `server ${id}`, 'muted'),
     make('span', text, level === 'information' ? '' : level === 'warning' ? 'warn' : 'bad'))));
+}
+
+// --- Shards ---
+
+// The shard of this server; null outside a deployment.
+let ownShard = null;
+
+function showShards(shards, note) {
+  find('shards').tBodies[0].replaceChildren(...shards.map(shard => {
+    const state = make('td', shard.state, !shard.ready ? 'bad' : shard.problem ? 'warn' : 'good');
+    const slots = make('td', count(shard.slots));
+    [state.title, slots.title] = [shard.problem ?? '', shard.ranges];
+    return row(
+      shard.id === ownShard ? `${shard.id} (this one)` : `${shard.id}`, state, slots,
+      shard.keys === null ? '' : count(shard.keys), shard.data === null ? '' : bytes(shard.data), shard.leader ?? '');
+  }));
+  find('shards').hidden = shards.length === 0;
+  find('moves').textContent = note ?? '';
+}
+
+// A shard that is down can delay the reply by many seconds, so the shards are polled apart from the servers.
+async function pollShards() {
+  if (ownShard !== null) {
+    try {
+      const response = await fetch('shards');
+      const { shards, note } = await response.json();
+      showShards(shards, note);
+    } catch {
+      showShards([], 'The state of the shards is unavailable.');
+    }
+    find('deployment').hidden = false;
+    find('keys-title').textContent = `Keys of shard ${ownShard}`;
+  }
+  setTimeout(pollShards, 1000);
 }
 
 // --- Charts ---
@@ -228,6 +263,7 @@ async function poll() {
     for (const server of servers) server.rates = server.problem ? null : rates(server);
     for (const server of servers) server.diagnosis = diagnose(server, servers);
     otherServers = servers.filter(server => server.id !== self && server.page);
+    ownShard = servers.find(server => server.id === self)?.shard ?? null;
     showHealth(servers);
     showProblems(servers);
     showServers(servers, self);
@@ -258,6 +294,9 @@ function toDisplayText(raw) {
 
 const hex = character => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 
+// A slot may move to another shard after SCAN has returned its keys.
+const hasMoved = reply => reply?.error?.startsWith('MOVED ');
+
 async function send(...commands) {
   const response = await fetch('keys', {
     method: 'POST',
@@ -266,7 +305,7 @@ async function send(...commands) {
   });
   const body = await response.json();
   if (!response.ok) throw new Error(body.problem);
-  const refused = body.find(reply => reply?.error);
+  const refused = body.find(reply => reply?.error && !hasMoved(reply));
   if (refused) throw new Error(refused.error);
   return body;
 }
@@ -294,8 +333,9 @@ async function showKeys() {
   for (let i = 0; i < names.length; i += 100) {
     const batch = names.slice(i, i + 100);
     const details = await send(...batch.flatMap(name => [['TYPE', name], ['PTTL', name]]));
-    find('keys').tBodies[0].append(...batch.map((name, index) => {
+    find('keys').tBodies[0].append(...batch.flatMap((name, index) => {
       const [type, ttl] = [details[2 * index], details[2 * index + 1]];
+      if (hasMoved(type)) return [];
       const button = make('button', toDisplayText(name) || '(empty)');
       button.addEventListener('click', () => {
         document.querySelector('#keys [aria-current]')?.removeAttribute('aria-current');
@@ -331,6 +371,10 @@ async function showValue(key, type) {
   }
   const [length, read, toRows, unit] = readers[type](key);
   const [size, content] = await send(length, read);
+  if (hasMoved(size) || hasMoved(content)) {
+    panel.replaceChildren(make('p', 'The key has moved to another shard.', 'muted'));
+    return;
+  }
   const table = make('table');
   const body = make('tbody');
   body.append(...toRows(content).map(cells => row(...cells.map(cell => toDisplayText(cell)))));
@@ -349,3 +393,4 @@ find('search').addEventListener('submit', event => {
 find('more').addEventListener('click', () => reportErrors(showKeys));
 
 poll();
+pollShards();

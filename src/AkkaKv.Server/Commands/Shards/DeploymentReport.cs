@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>The servers of one shard.</summary>
+/// <param name="Title">The name by which the output refers to the shard.</param>
+internal sealed record ShardServers(string Title, ClusterReport Cluster);
+
+/// <summary>The state of all servers of all shards, for <c>status</c> and <c>doctor</c>.</summary>
+internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
+{
+    /// <summary>A healthy move leaves its slots unserved for a fraction of this time.</summary>
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(1);
+
+    /// <summary>Null if the user lacks the permission for SHARD STATE.</summary>
+    public DeploymentView? View { get; init; }
+
+    /// <summary>See <see cref="ShardChecks"/>.</summary>
+    public ImmutableArray<Finding> Findings { get; init; } = [];
+
+    public bool IsHealthy =>
+        Shards.All(static shard => shard.Cluster.IsHealthy) && !Findings.Any(static finding => finding.Severity == Severity.Problem);
+
+    /// <summary>Returns the report on the deployment that some servers belong to; null if they belong to none.</summary>
+    public static async Task<DeploymentReport?> CollectAsync(ClusterReport named)
+    {
+        var contacts = named.Servers.Where(static server => server.IsClusterMode).OrderBy(static server => !server.IsReady);
+        var map = DeploymentDiscovery.Discover([.. contacts.Select(static server => server.Server)]);
+        if (map is { Directory: null, Shards.Length: 1 })
+            return null;
+
+        var servers = Task.WhenAll(map.Shards.Select(async shard => new ShardServers(
+            map.Directory is null ? $"The shard of the slots [{ShardText.FormatRanges(shard.Slots)}]" : $"Shard {shard.Id}",
+            await ClusterReport.CollectAsync(shard.Servers).ConfigureAwait(false))));
+        if (map.Directory is null)
+            return new([.. await servers.ConfigureAwait(false)]);
+
+        using var client = new DeploymentClient(map);
+        var earlier = await client.ReadAsync().ConfigureAwait(false);
+        var view = earlier;
+        if (ShardChecks.Run(earlier, earlier).Any())
+        {
+            await Task.Delay(ConfirmationDelay).ConfigureAwait(false);
+            view = await client.ReadAsync().ConfigureAwait(false);
+        }
+
+        return new([.. await servers.ConfigureAwait(false)]) { View = view, Findings = [.. ShardChecks.Run(earlier, view)] };
+    }
+}

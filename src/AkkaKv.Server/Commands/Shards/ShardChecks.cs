@@ -1,0 +1,49 @@
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>What <c>status</c> and <c>doctor</c> find in the slots and moves of a deployment.</summary>
+internal static class ShardChecks
+{
+    private const string LinkAdvice = "Check that both shards are up, that their stream ports are open to each other, and their logs.";
+
+    /// <summary>Returns the findings that two views share. Every move passes through states that are faults only if they last.</summary>
+    public static IEnumerable<Finding> Run(DeploymentView earlier, DeploymentView view)
+    {
+        if (view.Unowned.Intersect(earlier.Unowned) is { IsEmpty: false } unowned)
+        {
+            yield return new(
+                Severity.Problem, $"No shard serves the slots {ShardText.FormatRanges(unowned)}",
+                $"A move has released them, but its target has not taken them. {LinkAdvice}");
+        }
+
+        var lasting = earlier.Shards.SelectMany(shard => Check(earlier, shard)).ToHashSet();
+        foreach (var finding in view.Shards.SelectMany(shard => Check(view, shard)).Where(lasting.Contains))
+            yield return finding;
+    }
+
+    private static IEnumerable<Finding> Check(DeploymentView view, ShardView shard)
+    {
+        var id = shard.Id;
+        if (!view.HasJoined(shard))
+        {
+            yield return new(
+                Severity.Warning, $"Shard {id} has not joined", $"Run `akkakv shard add` again, or `akkakv shard remove {id}`.");
+        }
+        else if (shard.MoveProblem is { } problem)
+        {
+            yield return new(
+                Severity.Problem, $"Shard {id} cannot move its slots: {problem}",
+                "It keeps serving them, and retries. Remove the cause, or assign them back with `akkakv shard move`.");
+        }
+        else if (shard.Current?.Outgoing is { Phase: not MovePhase.Copying } move)
+        {
+            yield return new(
+                Severity.Problem, $"Move {move.Number} from shard {id} to shard {move.Target} does not finish", LinkAdvice);
+        }
+        else if (shard.Current?.Directory.Plan.Version < view.Directory.Plan.Version)
+        {
+            yield return new(Severity.Problem, $"Shard {id} has not received the plan from shard 0", LinkAdvice);
+        }
+    }
+}
