@@ -31,5 +31,9 @@ internal sealed class TextTable(IReadOnlyList<string[]> rows)
     private int WidthOf(int column) => rows.Max(row => column < row.Length ? row[column].Length : 0);
 
     private bool IsNumber(int column) => column > 0 && rows.Skip(1).Any(row => column < row.Length)
-        && rows.Skip(1).All(row => column >= row.Length || row[column].FirstOrDefault('0') is (>= '0' and <= '9') or '-' or '+' or '?');
+        && rows.Skip(1).All(row => column >= row.Length || IsNumber(row[column]));
+
+    /// <summary>An address may begin with a digit too, but has a colon.</summary>
+    private static bool IsNumber(string cell) =>
+        cell.FirstOrDefault('0') is (>= '0' and <= '9') or '-' or '+' or '?' && !cell.Contains(':', StringComparison.Ordinal);
 }
