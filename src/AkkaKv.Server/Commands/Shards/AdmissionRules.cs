@@ -25,7 +25,7 @@ internal static class AdmissionRules
     /// <param name="first">Shard 0, or the store that becomes it.</param>
     /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
     public static string? FindProblem(StoreFacts first, StoreFacts added) =>
-        FindUnavailable(first) ?? FindUnavailable(added) ?? FindMismatch(first, added)
+        FindUnavailable(first) ?? FindUnavailable(added) ?? FindSame(first, added) ?? FindMismatch(first, added)
         ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added.Server) : FindUnfit(first, added));
 
     private static string? FindUnavailable(StoreFacts store) => store.Report switch
@@ -37,6 +37,10 @@ internal static class AdmissionRules
             + "servers are up and run this release.",
         _ => null,
     };
+
+    private static string? FindSame(StoreFacts first, StoreFacts added) => added.Report.Listing!.Cluster == first.Report.Listing!.Cluster
+        ? $"{added.Server} is a server of the existing store. Start a separate, empty store, and name one of its servers."
+        : null;
 
     private static string? FindMismatch(StoreFacts first, StoreFacts added) => MatchingSettings
         .Select(name => (Name: name, First: first.Settings.GetValueOrDefault(name), Added: added.Settings.GetValueOrDefault(name)))
@@ -55,8 +59,6 @@ internal static class AdmissionRules
     private static string? FindUnfit(StoreFacts first, StoreFacts added)
     {
         var (listing, server) = (added.Report.Listing!, added.Server);
-        if (listing.Cluster == first.Report.Listing!.Cluster)
-            return $"{server} is a server of the existing store. Start a separate, empty store, and name one of its servers.";
         if (added.Report.Keys is > 0 and var keys)
             return string.Create(CultureInfo.InvariantCulture, $"The store at {server} holds {keys:N0} keys, and must be empty.");
         if (added.Report.StagedBytes > 0)
@@ -67,7 +69,7 @@ internal static class AdmissionRules
                 + "errors. Set redis-cluster = on, apply it with `akkakv restart`, and switch the clients to their cluster mode.";
         }
 
-        var directory = first.Report.State?.Directory ?? ShardDirectory.Of(first.Report.Listing);
+        var directory = first.Report.State?.Directory ?? ShardDirectory.Of(first.Report.Listing!);
         var taken =
             from shard in directory.Members
             where directory.Shards[shard].Cluster != listing.Cluster

@@ -1,4 +1,3 @@
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 
