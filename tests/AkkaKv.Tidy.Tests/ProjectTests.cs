@@ -21,7 +21,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Storage", Akka, "Google.Protobuf"],
         ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Akka],
         ["AkkaKv.Cli"] = ["AkkaKv.Resp"],
-        ["AkkaKv.Verification"] = ["AkkaKv.Resp", "HdrHistogram"],
+        ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "HdrHistogram"],
         ["AkkaKv.Hosting"] =
         [
             "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Cli;
+using AkkaKv.Verification;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Server.Commands;
@@ -9,14 +10,13 @@ namespace AkkaKv.Server.Commands;
 /// <summary>
 /// Benchmarks running servers, one command after another. It writes only keys with its own prefix, and deletes them afterwards.
 /// </summary>
-/// <param name="servers">The servers, over which connections are spread evenly.</param>
+/// <param name="servers">The servers, over which connections are spread evenly. In cluster mode they only list the slots.</param>
 /// <param name="options">The number of connections, the pipeline depth, and the duration for each command.</param>
 /// <param name="data">The number of keys and the value size.</param>
 /// <param name="output">Receives one line for each command.</param>
 internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOptions options, Dataset data, TextWriter output)
 {
     private const string KeyPrefix = "akkakv-bench";
-    private const int KeysPerDelete = 500;
 
     private static readonly (string KeyPrefix, string Put, string Get, bool IsRead, int Elements)[] Workloads =
     [
@@ -50,29 +50,31 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         try
         {
             foreach (var nameOrTemplate in requested.Count == 0 ? [.. Names] : requested)
-                succeeded &= await MeasureAsync(nameOrTemplate).ConfigureAwait(false);
+                succeeded &= await MeasureAsync(nameOrTemplate, ClusterMode.ReadSlots(connection)).ConfigureAwait(false);
         }
         finally
         {
-            DeleteKeys(connection);
+            KeyCleanup.DeleteAll(connection, KeyPrefix);
         }
 
         return succeeded ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 
-    private async Task<bool> MeasureAsync(string nameOrTemplate)
+    private async Task<bool> MeasureAsync(string nameOrTemplate, SlotTable? slots)
     {
         var (name, put, get, isRead, elements) = nameOrTemplate.Contains(' ', StringComparison.Ordinal)
             ? (nameOrTemplate.Split(' ')[0].ToUpperInvariant(), nameOrTemplate, "", false, 1)
             : Workloads.First(workload => workload.KeyPrefix.Equals(nameOrTemplate, StringComparison.OrdinalIgnoreCase));
         var authCommand = servers[0].Credentials?.ToAuthCommand();
-        WireProtocol NewWire() => new CollectionWire(data, new CollectionCommands(put, get, elements), authCommand: authCommand);
+        var commands = new CollectionCommands(put, get, elements) { UsesHashTags = slots is not null };
+        WireProtocol NewWire() => new CollectionWire(data, commands, authCommand: authCommand);
 
         data.Written = 0;
-        var fill = options with { IsFill = true, Depth = 16 };
+        var run = options with { Slots = slots, PutPercent = isRead ? 0 : 100 };
+        var fill = run with { IsFill = true, Depth = 16 };
         var result = isRead ? await LoadRun.RunAsync(fill, data, NewWire).ConfigureAwait(false) : null;
         if (result is null or { Problems.Count: 0 })
-            result = await LoadRun.RunAsync(options with { PutPercent = isRead ? 0 : 100 }, data, NewWire).ConfigureAwait(false);
+            result = await LoadRun.RunAsync(run, data, NewWire).ConfigureAwait(false);
 
         var latencies = ((double[])[50, 99, 99.9, 100]).Select(result.Milliseconds).ToArray();
         output.WriteLine(string.Create(
@@ -83,22 +85,7 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
         return result.Problems.Count == 0;
     }
 
-    private static void DeleteKeys(FailoverConnection connection)
-    {
-        var cursor = "0";
-        do
-        {
-            var page = connection.Execute("SCAN", cursor, "MATCH", $"{KeyPrefix}*", "COUNT", "10000");
-            if (page.IsError)
-                throw new IOException($"Cannot delete the benchmark keys ({KeyPrefix}*): {page.Text}");
-            cursor = page.Items[0].Text;
-            foreach (var batch in page.Items[1].Items.Select(static key => key.Text).Chunk(KeysPerDelete))
-                connection.Execute(["UNLINK", .. batch]);
-        }
-        while (cursor != "0");
-    }
-
     /// <summary>Resolves each server to the first IP address of its host.</summary>
     public static ImmutableArray<IPEndPoint> ResolveEndpoints(ImmutableArray<ServerAddress> servers) =>
-        [.. servers.Select(static server => new IPEndPoint(Dns.GetHostAddresses(server.Host)[0], server.Port))];
+        [.. servers.Select(static server => SlotRoutes.Resolve(server.Host, server.Port))];
 }

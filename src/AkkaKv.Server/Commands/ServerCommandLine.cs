@@ -280,8 +280,8 @@ internal static class ServerCommandLine
     private static Command CreateBench()
     {
         var servers = new ServersOption();
-        var clients = Number("--clients", 64, "The number of connections.");
-        var depth = Number("--pipeline", 1, "Requests in flight on each connection.");
+        var clients = Number("--clients", 64, "The number of connections; in cluster mode, to each shard.");
+        var depth = Number("--pipeline", 1, "Requests in flight for each client.");
         var bytes = Number("--size", 100, "The value size in bytes.", minimum: Dataset.ValueBytesMin);
         var keys = Number("--keys", 10_000, "The number of keys, which are accessed at random.");
         var seconds = Number("--seconds", 3, "The duration for each command.");

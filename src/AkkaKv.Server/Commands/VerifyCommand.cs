@@ -13,19 +13,30 @@ internal static class VerifyCommand
 {
     private const int KeysPerDelete = 500;
 
+    /// <summary>In cluster mode each hash slot needs its own DEL, so this many clients share the work.</summary>
+    private const int DeletingClients = 16;
+
+    private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(20);
+
     /// <returns>0 if the history is linearizable, 1 if it is not or could not be checked.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TimeSpan duration, int clients, TextWriter output)
     {
+        SlotTable? slots;
         using (var connection = Terminal.Connect(servers))
         {
             // Without a login every command would be refused, and the result would read like a consistency violation.
             if (connection.Execute("PING") is { IsError: true, Text: var error } && error.StartsWith("NOAUTH", StringComparison.Ordinal))
                 throw new IOException(error);
+            slots = ClusterMode.ReadSlots(connection);
         }
 
-        servers = await FollowRosterAsync(servers).ConfigureAwait(false);
+        if (slots is null)
+            servers = await FollowRosterAsync(servers).ConfigureAwait(false);
+        else
+            output.WriteLine($"Cluster mode: {slots.Shards.Sum(static shard => shard.Length)} servers in {slots.Shards.Length} shard(s).");
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
-        await using var workload = new RegisterWorkload(ToTargets(servers), name, clients, Environment.ProcessId);
+        var connect = slots is null ? KvClient.ForEach(ToTargets(servers)) : ClusterClient.ForEachRank(slots);
+        await using var workload = new RegisterWorkload(connect, name, clients, Environment.ProcessId);
         var started = Stopwatch.GetTimestamp();
         output.WriteLine(
             $"Running {clients} clients on a few shared keys for {duration.TotalSeconds:0} s. The keys are deleted afterwards.");
@@ -36,9 +47,9 @@ internal static class VerifyCommand
         output.WriteLine(
             $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
-        servers = await FollowRosterAsync(servers).ConfigureAwait(false);
-        var violations = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
-        DeleteKeys(servers, [.. workload.Histories.Select(key => key.Name), .. workload.Acknowledged.Keys]);
+        var violations = slots is null
+            ? await CheckStoreAsync(servers, workload).ConfigureAwait(false)
+            : await CheckClusterAsync(slots, workload, name).ConfigureAwait(false);
         foreach (var violation in violations)
             output.WriteLine(violation);
         output.WriteLine(violations.Count == 0
@@ -46,6 +57,38 @@ internal static class VerifyCommand
             : "NOT linearizable, or the check was incomplete: see above.");
         return violations.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
+
+    /// <summary>Checks the history, and deletes its keys.</summary>
+    private static async Task<IReadOnlyList<string>> CheckStoreAsync(ImmutableArray<ServerAddress> servers, RegisterWorkload workload)
+    {
+        servers = await FollowRosterAsync(servers).ConfigureAwait(false);
+        var violations = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
+        using var connection = Terminal.Connect(servers);
+        foreach (var batch in KeysOf(workload).Chunk(KeysPerDelete))
+            connection.Execute(["DEL", .. batch]);
+        return violations;
+    }
+
+    /// <summary>Checks the history in all shards, and deletes its keys.</summary>
+    private static async Task<IReadOnlyList<string>> CheckClusterAsync(SlotTable slots, RegisterWorkload workload, string keyPrefix)
+    {
+        var violations = await HistoryCheck.CheckAsync(slots, workload).ConfigureAwait(false);
+
+        // After a violation the keys are evidence, and a shard that is down could not delete them anyway.
+        if (violations.Count > 0)
+            return [.. violations, $"The keys {keyPrefix}* were not deleted."];
+        var shares = KeysOf(workload).GroupBy(SlotTable.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
+        await Task.WhenAll(shares.Select(async share =>
+        {
+            using var client = new ClusterClient(slots, share.Key, DeleteTimeout);
+            foreach (var batch in share.SelectMany(static slot => slot.Chunk(KeysPerDelete)))
+                await HistoryCheck.RetryAsync(client, ["DEL", .. batch]).ConfigureAwait(false);
+        })).ConfigureAwait(false);
+        return violations;
+    }
+
+    private static IEnumerable<string> KeysOf(RegisterWorkload workload) =>
+        workload.Histories.Select(static key => key.Name).Concat(workload.Acknowledged.Keys);
 
     /// <summary>Once the cluster's servers have changed, drops the former members and adds the other members that serve.</summary>
     private static async Task<ImmutableArray<ServerAddress>> FollowRosterAsync(ImmutableArray<ServerAddress> named)
@@ -62,18 +105,5 @@ internal static class VerifyCommand
     }
 
     private static List<ClientEndpoint> ToTargets(ImmutableArray<ServerAddress> servers) =>
-    [
-        .. servers.Select((server, i) => new ClientEndpoint(i + 1, server.Host, server.Port)
-        {
-            AuthCommand = server.Credentials?.ToAuthCommand(),
-            StartTls = server.Tls is { } tls ? tls.AuthenticateAsync : null,
-        }),
-    ];
-
-    private static void DeleteKeys(ImmutableArray<ServerAddress> servers, string[] keys)
-    {
-        using var connection = Terminal.Connect(servers);
-        foreach (var batch in keys.Chunk(KeysPerDelete))
-            connection.Execute(["DEL", .. batch]);
-    }
+        [.. servers.Select(static (server, i) => ClusterMode.ToEndpoint(server, i + 1))];
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Load;
@@ -16,6 +17,9 @@ namespace AkkaKv.Verification.Load;
 internal sealed record CollectionCommands(string Put, string Get, int Elements = CollectionCommands.DefaultElements)
 {
     public const int DefaultElements = 1000;
+
+    /// <summary>Whether a command with several <c>name:#</c> tokens makes their common part a hash tag, as cluster mode requires.</summary>
+    public bool UsesHashTags { get; init; }
 }
 
 /// <summary>
@@ -35,8 +39,8 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
     private const long ScoreRange = 9 * ScoreMin;
 
     private readonly ReplyScanner _scanner = new();
-    private readonly Template _put = Template.Of(commands.Put, data.ValueBytes);
-    private readonly Template _get = Template.Of(commands.Get, data.ValueBytes);
+    private readonly Template _put = Template.Of(commands.Put, data.ValueBytes, commands.UsesHashTags);
+    private readonly Template _get = Template.Of(commands.Get, data.ValueBytes, commands.UsesHashTags);
 
     private readonly byte[] _preface = authCommand is null ? [] : Encode(authCommand);
 
@@ -45,6 +49,7 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
     /// <summary>Whether a write's reply has arrived and the reply to its WAIT is still pending.</summary>
     private bool _isWaitPending;
     private bool _isWriting;
+    private byte[]? _keyBuffer;
 
     /// <summary>Whether the reply to AUTH is still pending.</summary>
     private bool _isAuthPending = authCommand is not null;
@@ -66,6 +71,13 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
     {
         _isWriting = false;
         return Write(output, _get, key, version: 1); // The fill wrote version 1.
+    }
+
+    public override int SlotOf(int key, bool isPut)
+    {
+        var name = (isPut ? _put : _get).FirstKey!;
+        _keyBuffer ??= new byte[Math.Max(_put.FirstKey!.Bytes.Length, _get.FirstKey!.Bytes.Length)];
+        return HashSlot.Of(_keyBuffer.AsSpan(0, Write(_keyBuffer, name, key, version: 1)));
     }
 
     public override OperationStatus Read(ReadOnlySpan<byte> input, out int consumed, out ReplyKind kind, out ReadOnlySpan<byte> text)
@@ -138,11 +150,21 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
     /// </summary>
     private sealed record Template(byte[] Bytes, (Placeholder Placeholder, int At)[] Placeholders)
     {
-        public static Template Of(string command, int valueBytes)
+        /// <summary>The unframed argument that decides the hash slot: the first <c>name:#</c>, or else the first argument.</summary>
+        public Template? FirstKey { get; private init; }
+
+        public static Template Of(string command, int valueBytes, bool usesHashTags)
         {
             var tokens = command.Split(' ');
-            var (text, placeholders) =
-                (new StringBuilder().Append(CultureInfo.InvariantCulture, $"*{tokens.Length}\r\n"), new List<(Placeholder, int)>());
+            var names = Array.FindAll(tokens, static token => token.EndsWith('#'));
+            var isTagged = usesHashTags && names.Length > 1;
+            var firstKey = Of([names.FirstOrDefault() ?? tokens.ElementAtOrDefault(1) ?? ""], valueBytes, isTagged, isFramed: false);
+            return Of(tokens, valueBytes, isTagged, isFramed: true) with { FirstKey = firstKey };
+        }
+
+        private static Template Of(string[] tokens, int valueBytes, bool isTagged, bool isFramed)
+        {
+            var (text, placeholders) = (new StringBuilder(isFramed ? $"*{tokens.Length}\r\n" : ""), new List<(Placeholder, int)>());
             foreach (var token in tokens)
             {
                 (string Prefix, Placeholder Placeholder, int Bytes) part = token switch
@@ -151,13 +173,16 @@ internal sealed class CollectionWire(Dataset data, CollectionCommands commands, 
                     "value" => ("", Placeholder.Value, valueBytes),
                     "score" => ("", Placeholder.Score, Dataset.Digits),
                     "random" => ("", Placeholder.Random, Dataset.Digits),
-                    [.. var name, '#'] => (name, Placeholder.Collection, Dataset.KeyBytes),
+                    [.. var name, '#'] => (isTagged ? name + '{' : name, Placeholder.Collection, Dataset.KeyBytes),
                     _ => (token, default, 0),
                 };
-                text.Append(CultureInfo.InvariantCulture, $"${part.Prefix.Length + part.Bytes}\r\n{part.Prefix}");
+                var suffix = isTagged && token.EndsWith('#') ? "}" : "";
+                if (isFramed)
+                    text.Append(CultureInfo.InvariantCulture, $"${part.Prefix.Length + part.Bytes + suffix.Length}\r\n");
+                text.Append(part.Prefix);
                 if (part.Bytes > 0)
                     placeholders.Add((part.Placeholder, text.Length));
-                text.Append(' ', part.Bytes).Append("\r\n");
+                text.Append(' ', part.Bytes).Append(suffix).Append(isFramed ? "\r\n" : "");
             }
 
             return new Template(Encoding.ASCII.GetBytes(text.ToString()), [.. placeholders]);

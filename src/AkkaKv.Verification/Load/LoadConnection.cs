@@ -6,16 +6,23 @@ using System.Text;
 
 namespace AkkaKv.Verification.Load;
 
-/// <summary>One connection of a <see cref="LoadWorker"/>, with its in-flight requests, incomplete input and unsent output.</summary>
-internal sealed class LoadConnection : IDisposable
+/// <summary>
+/// One connection of a <see cref="LoadWorker"/>, with its in-flight requests, incomplete input and unsent output. It is a client by
+/// itself, unless it belongs to a <see cref="ClusterLoadClient"/>.
+/// </summary>
+internal sealed class LoadConnection : ILoadClient, IDisposable
 {
+    public const string ClosedProblem = "The connection was closed";
+
     private const int ErrorBytesShown = 160;
     private const int SpareBytes = 4096;
 
     private readonly LoadWorker _worker;
+    private readonly ClusterLoadClient? _owner;
+    private readonly IPEndPoint _server;
     private readonly Socket _socket;
     private readonly WireProtocol _wire;
-    private readonly Request[] _requests;
+    private readonly LoadRequest[] _requests;
     private readonly int _handle;
     private byte[] _unread = [];
     private int _unreadBytes;
@@ -24,11 +31,13 @@ internal sealed class LoadConnection : IDisposable
     private int _unsentEnd;
     private int _oldest;
 
-    public LoadConnection(LoadWorker worker, IPEndPoint server, WireProtocol wire, int number, int depth)
+    public LoadConnection(LoadWorker worker, IPEndPoint server, WireProtocol wire, int number, int depth, ClusterLoadClient? owner)
     {
         _worker = worker;
+        _owner = owner;
+        _server = server;
         _wire = wire;
-        _requests = new Request[depth];
+        _requests = new LoadRequest[depth];
         Number = number;
         _socket = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         _socket.Connect(server);
@@ -36,7 +45,8 @@ internal sealed class LoadConnection : IDisposable
         _handle = (int)_socket.Handle;
     }
 
-    private record struct Request(long Start, int Key, bool IsPut);
+    /// <summary>The client that sends further requests when this connection has received replies.</summary>
+    public ILoadClient Client => _owner ?? (ILoadClient)this;
 
     /// <summary>The index among the worker's connections.</summary>
     public int Number { get; }
@@ -45,37 +55,27 @@ internal sealed class LoadConnection : IDisposable
 
     public int InFlight { get; private set; }
 
-    /// <summary>
-    /// The number of further requests that may be sent; 0 while earlier requests wait for space in the socket's send buffer.
-    /// </summary>
     public int Free => _unsentEnd > 0 || IsClosed ? 0 : _requests.Length - InFlight;
 
     public bool IsClosed { get; private set; }
 
     public void Begin() => Send(_wire.Preface);
 
-    /// <summary>Sends requests, with one system call if they fit the worker's buffer.</summary>
-    /// <param name="count">The number of requests, at most <see cref="Free"/>.</param>
-    /// <param name="start">The timestamp from which their latency is measured.</param>
     public void Issue(int count, long start)
     {
-        var output = _worker.Output;
         var length = 0;
         for (; count > 0 && _worker.TryNext(out var key, out var isPut); count--)
-        {
-            if (output.Length - length < _wire.RequestBytesMax)
-            {
-                Send(output.AsSpan(0, length));
-                length = 0;
-            }
+            Append(new LoadRequest(start, key, isPut), ref length);
+        Send(_worker.Output.AsSpan(0, length));
+    }
 
-            length += isPut
-                ? _wire.WritePut(output.AsSpan(length), key, _worker.Data.NextVersion(key))
-                : _wire.WriteGet(output.AsSpan(length), key);
-            _requests[(_oldest + InFlight++) % _requests.Length] = new Request(start, key, isPut);
-        }
-
-        Send(output.AsSpan(0, length));
+    /// <summary>Sends requests, with one system call if they fit the worker's buffer.</summary>
+    public void Issue(ReadOnlySpan<LoadRequest> requests)
+    {
+        var length = 0;
+        foreach (var request in requests)
+            Append(request, ref length);
+        Send(_worker.Output.AsSpan(0, length));
     }
 
     /// <summary>Reads the available input, and verifies and counts each reply.</summary>
@@ -89,7 +89,7 @@ internal sealed class LoadConnection : IDisposable
         if (received <= 0)
         {
             if (received == 0 || Marshal.GetLastPInvokeError() is not (Native.Again or Native.Interrupted))
-                Fail("The connection was closed");
+                Fail(ClosedProblem);
             return 0;
         }
 
@@ -136,11 +136,30 @@ internal sealed class LoadConnection : IDisposable
 
     public void Dispose() => _socket.Dispose();
 
+    /// <summary>Encodes a request after the given length of the worker's buffer, which is sent first if it is full.</summary>
+    private void Append(LoadRequest request, ref int length)
+    {
+        var output = _worker.Output;
+        if (output.Length - length < _wire.RequestBytesMax)
+        {
+            Send(output.AsSpan(0, length));
+            length = 0;
+        }
+
+        length += request.IsPut
+            ? _wire.WritePut(output.AsSpan(length), request.Key, _worker.Data.NextVersion(request.Key))
+            : _wire.WriteGet(output.AsSpan(length), request.Key);
+        _requests[(_oldest + InFlight++) % _requests.Length] = request;
+    }
+
     private void CompleteRequest(ReplyKind kind, ReadOnlySpan<byte> text, long now)
     {
-        ref var request = ref _requests[_oldest];
+        var request = _requests[_oldest];
         _oldest = (_oldest + 1) % _requests.Length;
         InFlight--;
+        if (kind == ReplyKind.Error && _owner?.TryRedirect(request, text, _server) == true)
+            return;
+
         var problem = kind switch
         {
             ReplyKind.Error => "refused: " + Encoding.Latin1.GetString(text[..Math.Min(text.Length, ErrorBytesShown)]),
@@ -175,7 +194,7 @@ internal sealed class LoadConnection : IDisposable
                 return;
             if (sent < 0 && Marshal.GetLastPInvokeError() is not (Native.Again or Native.Interrupted))
             {
-                Fail("The connection was closed");
+                Fail(ClosedProblem);
                 return;
             }
 

@@ -9,9 +9,13 @@ internal sealed record LoadOptions
     /// <summary>The servers, to which connections are assigned round-robin.</summary>
     public required ImmutableArray<IPEndPoint> Servers { get; init; }
 
+    /// <summary>The slots of a store in cluster mode, whose servers replace <see cref="Servers"/>; null for any other store.</summary>
+    public SlotTable? Slots { get; init; }
+
+    /// <summary>The number of connections; in cluster mode, to each shard.</summary>
     public int Connections { get; init; } = 64;
 
-    /// <summary>The pipeline depth: the number of requests in flight per connection.</summary>
+    /// <summary>The pipeline depth: the number of requests in flight per connection; in cluster mode, per client.</summary>
     public int Depth { get; init; } = 1;
 
     /// <summary>The percentage of requests that are writes.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using HdrHistogram;
 
 namespace AkkaKv.Verification.Load;
@@ -15,6 +16,8 @@ internal sealed class LoadWorker : IDisposable
     private readonly LoadOptions _options;
     private readonly KeyChooser _keys;
     private readonly List<LoadConnection> _connections = [];
+    private readonly List<ILoadClient> _clients = [];
+    private readonly Func<WireProtocol> _wires;
     private readonly long _begin;
     private readonly long _measureFrom;
     private readonly long _end;
@@ -22,25 +25,28 @@ internal sealed class LoadWorker : IDisposable
     private int _fillNext;
     private bool _isEnding;
     private double _issued;
-    private int _nextConnection;
+    private int _nextClient;
+    private bool _isRunning;
     private long _operations;
 
     public LoadWorker(LoadOptions options, Dataset data, Func<WireProtocol> wires, int index, int connections)
     {
         _options = options;
+        _wires = wires;
         Data = data;
         _fillNext = data.Written + index;
         _keys = new KeyChooser(data.Keys, options.Distribution, index);
-        Poll = new Native.Poll(connections);
+        var routes = options.Slots is null ? null : new SlotRoutes(options.Slots);
+        Poll = new Native.Poll(connections * (routes?.ShardCount ?? 1));
         var wire = wires();
         Output = new byte[Math.Max(BufferBytes, 2 * wire.RequestBytesMax)];
         Input = new byte[Math.Max(BufferBytes, 2 * wire.RequestBytesMax)];
         for (var i = 0; i < connections; i++)
         {
-            var server = options.Servers[((i * options.Threads) + index) % options.Servers.Length];
-            var connection = new LoadConnection(this, server, wires(), i, options.Depth);
-            _connections.Add(connection);
-            Poll.Watch(connection.Handle, i);
+            var number = (i * options.Threads) + index;
+            _clients.Add(routes is null
+                ? Connect(options.Servers[number % options.Servers.Length], owner: null)
+                : new ClusterLoadClient(this, routes, wire, number, options.Depth));
         }
 
         _begin = Now;
@@ -75,17 +81,16 @@ internal sealed class LoadWorker : IDisposable
     /// <summary>Sends requests until the run ends, then waits for the outstanding replies.</summary>
     public void Run()
     {
+        _isRunning = true;
         foreach (var connection in _connections)
-        {
             connection.Begin();
-            if (_options.Rate == 0)
-                connection.Issue(connection.Free, Now);
-        }
+        if (_options.Rate == 0)
+            _clients.ForEach(static client => client.Issue(client.Free, Now));
 
         while (!_isEnding)
         {
             PollOnce();
-            _isEnding |= Now >= _end || _connections.TrueForAll(connection => connection.IsClosed)
+            _isEnding |= Now >= _end || _clients.TrueForAll(client => client.IsClosed)
                 || (_options.IsFill && _fillNext >= Data.Keys);
         }
 
@@ -97,6 +102,17 @@ internal sealed class LoadWorker : IDisposable
             if (connection.InFlight > 0)
                 RecordProblem("No reply arrived", connection.InFlight);
         }
+    }
+
+    /// <summary>Opens a connection. A cluster client also does so during the run, when it is redirected to a new shard.</summary>
+    public LoadConnection Connect(IPEndPoint server, ClusterLoadClient? owner)
+    {
+        var connection = new LoadConnection(this, server, _wires(), _connections.Count, _options.Depth, owner);
+        _connections.Add(connection);
+        Poll.Watch(connection.Handle, connection.Number);
+        if (_isRunning)
+            connection.Begin();
+        return connection;
     }
 
     public bool TryNext(out int key, out bool isPut)
@@ -152,8 +168,8 @@ internal sealed class LoadWorker : IDisposable
                 connection.Flush();
             if ((events & ~Native.Out) != 0)
                 connection.Receive();
-            if (_options.Rate == 0 && connection.Free > 0 && !_isEnding)
-                connection.Issue(connection.Free, Now);
+            if (_options.Rate == 0 && !_isEnding && connection.Client is { Free: > 0 and var free } client)
+                client.Issue(free, Now);
         }
 
         if (_options.Rate > 0 && !_isEnding)
@@ -168,14 +184,14 @@ internal sealed class LoadWorker : IDisposable
         var interval = (double)Stopwatch.Frequency * _options.Threads / _options.Rate;
         var due = (Now - _begin) / interval;
         var busy = 0;
-        while (busy < _connections.Count && _issued < due)
+        while (busy < _clients.Count && _issued < due)
         {
             // Use the connections round-robin. Requests on one connection would arrive as a batch, which is cheaper for the server.
-            _nextConnection = (_nextConnection + 1) % _connections.Count;
-            var connection = _connections[_nextConnection];
-            if (connection.Free > 0)
+            _nextClient = (_nextClient + 1) % _clients.Count;
+            var client = _clients[_nextClient];
+            if (client.Free > 0)
             {
-                connection.Issue(1, _begin + (long)(_issued++ * interval));
+                client.Issue(1, _begin + (long)(_issued++ * interval));
                 busy = 0;
             }
             else

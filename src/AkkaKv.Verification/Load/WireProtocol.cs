@@ -1,4 +1,5 @@
 using System.Buffers;
+using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Verification.Load;
 
@@ -43,6 +44,14 @@ internal abstract class WireProtocol(Dataset data)
     /// <summary>Encodes a read request.</summary>
     /// <returns>Its length in bytes.</returns>
     public abstract int WriteGet(Span<byte> output, int key);
+
+    /// <summary>Returns the hash slot of the key that a request names.</summary>
+    public virtual int SlotOf(int key, bool isPut)
+    {
+        Span<byte> name = stackalloc byte[Dataset.KeyBytes];
+        Dataset.WriteKey(name, key);
+        return HashSlot.Of(name);
+    }
 
     /// <summary>
     /// Parses the reply at the start of the input. While the reply is incomplete, each call receives the same bytes with more appended.

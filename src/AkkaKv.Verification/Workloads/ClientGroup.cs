@@ -4,7 +4,7 @@ namespace AkkaKv.Verification;
 /// <param name="servers">The client's own connection to each server.</param>
 /// <param name="number">The client's zero-based index.</param>
 /// <param name="random">The client's own random number generator.</param>
-internal delegate Task ClientRoutine(List<KvClient> servers, int number, Random random, CancellationToken stop);
+internal delegate Task ClientRoutine(List<ICommandClient> servers, int number, Random random, CancellationToken stop);
 
 /// <summary>A group of concurrent clients.</summary>
 internal sealed class ClientGroup : IAsyncDisposable
@@ -14,7 +14,7 @@ internal sealed class ClientGroup : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task[] _clients;
 
-    public ClientGroup(IReadOnlyList<ClientEndpoint> servers, int clients, int seed, ClientRoutine routine)
+    public ClientGroup(ClientFactory connect, int clients, int seed, ClientRoutine routine)
     {
         var random = new Random(seed);
         _clients = [.. Enumerable.Range(0, clients).Select(number =>
@@ -22,7 +22,7 @@ internal sealed class ClientGroup : IAsyncDisposable
             var clientRandom = new Random(random.Next());
             return Task.Run(async () =>
             {
-                var connections = servers.Select(static server => new KvClient(server, Timeout)).ToList();
+                var connections = connect(Timeout);
                 await routine(connections, number, clientRandom, _stop.Token);
                 connections.ForEach(static connection => connection.Dispose());
             });

@@ -29,32 +29,52 @@ internal static class HistoryCheck
         foreach (var server in servers)
         {
             using var client = new KvClient(server, CommandTimeout);
-            await AddFinalReadsAsync(client, server, workload, violations);
-            await FindLostWritesAsync(client, server, workload, violations);
-            sizes.Add((await ReadAsync(client, "DBSIZE")).Outcome.ToString());
+            await AddFinalReadsAsync(client, server.Id, workload, violations);
+            await FindLostWritesAsync(client, server.Id, workload.Acknowledged.Chunk(KeysPerBatch), violations);
+            sizes.Add((await RetryAsync(client, "DBSIZE")).Outcome.ToString());
         }
 
         if (isOnlyWriter && sizes.Distinct().Count() > 1)
             violations.Add($"The servers report different key counts: {string.Join(", ", sizes)}.");
+        return [.. violations, .. FindIllegalHistories(workload)];
+    }
+
+    /// <summary>Runs the check on a store in cluster mode. "Server 2" in a violation is the second server of the key's shard.</summary>
+    /// <param name="slots">The slots, which may be outdated.</param>
+    /// <param name="workload">The workload, which must have stopped.</param>
+    /// <returns>A description of each violation; empty if there is none.</returns>
+    public static async Task<IReadOnlyList<string>> CheckAsync(SlotTable slots, RegisterWorkload workload)
+    {
+        var violations = new List<string>();
+        var batches = workload.Acknowledged.GroupBy(static pair => SlotTable.SlotOf(pair.Key)).SelectMany(slot => slot.Chunk(KeysPerBatch));
+        for (var rank = 0; rank < slots.Width; rank++)
+        {
+            using var client = new ClusterClient(slots, rank, CommandTimeout);
+            await AddFinalReadsAsync(client, rank + 1, workload, violations);
+            await FindLostWritesAsync(client, rank + 1, batches, violations);
+        }
+
+        return [.. violations, .. FindIllegalHistories(workload)];
+    }
+
+    private static IEnumerable<string> FindIllegalHistories(RegisterWorkload workload)
+    {
         foreach (var (key, verdict, operations) in Checker.CheckKeys(workload.Histories.SelectMany(history => history.Operations)))
         {
             if (verdict == Verdict.Illegal)
-                violations.Add($"{key}: {Counterexample.Describe(operations)}");
+                yield return $"{key}: {Counterexample.Describe(operations)}";
         }
-
-        return violations;
     }
 
-    private static async Task AddFinalReadsAsync(
-        KvClient client, ClientEndpoint server, RegisterWorkload workload, List<string> violations)
+    private static async Task AddFinalReadsAsync(ICommandClient client, int server, RegisterWorkload workload, List<string> violations)
     {
         foreach (var key in workload.Histories)
         {
-            var read = new RecordedOperation(FinalReaderIdBase + server.Id, OperationKind.Get, key.Name, null, null, null, 0, 0);
-            var (outcome, invoked) = await ReadAsync(client, key.Type.Command(read));
+            var read = new RecordedOperation(FinalReaderIdBase + server, OperationKind.Get, key.Name, null, null, null, 0, 0);
+            var (outcome, invoked) = await RetryAsync(client, key.Type.Command(read));
             if (!outcome.IsDone)
             {
-                violations.Add($"The final read of {key.Name} failed at server {server.Id}: {outcome}");
+                violations.Add($"The final read of {key.Name} failed at server {server}: {outcome}");
                 continue;
             }
 
@@ -64,30 +84,31 @@ internal static class HistoryCheck
     }
 
     private static async Task FindLostWritesAsync(
-        KvClient client, ClientEndpoint server, RegisterWorkload workload, List<string> violations)
+        ICommandClient client, int server, IEnumerable<KeyValuePair<string, string>[]> batches, List<string> violations)
     {
-        foreach (var chunk in workload.Acknowledged.Chunk(KeysPerBatch))
+        foreach (var chunk in batches)
         {
-            var (outcome, _) = await ReadAsync(client, ["MGET", .. chunk.Select(pair => pair.Key)]);
+            var (outcome, _) = await RetryAsync(client, ["MGET", .. chunk.Select(pair => pair.Key)]);
             if (!outcome.IsDone)
             {
-                violations.Add($"The final MGET failed at server {server.Id}: {outcome}");
-                continue;
+                // Each of the remaining batches, of which there may be thousands, could take as long to fail.
+                violations.Add($"The final MGET failed at server {server}: {outcome}");
+                return;
             }
 
             foreach (var ((key, value), found) in chunk.Zip(outcome.Reply!.Items))
             {
                 if (found.IsNull || found.Text != value)
-                    violations.Add($"Lost write: {key} = {value} was acknowledged; server {server.Id} has {found}.");
+                    violations.Add($"Lost write: {key} = {value} was acknowledged; server {server} has {found}.");
             }
         }
     }
 
     /// <summary>
-    /// Retries a read until it succeeds or times out. A server that was unreachable may have been removed by the others. It reports ready
-    /// until it learns that, and then rejoins.
+    /// Retries an idempotent command until it succeeds or times out. A server that was unreachable may have been removed by the others. It
+    /// reports ready until it learns that, and then rejoins.
     /// </summary>
-    private static async Task<(Outcome Outcome, long Invoked)> ReadAsync(KvClient client, params string[] command)
+    public static async Task<(Outcome Outcome, long Invoked)> RetryAsync(ICommandClient client, params string[] command)
     {
         var start = Stopwatch.GetTimestamp();
         while (true)

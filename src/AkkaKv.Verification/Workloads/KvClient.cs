@@ -38,7 +38,7 @@ internal sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason
 /// A client of one server, with one command in flight at a time. It never retries, because the checks need the outcome of each attempt.
 /// After a lost connection, the next command reconnects.
 /// </summary>
-internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDisposable
+internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : ICommandClient
 {
     private readonly ArrayBufferWriter<byte> _request = new();
     private readonly ArrayBufferWriter<byte> _input = new();
@@ -51,6 +51,10 @@ internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : IDispo
         : this(new ClientEndpoint(0, host, port), timeout)
     {
     }
+
+    /// <summary>Returns a factory of one client for each server.</summary>
+    public static ClientFactory ForEach(IReadOnlyList<ClientEndpoint> servers) =>
+        timeout => [.. servers.Select(server => new KvClient(server, timeout))];
 
     public async Task<Outcome> ExecuteAsync(params string[] command)
     {

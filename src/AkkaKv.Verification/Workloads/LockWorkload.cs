@@ -33,14 +33,14 @@ internal sealed class LockWorkload : IAsyncDisposable
     private readonly ClientGroup _clients;
 
     /// <summary>Starts the clients.</summary>
-    /// <param name="servers">The servers that clients may use.</param>
+    /// <param name="connect">Creates the connections of each client.</param>
     /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
     /// <param name="clients">The number of concurrent clients.</param>
     /// <param name="seed">Determines each client's servers, locks and delays.</param>
-    public LockWorkload(IReadOnlyList<ClientEndpoint> servers, string name, int clients, int seed)
+    public LockWorkload(ClientFactory connect, string name, int clients, int seed)
     {
         _name = name;
-        _clients = new ClientGroup(servers, clients, seed, RunClientAsync);
+        _clients = new ClientGroup(connect, clients, seed, RunClientAsync);
     }
 
     /// <summary>The recorded lock intervals, for <see cref="LockHold.Check"/>.</summary>
@@ -51,11 +51,12 @@ internal sealed class LockWorkload : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
-    private async Task RunClientAsync(List<KvClient> connections, int number, Random random, CancellationToken stop)
+    private async Task RunClientAsync(List<ICommandClient> connections, int number, Random random, CancellationToken stop)
     {
         for (var attempt = 0; !stop.IsCancellationRequested; attempt++)
         {
-            var key = string.Create(CultureInfo.InvariantCulture, $"{_name}-lock-{random.Next(Locks)}");
+            // The hash tag keeps a lock and its fencing counter in one slot.
+            var key = string.Create(CultureInfo.InvariantCulture, $"{{{_name}-lock-{random.Next(Locks)}}}");
             var value = string.Create(CultureInfo.InvariantCulture, $"{number}.{attempt}");
             var (acquirer, releaser) = (connections[random.Next(connections.Count)], connections[random.Next(connections.Count)]);
             await HoldLockAsync(acquirer, releaser, number, key, value, random);
@@ -64,7 +65,7 @@ internal sealed class LockWorkload : IAsyncDisposable
     }
 
     /// <summary>Tries to acquire a lock, holds it briefly, and releases it over a second connection, usually to another server.</summary>
-    private async Task HoldLockAsync(KvClient acquirer, KvClient releaser, int number, string key, string value, Random random)
+    private async Task HoldLockAsync(ICommandClient acquirer, ICommandClient releaser, int number, string key, string value, Random random)
     {
         var isFenced = random.Next(2) == 0;
         var lifetime = Lifetime.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);

@@ -23,17 +23,23 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     private long _done;
     private long _unknown;
 
+    /// <summary>Starts clients that each connect to all of these servers.</summary>
+    public RegisterWorkload(IReadOnlyList<ClientEndpoint> servers, string name, int clients, int seed)
+        : this(KvClient.ForEach(servers), name, clients, seed)
+    {
+    }
+
     /// <summary>Starts the clients.</summary>
-    /// <param name="servers">The servers that clients may use.</param>
+    /// <param name="connect">Creates the connections of each client.</param>
     /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
     /// <param name="clients">The number of concurrent clients.</param>
     /// <param name="seed">Determines each client's commands and servers.</param>
-    public RegisterWorkload(IReadOnlyList<ClientEndpoint> servers, string name, int clients, int seed)
+    public RegisterWorkload(ClientFactory connect, string name, int clients, int seed)
     {
         _name = name;
         for (var slot = 0; slot < _keys.Length; slot++)
             _keys[slot] = NewKey(slot);
-        _clients = new ClientGroup(servers, clients, seed, RunClientAsync);
+        _clients = new ClientGroup(connect, clients, seed, RunClientAsync);
     }
 
     public long Done => Interlocked.Read(ref _done);
@@ -52,7 +58,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
-    private async Task RunClientAsync(List<KvClient> connections, int number, Random random, CancellationToken stop)
+    private async Task RunClientAsync(List<ICommandClient> connections, int number, Random random, CancellationToken stop)
     {
         var preferred = number % connections.Count;
         for (var sequence = 0; !stop.IsCancellationRequested; sequence++)
@@ -78,7 +84,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
             Interlocked.Increment(ref _unknown);
     }
 
-    private async Task<Outcome> WriteUniqueKeyAsync(KvClient connection, int number, int sequence)
+    private async Task<Outcome> WriteUniqueKeyAsync(ICommandClient connection, int number, int sequence)
     {
         var key = $"{_name}-own-{number}-{sequence}";
         var value = $"{sequence}";
@@ -88,7 +94,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
         return outcome;
     }
 
-    private async Task<Outcome> RunContestedOperationAsync(KvClient connection, int number, int sequence, Random random)
+    private async Task<Outcome> RunContestedOperationAsync(ICommandClient connection, int number, int sequence, Random random)
     {
         var slot = random.Next(_keys.Length);
         var key = CurrentKey(slot);

@@ -54,7 +54,7 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         {
             var name = $"round{_rounds++}";
             await using var workload = new RegisterWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
-            await using var locks = new LockWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
+            await using var locks = new LockWorkload(KvClient.ForEach(cluster.Endpoints()), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);
             var roundStart = Stopwatch.GetTimestamp();
             try
