@@ -63,6 +63,7 @@ internal sealed class GatewayContext
         Monitors = new Monitors(this);
         Publications = new Publications(keyValue);
         CrossShardMessages = new CrossShardMessages(this);
+        ShardChannels = new ShardChannelMonitor(this);
         Log = new RecentLog(view);
         Scripts = new ScriptEncoder(this);
         AbsentKeys = new AbsentKeyMonitor(view);
@@ -115,6 +116,8 @@ internal sealed class GatewayContext
     public Publications Publications { get; }
 
     public CrossShardMessages CrossShardMessages { get; }
+
+    public ShardChannelMonitor ShardChannels { get; }
 
     /// <summary>
     /// The connected clients by ID. Any thread may read it; only the gateway actor adds and removes entries.

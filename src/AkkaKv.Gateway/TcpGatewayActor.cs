@@ -120,6 +120,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _leader = _gateway.View.Status.Leader;
         _gateway.View.Changes.Add(_gateway.BlockedClients);
         _gateway.View.Changes.Add(_gateway.AbsentKeys);
+        _gateway.View.Changes.Add(_gateway.ShardChannels);
         Timers.StartPeriodicTimer(nameof(SweepTick), SweepTick.Instance, SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
         if (_gateway.Sentinel is { Endpoint: var sentinelEndpoint })
@@ -131,6 +132,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         _gateway.View.Changes.Remove(_gateway.BlockedClients);
         _gateway.View.Changes.Remove(_gateway.AbsentKeys);
+        _gateway.View.Changes.Remove(_gateway.ShardChannels);
         foreach (var relay in _relays)
             _gateway.View.Changes.Remove(relay);
         _gateway.View.Changes.Subscribers = null;
@@ -148,7 +150,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _relays = [_gateway.Notifier, _gateway.TrackedKeys];
         foreach (var relay in _relays)
             _gateway.View.Changes.Add(relay);
-        _gateway.View.Changes.Subscribers = new ScriptMessages(_gateway.Channels, publisher);
+        _gateway.View.Changes.Subscribers = new ScriptMessages(_gateway.Channels, _gateway.CrossShardMessages, publisher);
     }
 
     /// <summary>Opens a listening socket, and returns the endpoint that it is bound to.</summary>
@@ -323,6 +325,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.Statistics.Clients = summary;
         _gateway.Statistics.TakeSample(now);
         _gateway.ExpireBackup(now);
+        _gateway.ShardChannels.Check();
         if (_users != _gateway.Users)
         {
             _users = _gateway.Users;

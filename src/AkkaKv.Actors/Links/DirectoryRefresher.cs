@@ -14,6 +14,9 @@ internal sealed class DirectoryRefresher(IReplicaView view, ShardLinks links)
     /// <summary>The minimum interval between refreshes, because a refused server reconnects.</summary>
     private const long IntervalMilliseconds = 1000;
 
+    /// <summary>The most shards that one refresh asks.</summary>
+    private const int SourcesMax = 3;
+
     private Task _running = Task.CompletedTask;
     private long _nextAt;
 
@@ -31,7 +34,7 @@ internal sealed class DirectoryRefresher(IReplicaView view, ShardLinks links)
         var known = own.Directory.Shards.ElementAtOrDefault(shard);
 
         // Shard 0 lists a new shard first. Any other shard is the first to know its own servers.
-        foreach (var source in own.Directory.Members.Where(id => id != own.Id).OrderBy(id => id != shard).Take(3))
+        foreach (var source in own.Directory.Members.Where(id => id != own.Id).OrderBy(id => id != shard).Take(SourcesMax))
         {
             var directory = await links.ReadDirectoryAsync(source).ConfigureAwait(false);
             if (directory?.Shards.ElementAtOrDefault(shard) is not { } listing) continue;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Actors;
@@ -45,6 +44,7 @@ internal sealed class LinkConnector(PeerCertificate? certificate, CancellationTo
         catch (Exception failure)
         {
             ((IDisposable?)stream ?? socket)?.Dispose();
+            if (failure is LinkRefusedException) throw;
             throw new IOException(Explain(failure), failure);
         }
 
@@ -60,8 +60,7 @@ internal sealed class LinkConnector(PeerCertificate? certificate, CancellationTo
         var reply = new byte[1];
         await stream.WriteAsync(hello.Encode(), cancellation).ConfigureAwait(false);
         await stream.ReadExactlyAsync(reply, cancellation).ConfigureAwait(false);
-        if ((LinkVerdict)reply[0] is not LinkVerdict.Accepted and var verdict)
-            throw new AuthenticationException($"refuses the link, because {LinkAdmission.Explain(verdict)}");
+        if ((LinkVerdict)reply[0] is not LinkVerdict.Accepted and var verdict) throw new LinkRefusedException(verdict);
     }
 
     private static string Explain(Exception failure) => failure switch

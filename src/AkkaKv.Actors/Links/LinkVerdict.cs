@@ -33,9 +33,14 @@ internal static class LinkAdmission
             ? LinkVerdict.Accepted
             : LinkVerdict.UnlistedHost;
     }
+}
 
-    /// <summary>Explains a refusal to the operator of the sending server.</summary>
-    public static string Explain(LinkVerdict verdict) => verdict switch
+/// <summary>A server has refused a link. The message explains that to the operator of the sending server.</summary>
+internal sealed class LinkRefusedException(LinkVerdict verdict) : IOException($"refuses the link, because {Explain(verdict)}")
+{
+    public LinkVerdict Verdict { get; } = verdict;
+
+    private static string Explain(LinkVerdict verdict) => verdict switch
     {
         LinkVerdict.OtherVersion => "it uses another version of the link protocol",
         LinkVerdict.NotAShard => "it is still loading its data, or is not a shard",

@@ -19,12 +19,16 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
     private readonly Dictionary<(string Host, int Port), Peer> _peers = [];
     private bool _isUnreachable;
 
+    /// <summary>True once the other shard knows that this one has been removed. That is final, so it is not contacted again.</summary>
+    private volatile bool _isShutOut;
+
     /// <summary>Returns the payload of the reply; null if no server has executed the request, or if that is unknown.</summary>
     /// <param name="isRepeatable">True if the request may be sent to another server although the first may have executed it.</param>
     public async Task<ReadOnlyMemory<byte>?> SendAsync(LinkFrame request, bool isRepeatable)
     {
         var deadline = EventLoop.Clock + (long)requestTimeout.TotalMilliseconds;
-        while (view.State.Shard is { } own && own.Directory.Shards.ElementAtOrDefault(shard) is { IsRemoved: false } listing)
+        while (!_isShutOut && view.State.Shard is { } own
+            && own.Directory.Shards.ElementAtOrDefault(shard) is { IsRemoved: false } listing)
         {
             var (hello, problems, hasReplied) = (new LinkHello(own.Directory.Deployment, own.Id, shard), new List<string>(), false);
             foreach (var peer in Rank(listing))
@@ -95,6 +99,7 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
         catch (IOException failure)
         {
             lock (_lock) peer.FailedAt = EventLoop.Clock;
+            if (failure is LinkRefusedException { Verdict: LinkVerdict.RemovedSender }) _isShutOut = true;
             return (new LinkFrame(link is null ? LinkFrameKind.Unavailable : LinkFrameKind.Uncertain), failure.Message);
         }
     }

@@ -14,6 +14,7 @@ namespace AkkaKv.Actors;
 /// </code>
 /// The connecting server sends its greeting, waits for the peer's, and then sends frames. Single-frame messages may appear between the
 /// frames of a split message. Two split messages interleave only if exactly one is a gateway broadcast, whose content is opaque here.
+/// A server of another shard sends a <see cref="LinkHello"/> instead of a greeting.
 /// </summary>
 internal static class StreamFormat
 {

@@ -11,7 +11,7 @@ internal interface IScriptSubscribers
     /// </summary>
     bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel);
 
-    /// <summary>Delivers, in order, the messages that the scripts of an applied entry published to subscribed channels.</summary>
+    /// <summary>Delivers, in order, the messages that the scripts of an applied entry published, if subscribed or forwarded.</summary>
     void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages);
 }
 
@@ -19,4 +19,5 @@ internal interface IScriptSubscribers
 /// <param name="IsSharded">True for a shard channel.</param>
 /// <param name="Channel">The channel, which must not be modified.</param>
 /// <param name="Content">The payload, which must not be modified.</param>
-internal readonly record struct ScriptMessage(bool IsSharded, byte[] Channel, byte[] Content);
+/// <param name="IsForwarded">True at the one server that sends the message to the other shards: the origin of the script.</param>
+internal readonly record struct ScriptMessage(bool IsSharded, byte[] Channel, byte[] Content, bool IsForwarded);

@@ -57,6 +57,12 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
         ? Outgoing is { Phase: MovePhase.Frozen } outgoing && outgoing.Slots.Contains(slot) ? SlotAccess.Paused : SlotAccess.Served
         : Incoming is { IsSealed: true } incoming && incoming.Slots.Contains(slot) ? SlotAccess.Paused : SlotAccess.Elsewhere;
 
+    /// <summary>
+    /// Returns true if a server redirects a client without checking again. That excludes an incoming slot: its source may have released it
+    /// before this server has applied the seal, and a redirect would then go in a circle.
+    /// </summary>
+    public bool Redirects(int slot) => AccessTo(slot) == SlotAccess.Elsewhere && Incoming?.Slots.Contains(slot) != true;
+
     public bool IsLeftover(ReadOnlySpan<byte> key) => !Leftover.IsEmpty && Leftover.Contains(HashSlot.Of(key));
 
     /// <summary>Returns the error that redirects a client to the shard of a slot.</summary>

@@ -48,7 +48,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         while (!payload.IsEmpty)
         {
             Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
-            if (_databases.Notifier.HasListeners) _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
+            if (_databases.Notifier.HasListeners || context.Shard is not null)
+                _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var before = WorkDone;
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);

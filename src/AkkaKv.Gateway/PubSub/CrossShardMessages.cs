@@ -19,13 +19,10 @@ internal sealed class CrossShardMessages
         _outgoing = new Publications(batch => ThreadPool.QueueUserWorkItem(Send, batch, preferLocal: false));
     }
 
-    /// <summary>True if this server's shard is one of several.</summary>
-    public bool HasOtherShards => _gateway.View.State.Shard is { Directory.Shards.Length: > 1 };
-
     /// <summary>Queues a message for the other shards, or drops it if the queue is full.</summary>
     public void Forward(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
-        if (HasOtherShards) _outgoing.TryAdd(PublicationKind.Message, channel, content);
+        if (_gateway.View.State.Shard is { Directory.Shards.Length: > 1 }) _outgoing.TryAdd(PublicationKind.Message, channel, content);
     }
 
     /// <summary>Delivers a batch from another shard. Other kinds of publications concern one shard only, and are ignored.</summary>

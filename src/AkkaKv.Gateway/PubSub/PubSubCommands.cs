@@ -75,6 +75,8 @@ internal static class PubSubCommands
         {
             subscriptions.Add(kind, arguments[i]);
             Confirm(context, kind, command, arguments[i]);
+            if (kind == ChannelKind.Shard)
+                context.Gateway.ShardChannels.OnSubscribed(context.Client, arguments[i]);
         }
     }
 

@@ -8,8 +8,9 @@ namespace AkkaKv.Gateway.PubSub;
 /// Like those, they are dropped when the backlog is full.
 /// </summary>
 /// <param name="channels">The subscriptions of this server's clients.</param>
+/// <param name="otherShards">Receives the messages of the scripts that this server's clients have sent.</param>
 /// <param name="publisher">A <see cref="PublicationActor"/>.</param>
-internal sealed class ScriptMessages(Channels channels, IActorRef publisher) : IScriptSubscribers
+internal sealed class ScriptMessages(Channels channels, CrossShardMessages otherShards, IActorRef publisher) : IScriptSubscribers
 {
     private readonly Publications _publications = new(publisher);
 
@@ -23,6 +24,8 @@ internal sealed class ScriptMessages(Channels channels, IActorRef publisher) : I
         {
             var kind = message.IsSharded ? PublicationKind.ShardMessage : PublicationKind.Message;
             _publications.TryAdd(kind, message.Channel, message.Content);
+            if (message.IsForwarded)
+                otherShards.Forward(message.Channel, message.Content);
         }
     }
 }

@@ -4,7 +4,7 @@ using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>The kinds of subscriptions. Shard channels come from Redis Cluster; here they are channels in a separate namespace.</summary>
+/// <summary>The kinds of subscriptions. Shard channels have their own namespace, and in cluster mode a hash slot.</summary>
 internal enum ChannelKind : byte
 {
     Channel = 0,
@@ -21,6 +21,14 @@ internal sealed class Subscriptions(Channels channels, ClientState client)
     private readonly Dictionary<byte[], SubscriberSet<ClientState>>[] _subscriberSets =
         [New(), New(), New()];
     private long _bytes;
+    private volatile bool _hasLostSlots;
+
+    /// <summary>True if the slot of a shard channel may have left this shard. Any thread may set it.</summary>
+    public bool HasLostSlots
+    {
+        get => _hasLostSlots;
+        set => _hasLostSlots = value;
+    }
 
     /// <summary>The bytes that the subscriptions hold.</summary>
     public long Bytes => Volatile.Read(ref _bytes);

@@ -148,6 +148,8 @@ internal sealed class CommandProcessor : IDisposable
     {
         if (Client.Messages is not { } messages)
             return false;
+        if (Client.Subscriptions is { HasLostSlots: true } subscriptions)
+            _gateway.ShardChannels.Unsubscribe(Client, subscriptions);
         Pushes.Write(messages, Replies, OutputBytesMax);
         return messages.Count > 0;
     }

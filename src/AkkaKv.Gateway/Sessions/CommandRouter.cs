@@ -29,10 +29,7 @@ internal static class CommandRouter
                 return CrossSlotError;
         }
 
-        // The source may have released an incoming slot before this server has applied that. A redirect would then go in a circle.
-        return slot is { } own && shard?.AccessTo(own) == SlotAccess.Elsewhere && shard.Incoming?.Slots.Contains(own) != true
-            ? shard.MovedError(own)
-            : SlotCheck.FindForbidden(command, arguments);
+        return slot is { } own && shard?.Redirects(own) == true ? shard.MovedError(own) : SlotCheck.FindForbidden(command, arguments);
     }
 
     /// <summary>Returns the route of a request that has passed <see cref="CommandValidator"/>.</summary>

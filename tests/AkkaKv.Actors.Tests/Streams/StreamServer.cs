@@ -25,7 +25,8 @@ internal sealed class StreamServer : IDisposable
     /// <param name="slot">The index of its own endpoint, at which it starts listening.</param>
     /// <param name="endpoints">See <see cref="CreateEndpoints"/>.</param>
     /// <param name="certificate">The certificate for mutual TLS, or null.</param>
-    public StreamServer(int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null)
+    /// <param name="links">Takes over the connections from other shards, or null.</param>
+    public StreamServer(int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null, IncomingLinks? links = null)
     {
         Id = new ReplicaId((byte)slot);
         _loop = new StreamLoop(this);
@@ -35,7 +36,8 @@ internal sealed class StreamServer : IDisposable
         Incoming = new IncomingStreams(
             _loop, Id, LoopbackPeers.Of(endpoints.Length, streamPort: to => endpoints[to].Port),
             (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
-            certificate, Log);
+            certificate, Log)
+        { Links = links };
         Do(Incoming.Listen);
     }
 

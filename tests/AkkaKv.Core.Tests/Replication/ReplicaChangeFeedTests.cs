@@ -1,3 +1,8 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
+using AkkaKv.TestSupport;
+
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>Tests the change feed of replicas. Every server publishes what it applies, but only the origin knows the client.</summary>
@@ -72,17 +77,41 @@ public sealed class ReplicaChangeFeedTests
         }
     }
 
+    [Fact]
+    public void Only_the_origin_of_a_script_forwards_its_messages_to_other_shards()
+    {
+        const string Script = "redis.call('spublish', 'c', 'within') return redis.call('publish', 'c', ARGV[1])";
+        var cluster = TestCluster.Running();
+        var subscribers = cluster.Servers.Select(server => new ScriptSubscriber(server.Changes) { IsSubscribed = false }).ToArray();
+        var create = ShardOperation.Request<ShardCreate>(ShardEncoder.Encode(TestShards.Listing(0)));
+
+        Submit(writer => writer.Add("EVAL", Script, "0", "outside a deployment"));
+        Submit(writer => writer.Write(OperationTable.Get<ShardCreate>(), create.Arguments, Limits.ValueBytesMax));
+        Submit(writer => writer.Add("EVAL", Script, "0", "in a shard"));
+
+        Assert.Equal([[], ["forwarded in a shard"], []], subscribers.Select(static subscriber => subscriber.Received));
+
+        void Submit(Action<OperationWriter> write)
+        {
+            cluster.Submit(1, write);
+            cluster.Run(1_000);
+        }
+    }
+
     private sealed class ScriptSubscriber : IScriptSubscribers
     {
         public ScriptSubscriber(ChangeFeed feed) => feed.Subscribers = this;
 
         public List<string> Received { get; } = [];
 
-        public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => true;
+        public bool IsSubscribed { get; init; } = true;
+
+        public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => IsSubscribed;
 
         public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
         {
-            foreach (var message in messages) Received.Add(System.Text.Encoding.UTF8.GetString(message.Content));
+            foreach (var message in messages)
+                Received.Add((message.IsForwarded ? "forwarded " : "") + System.Text.Encoding.UTF8.GetString(message.Content));
         }
     }
 

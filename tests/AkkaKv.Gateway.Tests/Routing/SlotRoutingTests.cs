@@ -177,6 +177,38 @@ public sealed class SlotRoutingTests : IDisposable
         Assert.Equal(["1", "[{a}list, job]", "nil"], new[] { getting, popping, reading }.Select(static client => client.Read().ToString()));
     }
 
+    [Fact]
+    public void Shard_subscribers_of_a_released_slot_are_unsubscribed_after_their_messages()
+    {
+        var (subscriber, publisher) = (_fixture.Connect(), _fixture.Connect());
+        Send(subscriber, "SSUBSCRIBE {a}news", "SSUBSCRIBE b", "SUBSCRIBE {a}news");
+        Freeze();
+        Send(publisher, "SPUBLISH {a}news last");
+
+        Submit<ShardRelease>(_move);
+
+        Assert.Equal(("[smessage, {a}news, last]", "[sunsubscribe, {a}news, 1]"), ($"{subscriber.Read()}", $"{subscriber.Read()}"));
+        Assert.Equal("[b]", publisher.Do("PUBSUB", "SHARDCHANNELS"));
+        Send(publisher, "PUBLISH {a}news stays");
+        Assert.Equal("[message, {a}news, stays]", $"{subscriber.Read()}");
+    }
+
+    [Fact]
+    public void Shard_subscribers_of_an_incoming_slot_are_unsubscribed_if_its_move_is_cancelled()
+    {
+        Freeze();
+        Submit<ShardRelease>(_move);
+        Submit<ShardFinish>(_move);
+        Submit<ShardPurge>(0);
+        Submit<ShardImport>(1, 1, Slot);
+        var subscriber = _fixture.Connect();
+        Send(subscriber, "SSUBSCRIBE {a}news");
+
+        Submit<ShardCancel>(1, 1);
+
+        Assert.Equal(("[sunsubscribe, {a}news, 0]", "OK"), ($"{subscriber.Read()}", subscriber.Do("SET", "b", "1")));
+    }
+
     private static void Send(RawClient client, params string[] commands) =>
         Assert.All(commands, command => Assert.False(client.Request(command.Split(' ')).IsError));
 

@@ -53,6 +53,31 @@ public sealed class DeploymentTests
             $"{await deployment.CallAsync(1, 0, new OwnedRequest(name, [.. arguments.Select(Encoding.ASCII.GetBytes)]))}";
     }
 
+    [Fact]
+    public async Task Published_messages_reach_the_subscribers_of_every_shard_once_and_in_order()
+    {
+        const int Messages = 500;
+        await using var deployment = new EmbeddedDeployment();
+        await deployment.StartAsync(3);
+        using RespConnection publisher = new(deployment[0]), first = new(deployment[1]), second = new(deployment[2]);
+        await first.SendAsync("SUBSCRIBE news");
+        await second.SendAsync("PSUBSCRIBE n*");
+        Assert.Equal(("[subscribe, news, 1]", "[psubscribe, n*, 1]"), (await first.ReadAsync(), await second.ReadAsync()));
+
+        await publisher.SendAsync([.. Enumerable.Range(0, Messages).Select(static number => $"PUBLISH news {number}")]);
+        for (var number = 0; number < Messages; number++)
+            await ExpectAsync($"{number}");
+        await publisher.SendAsync("SPUBLISH news within", "MULTI", "SET k v", "PUBLISH news queued", "EXEC");
+        await ExpectAsync("queued");
+        await publisher.SendAsync("EVAL \"return redis.call('publish', 'news', 'scripted')\" 0");
+        await ExpectAsync("scripted");
+        await deployment[2].ExecuteAsync("PUBLISH", ["news", "last"]);
+        await ExpectAsync("last");
+
+        async Task ExpectAsync(string content) => Assert.Equal(
+            ($"[message, news, {content}]", $"[pmessage, n*, news, {content}]"), (await first.ReadAsync(), await second.ReadAsync()));
+    }
+
     /// <summary>The values of each move fill several chunks.</summary>
     private static byte[] ValueOf(int key) => Encoding.ASCII.GetBytes($"{key}".PadRight(1024, '.'));
 

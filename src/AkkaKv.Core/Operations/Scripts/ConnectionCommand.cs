@@ -89,7 +89,7 @@ internal sealed class ConnectionCommand : CommandSpec
     private static void Publish(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         var isSharded = arguments.Is(0, "SPUBLISH"u8);
-        context.Apply!.Databases.Notifier.Publish(isSharded, arguments[1], arguments[2]);
+        context.Apply!.Databases.Notifier.Publish(isSharded, arguments[1], arguments[2], isInDeployment: context.Apply.Shard is not null);
         reply.Integer(context.Subscribers?.Of(arguments[1], isSharded) ?? 0);
     }
 }

@@ -27,7 +27,10 @@ internal sealed class ChangeNotifier
     /// <summary>True if any listener was active when the current entry began.</summary>
     public bool HasListeners { get; private set; }
 
-    /// <summary>The reply sink of the request that is being executed, if it came from a client of this server.</summary>
+    /// <summary>
+    /// The reply sink of the request that is being executed, if it came from a client of this server. It is set only in a shard, and
+    /// while there are listeners.
+    /// </summary>
     public IClientReplySink? Origin { get; set; }
 
     /// <summary>The current end of the collected notifications, for <see cref="RollBack"/>.</summary>
@@ -59,11 +62,13 @@ internal sealed class ChangeNotifier
         }
     }
 
-    /// <summary>Records a message that a script publishes, if the channel has subscribers on this server.</summary>
-    public void Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
+    /// <summary>Records a script's message, if this server has subscribers to its channel or forwards it.</summary>
+    /// <param name="isInDeployment">True if the store is a shard.</param>
+    public void Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, bool isInDeployment)
     {
-        if (Feed?.Subscribers?.HasSubscribers(isSharded, channel) == true)
-            _messages.Add(new ScriptMessage(isSharded, channel.ToArray(), content.ToArray()));
+        var isForwarded = isInDeployment && !isSharded && Origin is not null;
+        if (Feed?.Subscribers is { } subscribers && (isForwarded || subscribers.HasSubscribers(isSharded, channel)))
+            _messages.Add(new ScriptMessage(isSharded, channel.ToArray(), content.ToArray(), isForwarded));
     }
 
     /// <summary>Discards the notifications that were collected since a position.</summary>
