@@ -16,6 +16,7 @@ using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
@@ -66,6 +67,7 @@ internal sealed class GatewayContext
         ShardChannels = new ShardChannelMonitor(this);
         Log = new RecentLog(view);
         Scripts = new ScriptEncoder(this);
+        Definitions = new DefinitionForwarder(this);
         AbsentKeys = new AbsentKeyMonitor(view);
     }
 
@@ -131,6 +133,8 @@ internal sealed class GatewayContext
     public UndeclaredKeyScripts WideScripts { get; } = new();
 
     public ScriptEncoder Scripts { get; }
+
+    public DefinitionForwarder Definitions { get; }
 
     /// <summary>The watched keys that were absent at WATCH.</summary>
     public AbsentKeyMonitor AbsentKeys { get; }

@@ -139,6 +139,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         StopAccepting();
         AbortAll();
         _inProcess.AbortAll();
+        _gateway.Definitions.Dispose();
         _loops?.Stop();
     }
 

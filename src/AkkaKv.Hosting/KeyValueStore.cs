@@ -42,7 +42,6 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Action<Exception>? _onFatal;
-    private readonly UserList _initialUsers;
     private readonly StartupGate _startup;
     private readonly LocalClient _client;
     private readonly GatewayClient _commands;
@@ -78,7 +77,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         _meter = new StoreMeter(this);
         Members = new StoreMembers(new LocalMemberChannel(this));
         _onFatal = onFatal;
-        _initialUsers = InitialUsers.Read(options);
+        ConfiguredUsers = InitialUsers.Read(options);
     }
 
     public KeyValueStoreOptions Options { get; }
@@ -100,6 +99,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     internal ClusterPortGuard PortGuard { get; }
 
+    /// <summary>The users of <c>requirepass</c> or <c>users-file</c>.</summary>
+    internal UserList ConfiguredUsers { get; }
+
     /// <inheritdoc cref="ReplicaOptions.BetweenEntries"/>
     internal Action<KeyValueState>? BetweenEntries { get; set; }
 
@@ -110,7 +112,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     internal PeerCertificate? PeerCertificate { get; }
 
     /// <summary>The ACL users: the replicated ones, or the configured ones until a command has changed a user.</summary>
-    public UserList Users => View.State.Users ?? _initialUsers;
+    public UserList Users => View.State.Users ?? ConfiguredUsers;
 
     /// <summary>The gateway's client statistics.</summary>
     public GatewayFigures Gateway { get; } = new();

@@ -49,6 +49,7 @@ internal sealed class ShardDecoder(byte[] bytes)
                 ? new(Number(), Int(last), Slots(), (MovePhase)Int((int)MovePhase.Aborted)) { ReleasedAt = Number(), Generation = Number() }
                 : null,
             Incoming = Flag() ? new(Int(last), Number(), Slots(), Flag()) : null,
+            Definitions = new(Number(), Number()) { Offered = Number(), LocalLoads = Number() },
         };
     }
 

@@ -31,7 +31,8 @@ internal sealed class ShardEncoder
 
         Flag(state.Incoming is not null);
         if (state.Incoming is { } import) Number(import.Source).Number(import.Number).Slots(import.Slots).Flag(import.IsSealed);
-        return this;
+        var definitions = state.Definitions;
+        return Number(definitions.Version).Number(definitions.FlushedAt).Number(definitions.Offered).Number(definitions.LocalLoads);
     }
 
     private ShardEncoder Directory(ShardDirectory directory) =>

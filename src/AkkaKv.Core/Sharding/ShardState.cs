@@ -37,6 +37,12 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// <summary>Why the last outgoing move was aborted; empty if it was not.</summary>
     public string Problem { get; init; } = "";
 
+    /// <summary>The version of the users, functions and scripts.</summary>
+    public DefinitionState Definitions { get; init; } = Id == 0 ? DefinitionState.Initial : default;
+
+    /// <summary>False until a new shard has received the users, functions and scripts of its deployment.</summary>
+    public bool HasDefinitions => Definitions.Version > 0;
+
     public ShardListing Listing => Directory.Shards[Id];
 
     public SlotSet Owned => Directory.Slots.SlotsOf(Id);

@@ -15,6 +15,9 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     private long _unauthenticatedSince = connectedAt;
     private bool _isPermanent;
 
+    /// <summary>False if <see cref="User"/> was looked up before the store had the users of a deployment. It is set first.</summary>
+    private bool _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
+
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; } = gateway.ImplicitUser;
 
@@ -50,13 +53,23 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
             _users = null;
     }
 
-    /// <summary>Looks up the user's current permissions. Returns false if the user has been deleted.</summary>
+    /// <summary>
+    /// Looks up the user's current permissions. Returns false if the user has been deleted, or if the store has joined a deployment in
+    /// which the client's login would have failed.
+    /// </summary>
     public bool TryRefresh()
     {
+        var wasOfDeployment = _isOfDeployment;
+        _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
         _users = gateway.Users;
         if (_isPermanent || User is not { } user)
             return true;
         User = _users.Find(user.Name);
+        if (!wasOfDeployment && gateway.View.State.Shard is { Id: > 0 } && User is { } current && !AcceptsLoginsOf(current, user))
+            User = null;
         return User is not null;
     }
+
+    private static bool AcceptsLoginsOf(User user, User old) =>
+        user.IsOpen || (user.IsEnabled && !old.NeedsNoPassword && old.Passwords.All(user.Passwords.Contains));
 }

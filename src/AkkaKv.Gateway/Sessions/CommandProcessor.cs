@@ -1,10 +1,12 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -39,6 +41,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly WriteExecutor _writes;
     private readonly InvalidationBarrier _invalidations;
     private readonly SlotWait _slotWait = new();
+    private ForwardedChange? _forwarded;
     private Continuation _next;
 
     /// <summary>The route of the command that runs on the thread pool.</summary>
@@ -75,6 +78,7 @@ internal sealed class CommandProcessor : IDisposable
         AfterUserSync,
         AfterPermit,
         AfterSlowRead,
+        AfterForwarding,
 
         // On the thread pool:
         RunCommand,
@@ -213,6 +217,8 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterUserSync:
                 return RefreshUser();
+            case Continuation.AfterForwarding:
+                return _forwarded!.TryWriteReply() ? Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded);
             default:
                 _recorder.RestartClock(); // The wait for a permit is not part of the command's latency.
                 return ProcessorStep.Continue;
@@ -360,6 +366,8 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(_writes.Queue(command, arguments, Requests.Bytes, isSlow: route.Rung != Rung.Inline));
             case RouteKind.NotQueueable:
                 return Follow(_writes.AbortTransaction("ERR Command not allowed inside a transaction"));
+            case RouteKind.Forwarded when Client.IsInTransaction:
+                return Follow(_writes.AbortTransaction(DefinitionForwarder.InTransactionError));
             case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker) is { } refusal:
                 return Follow(_writes.AddReply(refusal));
             case RouteKind.Exec when route.Rung == Rung.Log:
@@ -377,6 +385,8 @@ internal sealed class CommandProcessor : IDisposable
         _context.BeginReply();
         if (route.Kind == RouteKind.Blocking)
             return Block((Operation)command, arguments);
+        if (route.Kind == RouteKind.Forwarded)
+            return Forward((Operation)command, arguments);
         if (Client.ActiveTracker is { } tracker && command is Operation read)
             _gateway.TrackedKeys!.Track(tracker, read, arguments);
         if (route.Kind == RouteKind.LocalAfterWait && _context.Condition.Check(_context, (LocalCommand)command, arguments) is { } until
@@ -417,6 +427,8 @@ internal sealed class CommandProcessor : IDisposable
             flags |= RoutingFlags.Blocked;
         if (command is LocalCommand { IsSlow: { } isSlow } && isSlow(_context, arguments))
             flags |= RoutingFlags.Slow;
+        if (DefinitionChanges.IsChange(command, arguments) && _gateway.View.State.Shard is not null)
+            flags |= RoutingFlags.ChangesDeployment;
         return flags;
     }
 
@@ -462,6 +474,18 @@ internal sealed class CommandProcessor : IDisposable
                 Replies.NullArray();
                 return Complete();
         }
+    }
+
+    private ProcessorStep Forward(Operation operation, RequestArguments arguments)
+    {
+        if ((_forwarded ??= new ForwardedChange(_context)).Validate(operation, arguments) is { } error)
+            return Fail(error);
+
+        // Shard 0 trusts this server's permission check, which must not rest on the users that a new shard had before it joined.
+        if (!Client.Authentication.IsCurrent)
+            return RefreshUser();
+        _forwarded.Start(operation, arguments);
+        return Suspend(Continuation.AfterForwarding);
     }
 
     private ProcessorStep Reroute(RoutingFlags progress)

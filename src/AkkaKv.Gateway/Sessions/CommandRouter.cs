@@ -38,6 +38,14 @@ internal static class CommandRouter
         var isSlow = arguments.Count > ReadSet.InlineKeysMax || command.Is(CommandFlags.Slow)
             || client.HasAny(RoutingFlags.Slow | RoutingFlags.Escalated);
         var rung = isSlow ? Rung.ThreadPool : Rung.Inline;
+
+        // Applications load scripts on the fly, so SCRIPT LOAD also works in the client's shard alone.
+        if (client.HasAny(RoutingFlags.ChangesDeployment)
+            && !(command is ScriptLoad && client.HasAny(RoutingFlags.InTransaction | RoutingFlags.Forwarded)))
+        {
+            return new(RouteKind.Forwarded);
+        }
+
         if (client.HasAny(RoutingFlags.InTransaction))
         {
             // A transaction reads the live state, which is unlikely to stay unchanged for as long as a large one takes.

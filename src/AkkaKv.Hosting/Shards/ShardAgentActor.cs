@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Actors;
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -20,13 +21,14 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
     private readonly IActorRef _replica;
     private readonly IShardLinks _links;
     private readonly Func<ShardListing?> _listing;
+    private readonly UserList _users;
     private readonly MoveLog _moves = new(Logging.GetLogger(Context.System, typeof(KeyValueStore)));
     private ShardAgent? _agent;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
-    public ShardAgentActor(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing)
+    public ShardAgentActor(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users)
     {
-        (_view, _replica, _links, _listing) = (view, replica, links, listing);
+        (_view, _replica, _links, _listing, _users) = (view, replica, links, listing, users);
         Receive<Wake>(_ => Step());
         Receive<CallEnded>(ended =>
         {
@@ -50,8 +52,9 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="listing">Returns <see cref="AgentInputs.Listing"/>.</param>
-    public static Props Props(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing) =>
-        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing));
+    /// <param name="users">See <see cref="AgentInputs.ConfiguredUsers"/>.</param>
+    public static Props Props(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users) =>
+        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing, users));
 
     /// <inheritdoc/>
     protected override void PostStop() => _agent?.Dispose();
@@ -73,7 +76,8 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
 
         _agent ??= new ShardAgent(MoveLimits.Default);
         _moves.Observe(shard, _clock.Now);
-        var wake = _agent.Step(new AgentInputs(state, _listing(), _clock.Now, _view.UnixMicroseconds / 1000), _effects);
+        var inputs = new AgentInputs(state, _listing(), _clock.Now, _view.UnixMicroseconds / 1000) { ConfiguredUsers = _users };
+        var wake = _agent.Step(inputs, _effects);
         _effects.ForEach(Start);
         _effects.Clear();
 

@@ -36,7 +36,7 @@ internal sealed class ShardServices
     public void Start(IActorRef replica)
     {
         _handler.Replica = replica;
-        var props = ShardAgentActor.Props(_store.View, replica, Links, () => _store.Gateway.Gateway?.OwnListing);
+        var props = ShardAgentActor.Props(_store.View, replica, Links, () => _store.Gateway.Gateway?.OwnListing, _store.ConfiguredUsers);
         _agent = _system.ActorOf(props, "akkakv-shard-agent");
     }
 

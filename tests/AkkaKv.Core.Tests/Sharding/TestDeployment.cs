@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
@@ -21,17 +22,7 @@ internal sealed class TestDeployment : IDisposable
     public TestDeployment(int shards, MoveLimits? limits = null)
     {
         _limits = limits ?? MoveLimits.Default;
-        for (var shard = 0; shard < shards; shard++)
-        {
-            _logs.Add(TestLog.AtLevel(FeatureLevel.Current));
-            _agents.Add(new ShardAgent(_limits));
-            var listing = ShardEncoder.Encode(TestShards.Listing(shard));
-            Do<ShardCreate>(0, listing);
-            if (shard == 0) continue;
-            Do<ShardAdd>(0, listing);
-            Assert.Equal("OK", Do<ShardJoin>(shard, shard, ShardEncoder.Encode(Shard(0).Directory)));
-        }
-
+        while (_logs.Count < shards) Add(TestLog.AtLevel(FeatureLevel.Current));
         RunUntil(() => _logs.TrueForAll(log => log.State.Shard!.Directory.Assignable.Count() == shards));
     }
 
@@ -40,6 +31,9 @@ internal sealed class TestDeployment : IDisposable
 
     /// <summary>The subcommands of all calls so far.</summary>
     public List<string> Calls { get; } = [];
+
+    /// <summary>The users in the configuration of shard 0.</summary>
+    public UserList? ConfiguredUsers { get; set; }
 
     public TestLog this[int shard] => _logs[shard];
 
@@ -51,6 +45,19 @@ internal sealed class TestDeployment : IDisposable
     public static string NameOf(ShardCall call) => Encoding.ASCII.GetString(call.Request[1].Span);
 
     public ShardState Shard(int shard) => _logs[shard].State.Shard!;
+
+    /// <summary>Makes a store the next shard.</summary>
+    public void Add(TestLog store)
+    {
+        var shard = _logs.Count;
+        _logs.Add(store);
+        _agents.Add(new ShardAgent(_limits));
+        var listing = ShardEncoder.Encode(TestShards.Listing(shard));
+        Do<ShardCreate>(0, listing);
+        if (shard == 0) return;
+        Do<ShardAdd>(0, listing);
+        Assert.Equal("OK", Do<ShardJoin>(shard, shard, ShardEncoder.Encode(Shard(0).Directory)));
+    }
 
     public string Do<T>(int shard, params object[] arguments)
         where T : ShardOperation => Submit(shard, ShardOperation.Request<T>(arguments));
@@ -105,7 +112,8 @@ internal sealed class TestDeployment : IDisposable
         for (var shard = 0; shard < _logs.Count; shard++)
         {
             var now = new Instant(_milliseconds * 1_000_000);
-            _agents[shard].Step(new AgentInputs(_logs[shard].State, TestShards.Listing(shard), now, _logs[shard].Timestamp), effects);
+            var inputs = new AgentInputs(_logs[shard].State, TestShards.Listing(shard), now, _logs[shard].Timestamp);
+            _agents[shard].Step(inputs with { ConfiguredUsers = shard == 0 ? ConfiguredUsers : null }, effects);
             foreach (var effect in effects) Execute(effect, _logs[shard].State);
             effects.Clear();
         }

@@ -1,5 +1,4 @@
 using System.Text;
-using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
@@ -245,26 +244,6 @@ public sealed class SlotRoutingTests : IDisposable
         Assert.Equal("OK", Submit<ShardSeal>(1, 1, stream.Count, Crc32C.Compute([.. stream]), commands.Length));
     }
 
-    /// <summary>Submits a command as another shard's link does.</summary>
     private string Submit<T>(params object[] arguments)
-        where T : ShardOperation
-    {
-        var (writer, sink) = (new OperationWriter(), new AwaitedReply());
-        writer.Write(OperationTable.Get<T>(), ShardOperation.Request<T>(arguments).Arguments, Limits.ValueBytesMax);
-        _fixture.Context.KeyValue.Tell(new ClientRequest(writer.Take(), 1, sink), ActorRefs.NoSender);
-        Assert.True(sink.Task.Wait(RawClient.Timeout));
-        return sink.Task.Result;
-    }
-
-    private sealed class AwaitedReply : TaskCompletionSource<string>, IClientReplySink
-    {
-        public void OnReply(ClientReply reply)
-        {
-            var results = reply.Results.Span;
-            using var writer = new ReplyWriter();
-            ReplyTranscoder.Copy(ref results, writer);
-            new ReplyReader().Read(writer.Written.Span, out var value, out _);
-            SetResult(value!.ToString());
-        }
-    }
+        where T : ShardOperation => _fixture.Submit<T>(arguments);
 }

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations.Rdb;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
@@ -20,6 +21,7 @@ internal sealed class FunctionLoad() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!x.TryBeginDefinitionChange()) return;
         if (Libraries.TryAdd(ref x, x[x.Count - 1], replaces: x.Count == 4) is { } name) x.Reply.Bulk(name);
     }
 }
@@ -30,7 +32,10 @@ internal sealed class FunctionDelete() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        if (Libraries.Remove(ref x, Encoding.UTF8.GetString(x[2]))) x.Reply.Ok();
+        if (!x.TryBeginDefinitionChange()) return;
+
+        // Cluster clients send the command to every shard, and only the first of them finds the library.
+        if (Libraries.Remove(ref x, Encoding.UTF8.GetString(x[2])) || x.Shard is not null) x.Reply.Ok();
         else x.Reply.Error("ERR Library not found");
     }
 }
@@ -45,6 +50,7 @@ internal sealed class FunctionFlush() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!x.TryBeginDefinitionChange()) return;
         Libraries.Clear(ref x);
         x.Reply.Ok();
     }
@@ -187,6 +193,7 @@ internal sealed class FunctionRestore() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!x.TryBeginDefinitionChange()) return;
         var scope = x.BeginAtomic();
         var isValid = true;
         if (x.Count == 4 && x.Arguments.Is(3, "FLUSH"u8)) Libraries.Clear(ref x);

@@ -22,7 +22,11 @@ internal static class Libraries
     {
         if (x.Scripts.Compiled.Open(ref x, source, isLibrary: true) is not { } compiled) return null;
         var name = compiled.Shebang.Library!;
-        var exists = x.GetScriptTable(All).Find(Encoding.ASCII.GetBytes(name)).IsFound;
+        var existing = x.GetScriptTable(All).Find(Encoding.ASCII.GetBytes(name));
+        var exists = existing.IsFound;
+
+        // Cluster clients send the same library to every shard, and each passes it on to shard 0.
+        if (exists && x.Shard is not null && LibraryRecord.Read(existing.Value).Source.SequenceEqual(source)) return name;
         if (exists && !replaces)
         {
             x.Reply.Error($"ERR Library '{name}' already exists");
@@ -49,6 +53,14 @@ internal static class Libraries
         if (error is null) return name;
         x.Reply.Error(error);
         return null;
+    }
+
+    /// <summary>Adds the <see cref="LibraryRecord"/> of another shard. Neither the library nor its functions may exist.</summary>
+    public static void Add(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> record)
+    {
+        foreach (var function in LibraryRecord.Read(record).Functions)
+            x.SetScriptTable(Functions, x.GetScriptTable(Functions).Put(KeyOf(function.Name), name));
+        x.SetScriptTable(All, x.GetScriptTable(All).Put(name, record));
     }
 
     /// <summary>Removes a library and its functions. Returns false if it does not exist.</summary>

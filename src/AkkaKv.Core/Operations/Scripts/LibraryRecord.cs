@@ -47,6 +47,28 @@ internal readonly ref struct LibraryRecord
         return new LibraryRecord(id, functions, bytes);
     }
 
+    /// <summary>Returns true if bytes from another shard can be read.</summary>
+    public static bool IsValid(ReadOnlySpan<byte> bytes)
+    {
+        var rest = bytes[Math.Min(ScriptId.Length, bytes.Length)..];
+        if (!Varint.TryReadBytes(ref rest, out var functions)) return false;
+        while (!functions.IsEmpty)
+        {
+            if (functions[0] >> FunctionFlags.Names.Length != 0) return false;
+            functions = functions[1..];
+            if (functions is [0, ..] || !TrySkip(ref functions) || !TrySkip(ref functions)) return false;
+        }
+
+        return true;
+
+        static bool TrySkip(ref ReadOnlySpan<byte> rest)
+        {
+            if (!Varint.TryRead(ref rest, out var length) || length > (ulong)rest.Length + 1) return false;
+            rest = rest[Math.Max(0, (int)length - 1)..];
+            return true;
+        }
+    }
+
     public static byte[] Write(ScriptId id, List<RegisteredFunction> functions, ReadOnlySpan<byte> source)
     {
         var list = new ArrayBufferWriter<byte>();

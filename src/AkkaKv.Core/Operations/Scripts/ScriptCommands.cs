@@ -1,3 +1,4 @@
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
@@ -52,6 +53,7 @@ internal sealed class ScriptFlush() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!x.TryBeginDefinitionChange(flushesScripts: true)) return;
         x.SetScriptTable(ScriptStore.Loaded, default);
         x.SetScriptTable(ScriptStore.Recent, default);
         x.Reply.Ok();
@@ -72,12 +74,16 @@ internal sealed class ScriptLimit() : Operation(
     public static LuaPrices PricesIn(in Execution x) =>
         x.Level >= FeatureLevel.V2 && x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
 
+    public static void Set(ref Execution x, bool isLong) =>
+        x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);
+
     public override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;
 
     internal override void Run(ref Execution x)
     {
-        if (x.Count == 3) x.SetScriptTable(ScriptStore.LongLimit, x.Arguments.Is(2, "LONG"u8) ? default(HashValue).Put([], []) : default);
+        if (x.Count == 3 && !x.TryBeginDefinitionChange()) return;
+        if (x.Count == 3) Set(ref x, x.Arguments.Is(2, "LONG"u8));
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }
 }

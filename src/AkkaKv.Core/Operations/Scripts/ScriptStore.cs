@@ -1,3 +1,4 @@
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -24,6 +25,7 @@ internal static class ScriptStore
         id.CopyTo(name);
         var cursor = x.GetScriptTable(Loaded).Find(name);
         if (!cursor.IsFound) cursor = x.GetScriptTable(Recent).Find(name);
+        if (!cursor.IsFound && x.Shard is not null) cursor = x.GetScriptTable(DefinitionTables.Unshared).Find(name);
         source = cursor.IsFound ? cursor.Value : default;
         return cursor.IsFound;
     }
@@ -40,6 +42,13 @@ internal static class ScriptStore
         var loaded = x.GetScriptTable(Loaded);
         if (loaded.Find(name).IsFound) return true;
         if (!x.MayStoreScript(loaded, source.Length)) return false;
+        if (x.Shard is { Id: > 0 })
+        {
+            x.LoadUnshared(name, source);
+            return true;
+        }
+
+        x.RaiseDefinitionVersion();
         x.SetScriptTable(Loaded, loaded.Put(name, source));
         x.ChargeBytes(source.Length);
         return true;

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
@@ -78,7 +79,7 @@ internal sealed class LoadUsers() : UsersOperation(372, "ACL|LOAD users", "Repla
 
 /// <summary>
 /// The logged form of an ACL command. The first argument lists the users in the origin's configuration, which apply until the first change
-/// to any user.
+/// to any user. In a deployment, the configuration of shard 0 takes precedence.
 /// </summary>
 internal abstract class UsersOperation(int code, string line, string summary) : Operation(
     code, "server", line, summary,
@@ -89,7 +90,8 @@ internal abstract class UsersOperation(int code, string line, string summary) : 
 
     internal sealed override void Run(ref Execution x)
     {
-        var users = x.Log.Users;
+        if (!x.TryBeginDefinitionChange()) return;
+        var users = x.Log.Users ?? x.FindConfiguredUsers();
         x.ChargeElements(x[2].Length / Limits.ElementBytes);
         if (users is null) Invariant.Holds(UserList.Read(Encoding.Latin1.GetString(x[2]), out users) is null);
         Change(ref x, users!);

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
@@ -96,8 +97,8 @@ internal sealed class StageCommit() : StageOperation(
                 return;
             }
 
-            staging.Commit(HoldsExpiry(x.Arguments), x.Now);
-            if (ReplacesUsers(x.Arguments) && UserList.Read(Encoding.Latin1.GetString(x[6]), out var users) is null) x.Log.Users = users;
+            var users = ReplacesUsers(x.Arguments) && UserList.Read(Encoding.Latin1.GetString(x[6]), out var read) is null ? read : null;
+            x.CommitStaged(HoldsExpiry(x.Arguments), users);
         }
 
         x.Reply.Integer(staging.LastCommit.Keys);

@@ -8,6 +8,9 @@ internal sealed class ShardDescribe() : ShardOperation(476, "DESCRIBE listing", 
     {
         var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = shard.Listing.IsRemoved };
         x.Log.Shard = shard with { Directory = shard.Directory.With(shard.Id, listing), Revision = shard.Revision + 1 };
+
+        // After a recovery, the other shards may hold definitions that shard 0 has lost.
+        if (listing.Cluster != shard.Listing.Cluster) x.RaiseDefinitionVersion();
         return null;
     }
 }

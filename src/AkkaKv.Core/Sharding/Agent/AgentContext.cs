@@ -1,3 +1,4 @@
+using AkkaKv.Core.Access;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -7,7 +8,11 @@ namespace AkkaKv.Core.Sharding;
 /// <param name="State">The local state, which is that of a shard. Outside a <see cref="StateRead"/>, only statistics are read.</param>
 /// <param name="Listing">The shard's current servers, with the leader first; null if they are not known yet.</param>
 /// <param name="ClusterTime">The shard's time in Unix milliseconds (rule R14).</param>
-internal readonly record struct AgentInputs(KeyValueState State, ShardListing? Listing, Instant Now, long ClusterTime);
+internal readonly record struct AgentInputs(KeyValueState State, ShardListing? Listing, Instant Now, long ClusterTime)
+{
+    /// <summary>The users in this server's configuration; null stands for <see cref="UserList.Open"/>.</summary>
+    public UserList? ConfiguredUsers { get; init; }
+}
 
 /// <summary>Gives the agent's routines the inputs of the current step.</summary>
 internal sealed class AgentContext

@@ -11,16 +11,22 @@ internal sealed class ShardAgent : IDisposable
 {
     private readonly AgentContext _context = new();
     private readonly List<Routine> _routines;
+    private readonly DefinitionSender _definitions;
 
     /// <summary>The number of shards for which routines have been started.</summary>
     private int _shards;
 
-    public ShardAgent(MoveLimits limits) => _routines =
-    [
-        new(_context.Repeat(_ => UpdateListing())),
-        new(new SlotSender(_context, limits).Run()),
-        new(_context.Repeat(Purge)),
-    ];
+    public ShardAgent(MoveLimits limits)
+    {
+        _definitions = new DefinitionSender(_context, limits);
+        _routines =
+        [
+            new(_context.Repeat(_ => UpdateListing())),
+            new(new SlotSender(_context, limits).Run()),
+            new(_context.Repeat(Purge)),
+            new(_definitions.Observe()),
+        ];
+    }
 
     /// <summary>
     /// Appends the work that is due to a list. The host calls this after it has completed an effect, at the returned time, and soon after
@@ -30,7 +36,11 @@ internal sealed class ShardAgent : IDisposable
     {
         _context.Inputs = inputs;
         for (; _shards < _context.Shard.Directory.Shards.Length; _shards++)
-            if (_shards != _context.Shard.Id) _routines.Add(new Routine(AnnounceTo(_shards)));
+        {
+            if (_shards == _context.Shard.Id) continue;
+            _routines.Add(new Routine(AnnounceTo(_shards)));
+            if (_context.Shard.Id == 0) _routines.Add(new Routine(_definitions.SendTo(_shards)));
+        }
 
         var wake = Instant.Never;
         foreach (var routine in _routines) wake = Instant.Min(wake, routine.Step(inputs.Now, effects));
@@ -44,7 +54,9 @@ internal sealed class ShardAgent : IDisposable
 
     private ShardCall? UpdateListing()
     {
+        // A new shard joins with its first listing. Until then no plan gives it slots, which it would serve without the users.
         var shard = _context.Shard;
+        if (!shard.HasDefinitions) return null;
         if (_context.Inputs.Listing is { } actual && !(shard.Listing.HasJoined && shard.Listing.DescribesSame(actual)))
             return new(shard.Id, ShardOperation.Request<ShardDescribe>(ShardEncoder.Encode(actual)));
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;

@@ -1,0 +1,162 @@
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations.Sharding;
+
+internal sealed class ShardVersion() : ShardOperation(
+    491, "VERSION", "Returns the version of this shard's users, functions and scripts.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        x.Reply.Integer(shard.Definitions.Version);
+        return null;
+    }
+}
+
+/// <summary>Only shard 0 is certain to know every shard. One that it adds later receives at least this version before it joins.</summary>
+internal sealed class ShardRecipients() : ShardOperation(
+    496, "RECIPIENTS", "Returns the version of the definitions, and the shards that must receive it.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        x.Reply.Array(1 + shard.Directory.Members.Count());
+        x.Reply.Integer(shard.Definitions.Version);
+        foreach (var member in shard.Directory.Members) x.Reply.Integer(member);
+        return null;
+    }
+}
+
+/// <summary>The data is a chunk of <see cref="DefinitionPart"/>s. The parts of one version agree, whichever agent sends them.</summary>
+internal sealed class ShardOffer() : ShardOperation(
+    492, "OFFER version data", "Stores parts of a version of the users, functions and scripts.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var (version, held) = (x.Integer(2), shard.Definitions);
+        if (shard.Id == 0 || DefinitionPart.Decode(x[3]) is not { } parts) return "ERR invalid definitions";
+        if (version <= held.Version) return null;
+        if (version < held.Offered) return ShardDefine.Superseded;
+
+        var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered) : default;
+        foreach (var part in parts) offered = offered.Put(part.Key, part.Value.Span);
+        x.ChargeBytes((long)parts.Count * Limits.ElementWriteBytes);
+        x.SetScriptTable(DefinitionTables.Offered, offered);
+        x.Log.Shard = shard with { Definitions = held with { Offered = version } };
+        return null;
+    }
+}
+
+/// <summary>
+/// Atomically applies the offered parts to the version <c>base</c>, or to nothing if that is 0. The sender submits this only after all its
+/// offers are committed.
+/// </summary>
+internal sealed class ShardDefine() : ShardOperation(
+    493, "DEFINE version base flushed-at", "Puts a version of the users, functions and scripts into effect.",
+    CommandFlags.Composed | CommandFlags.ChangesUsers)
+{
+    public const string Superseded = "TRYAGAIN the shard has received another version meanwhile";
+
+    /// <summary>More parts or bytes are applied off the replication thread. This much takes about ten milliseconds.</summary>
+    private const int InlinePartsMax = 2048;
+    private const int InlineBytesMax = 8 * 1024 * 1024;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var (version, basis, flushedAt, held) = (x.Integer(2), x.Integer(3), x.Integer(4), shard.Definitions);
+        if (shard.Id == 0) return "ERR shard 0 accepts no definitions";
+        if (version <= held.Version) return null;
+        if (version < held.Offered || (basis != 0 && basis != held.Version)) return Superseded;
+
+        var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered).Elements : default;
+        if (!x.Log.IsOffThread && (offered.Count > InlinePartsMax || offered.Bytes > InlineBytesMax))
+        {
+            x.RefuseAsTooLarge();
+            return null;
+        }
+
+        if (basis == 0)
+        {
+            Libraries.Clear(ref x);
+            x.SetScriptTable(ScriptStore.Loaded, default);
+        }
+
+        if (flushedAt != held.FlushedAt)
+        {
+            x.SetScriptTable(ScriptStore.Recent, default);
+            x.SetScriptTable(DefinitionTables.Unshared, default);
+        }
+
+        var parts = new List<DefinitionPart>();
+        for (var cursor = offered.First; cursor.IsFound; cursor.MoveNext())
+            parts.Add(DefinitionPart.Of(cursor.KeyMemory[NameTree.HashBytes..], cursor.ValueMemory));
+
+        // A function may move from one library to another, so all old libraries are removed before any new one is added.
+        foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
+            Libraries.Remove(ref x, Encoding.UTF8.GetString(part.Name.Span));
+        foreach (var part in parts) Apply(ref x, part);
+        x.ChargeBytes(offered.Bytes);
+        x.SetScriptTable(DefinitionTables.Offered, default);
+        x.Log.Shard = shard with { Definitions = held with { Version = version, FlushedAt = flushedAt } };
+        return null;
+    }
+
+    private static void Apply(ref Execution x, DefinitionPart part)
+    {
+        var name = part.Name.Span;
+        switch (part.Kind)
+        {
+            case DefinitionKind.Script:
+                x.SetScriptTable(ScriptStore.Loaded, x.GetScriptTable(ScriptStore.Loaded).Put(name, part.Value.Span));
+                RemoveScript(ref x, DefinitionTables.Unshared, name);
+                break;
+            case DefinitionKind.ScriptRemoval:
+                RemoveScript(ref x, ScriptStore.Loaded, name);
+                break;
+            case DefinitionKind.Library:
+                Libraries.Add(ref x, name, part.Value.Span);
+                break;
+            case DefinitionKind.Users:
+                Invariant.Holds(UserList.ReadStored(Encoding.Latin1.GetString(part.Value.Span), out var users) is null);
+                x.Log.Users = part.Value.IsEmpty ? null : users;
+                break;
+            case DefinitionKind.ScriptLimit:
+                ScriptLimit.Set(ref x, isLong: !part.Value.IsEmpty);
+                break;
+        }
+    }
+
+    private static void RemoveScript(ref Execution x, ReadOnlySpan<byte> table, scoped ReadOnlySpan<byte> name)
+    {
+        if (x.GetScriptTable(table) is var scripts && scripts.Find(name).IsFound) x.SetScriptTable(table, scripts.Remove(name));
+    }
+}
+
+/// <summary>The data is a chunk of scripts. They are ignored if a SCRIPT FLUSH has followed the one that their shard knew.</summary>
+internal sealed class ShardShare() : ShardOperation(
+    494, "SHARE flushed-at data", "Stores scripts at shard 0 that another shard has loaded.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3]) : null;
+        if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
+        if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
+        foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
+        return null;
+    }
+}
+
+/// <summary>The data is the text for <see cref="DefinitionTables.Configured"/>.</summary>
+internal sealed class ShardConfigure() : ShardOperation(
+    495, "CONFIGURE data", "Logs the users in the configuration of shard 0.", CommandFlags.Composed)
+{
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        if (shard.Id != 0 || UserList.ReadStored(Encoding.Latin1.GetString(x[2]), out _) is not null) return "ERR invalid users";
+        x.SetScriptTable(DefinitionTables.Configured, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
+        x.RaiseDefinitionVersion();
+        return null;
+    }
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Resp;
+using static AkkaKv.Core.Operations.Sharding.ShardOperation;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>
+/// Keeps the definitions of all shards equal (rule S6). Shard 0 sends each other shard the difference between the version which that holds
+/// and the current one, or everything if it no longer knows the former. The other shards send shard 0 the scripts that only they have.
+/// </summary>
+internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
+{
+    private const long Unknown = -1;
+
+    /// <summary>At shard 0: the version to send. Null until the log has the configured users, which no shard may miss.</summary>
+    private DefinitionSet? _current;
+
+    /// <summary>Reads the definitions after each change, and sends shard 0 what it lacks.</summary>
+    public IEnumerable<Suspension> Observe()
+    {
+        DefinitionState? seen = null;
+        for (var failures = 0; ;)
+        {
+            while (context.Shard.Definitions == seen) yield return Suspension.Idle;
+            failures++;
+            DefinitionSet? set = null;
+            var read = new StateRead(state => set = new DefinitionSet(state));
+            yield return new Suspension(context.Now + AgentContext.CallTimeout, read);
+            if (read.HasSucceeded)
+            {
+                var requests = RequestsForShardZero(set!).ToList();
+                if (context.Shard.Id == 0 && requests.Count == 0) _current = set;
+                foreach (var wait in Send(0, requests, () => (seen, failures) = (set!.State, 0))) yield return wait;
+            }
+
+            if (failures > 0) yield return context.BackOff(failures);
+        }
+    }
+
+    /// <summary>Sends each version of shard 0 to another shard. Versions that are superseded meanwhile are skipped.</summary>
+    public IEnumerable<Suspension> SendTo(int other)
+    {
+        // A change that precedes the shard's listing was acknowledged without it, so its first version must include that change.
+        var first = context.Shard.Definitions.Version;
+        var (logged, cluster, failures) = (Unknown, default(ClusterId), 0);
+        DefinitionSet? basis = null, sent = null;
+        while (true)
+        {
+            // A shard that was recovered as a new cluster may have lost entries.
+            var listing = context.Shard.Directory.Shards[other];
+            if (listing.Cluster != cluster) (logged, cluster) = (Unknown, listing.Cluster);
+            if (logged == _current?.Version) (basis, sent) = (null, _current);
+            if (_current is null || _current.Version < first || _current.Version <= logged || listing.IsRemoved)
+            {
+                yield return Suspension.Idle;
+                continue;
+            }
+
+            if (logged == Unknown)
+            {
+                yield return context.Call(other, Request<ShardVersion>(), out var call);
+                logged = call.HasSucceeded ? call.Reply!.Integer : Unknown;
+            }
+            else
+            {
+                (basis, sent) = (logged == sent?.Version ? sent : logged == basis?.Version ? basis : null, _current);
+                logged = Unknown;
+                foreach (var wait in Send(other, RequestsFor(basis, sent), () => (logged, failures) = (sent.Version, 0))) yield return wait;
+            }
+
+            if (logged == Unknown) yield return context.BackOff(failures++);
+        }
+    }
+
+    private IEnumerable<OwnedRequest> RequestsForShardZero(DefinitionSet set)
+    {
+        if (context.Shard.Id != 0)
+        {
+            return DefinitionPart.Encode(set.UnsharedScripts, limits.ChunkBytes)
+                .Select(chunk => Request<ShardShare>(set.State.FlushedAt, chunk));
+        }
+
+        if (set.ConfiguredUsers is not { } logged) return [];
+        var configured = context.Inputs.ConfiguredUsers?.ToString() is { } text && text != UserList.Open.ToString() ? text : "";
+        return logged == configured ? [] : [Request<ShardConfigure>(Encoding.Latin1.GetBytes(configured))];
+    }
+
+    private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set) =>
+        DefinitionPart.Encode(set.ChangesSince(basis), limits.ChunkBytes).Select(chunk => Request<ShardOffer>(set.Version, chunk))
+            .Append(Request<ShardDefine>(set.Version, basis?.Version ?? 0, set.State.FlushedAt));
+
+    /// <summary>Makes the calls one at a time, until one of them fails.</summary>
+    private IEnumerable<Suspension> Send(int shard, IEnumerable<OwnedRequest> requests, Action onSuccess)
+    {
+        foreach (var request in requests)
+        {
+            yield return context.Call(shard, request, out var call);
+            if (!call.HasSucceeded) yield break;
+        }
+
+        onSuccess();
+    }
+}

@@ -1,0 +1,58 @@
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Sharding;
+
+/// <summary>An immutable view of a shard's definitions. It is created in constant time, on the replica's thread.</summary>
+internal sealed class DefinitionSet(KeyValueState state)
+{
+    private readonly UserList? _users = state.Users;
+    private readonly Tree _configured = TableOf(state, DefinitionTables.Configured);
+    private readonly Tree _scripts = TableOf(state, ScriptStore.Loaded);
+    private readonly Tree _libraries = TableOf(state, Libraries.All);
+    private readonly Tree _unshared = TableOf(state, DefinitionTables.Unshared);
+    private readonly bool _hasLongLimit = !TableOf(state, ScriptStore.LongLimit).IsEmpty;
+
+    public DefinitionState State { get; } = state.Shard!.Definitions;
+
+    public long Version => State.Version;
+
+    /// <summary>The text in <see cref="DefinitionTables.Configured"/>; null once ACL commands have replaced the configured users.</summary>
+    public string? ConfiguredUsers => _users is null ? Encoding.Latin1.GetString(_configured.IsEmpty ? [] : _configured.First.Value) : null;
+
+    public IEnumerable<DefinitionPart> UnsharedScripts => Compare(default, _unshared, DefinitionKind.Script, DefinitionKind.ScriptRemoval);
+
+    /// <summary>Returns the parts that turn an earlier version into this one.</summary>
+    /// <param name="earlier">Null for all parts.</param>
+    public IEnumerable<DefinitionPart> ChangesSince(DefinitionSet? earlier)
+    {
+        if (earlier is null || earlier._users != _users || earlier.ConfiguredUsers != ConfiguredUsers)
+            yield return new(DefinitionKind.Users, default, Encoding.Latin1.GetBytes(ConfiguredUsers ?? _users!.ToString()));
+        if (earlier?._hasLongLimit != _hasLongLimit) yield return new(DefinitionKind.ScriptLimit, default, new byte[_hasLongLimit ? 1 : 0]);
+        foreach (var part in Compare(earlier?._libraries ?? default, _libraries, DefinitionKind.Library, DefinitionKind.LibraryRemoval))
+            yield return part;
+        foreach (var part in Compare(earlier?._scripts ?? default, _scripts, DefinitionKind.Script, DefinitionKind.ScriptRemoval))
+            yield return part;
+    }
+
+    private static Tree TableOf(KeyValueState state, ReadOnlySpan<byte> name) =>
+        (state.Find(name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+
+    /// <summary>Walks two tables in their common order. Values that the trees share are equal by address, without being read.</summary>
+    private static IEnumerable<DefinitionPart> Compare(Tree before, Tree after, DefinitionKind put, DefinitionKind removal)
+    {
+        if (before == after) yield break;
+        for (var (old, next) = (before.First, after.First); old.IsFound || next.IsFound;)
+        {
+            var order = !old.IsFound ? 1 : !next.IsFound ? -1 : old.Key.SequenceCompareTo(next.Key);
+            if (order < 0) yield return new(removal, old.KeyMemory[NameTree.HashBytes..]);
+            else if (order > 0 || !old.Value.SequenceEqual(next.Value))
+                yield return new(put, next.KeyMemory[NameTree.HashBytes..], next.ValueMemory);
+            if (order <= 0) old.MoveNext();
+            if (order >= 0) next.MoveNext();
+        }
+    }
+}
