@@ -22,13 +22,14 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
     {
         for (var failures = 0; ;)
         {
-            var attempt = context.Shard.Outgoing is null ? NextMove(context.Shard) : null;
+            var isUnsettled = context.Shard.Outgoing is not null;
+            var attempt = isUnsettled ? null : NextMove(context.Shard);
             foreach (var wait in attempt?.Run() ?? []) yield return wait;
             foreach (var wait in Settle(attempt?.Problem ?? "")) yield return wait;
             if (attempt?.Problem is null)
             {
                 failures = 0;
-                yield return attempt is null ? Suspension.Idle : context.Sleep(TimeSpan.Zero);
+                yield return attempt is null && !isUnsettled ? Suspension.Idle : context.Sleep(TimeSpan.Zero);
                 continue;
             }
 
