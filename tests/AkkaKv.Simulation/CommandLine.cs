@@ -17,6 +17,7 @@ internal static class CommandLine
                             replay one schedule; NAME is the start of a mutant's name
           --mutants         find the first seed that catches each mutant that has no scenario
           model [...]       run the model checker
+          shards [...]      run several shards
         Options:
           --steps M         events in the phase with faults
           --servers 3|5     number of servers

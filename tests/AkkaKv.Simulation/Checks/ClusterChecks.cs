@@ -37,7 +37,10 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     private readonly (KeyValueState? State, long Before)[] _workBefore = new (KeyValueState?, long)[cluster.Plan.Servers];
 
     /// <summary>The result of applying the canonical log without any faults.</summary>
-    public ReferenceState Reference { get; } = new(cluster.Plan.Budget);
+    public ReferenceState Reference { get; } = new(cluster.Plan.Budget, cluster.Mutant.Operations ?? Upgrades.Next);
+
+    /// <summary>Whether the wall clocks of all servers were set, which cluster time follows, so that I10 no longer applies.</summary>
+    public bool WereClocksSet { get; set; }
 
     /// <summary>Verifies that the collection read most recently has not changed.</summary>
     public Action? RecheckLongRead { get; set; }
@@ -89,7 +92,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// </summary>
     private void CheckTimestamp(LogPosition entry, long timestamp)
     {
-        if (cluster.Plan.Has(Faults.ClockRate) || entry.Index <= _timestampChecked.GetValueOrDefault(entry.Epoch)) return;
+        if (cluster.Plan.Has(Faults.ClockRate) || WereClocksSet || entry.Index <= _timestampChecked.GetValueOrDefault(entry.Epoch)) return;
         _timestampChecked[entry.Epoch] = entry.Index;
         var offset = timestamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
         _clockOffsets = (Math.Min(_clockOffsets.Least, offset), Math.Max(_clockOffsets.Most, offset));

@@ -1,4 +1,6 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Simulation.World;
@@ -10,10 +12,15 @@ namespace AkkaKv.Simulation.Checks;
 /// result of a read at an index, and the lowest index at which a read is not stale.
 /// </summary>
 /// <param name="budget">The work budget of one entry.</param>
-internal sealed class ReferenceState(EntryBudget budget) : IResultSink
+/// <param name="operations">The commands that the log may contain.</param>
+internal sealed class ReferenceState(EntryBudget budget, OperationSet operations) : IResultSink
 {
     private readonly SortedDictionary<string, List<(LogIndex Index, string? Value)>> _history = new(StringComparer.Ordinal);
     private readonly HashSet<(long Session, long Sequence)> _executed = [];
+    private long _timestamp;
+
+    /// <summary>Raised after each request, in the middle of its entry, with the entry's timestamp.</summary>
+    public event Action<long>? RequestApplied;
 
     /// <summary>The state machine; null before the first entry.</summary>
     public KeyValueState? State { get; private set; }
@@ -26,9 +33,10 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
         State ??= new KeyValueState(cluster)
         {
             Budget = budget,
-            Operations = Upgrades.Next,
+            Operations = operations,
             Feed = new ChangeFeed { Subscribers = Published },
         };
+        _timestamp = entry.Timestamp;
         State.MarkPending(entry);
         State.Apply(entry, this);
         foreach (var (key, history) in _history)
@@ -51,6 +59,7 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
     /// <summary>Checks R9: a request is executed once, however often it appears in the log.</summary>
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
+        RequestApplied?.Invoke(_timestamp);
         if (sessionId == 0 || outcome != RequestOutcome.Executed) return;
         if (!_executed.Add((sessionId, sequence)))
             throw new SafetyViolationException($"R9: request {sequence} of session {sessionId} was executed twice");
@@ -112,12 +121,14 @@ internal sealed class ReferenceState(EntryBudget budget) : IResultSink
             foreach (var item in items.Span)
             {
                 var key = System.Text.Encoding.ASCII.GetString(item.Key);
-                lines.Add($"{key}={Describe(item)} version {item.Version} expires {item.ExpireAt}");
+                lines.Add($"{key}={Describe(item)} in {view.Database} version {item.Version} expires {item.ExpireAt}");
             }
         }
 
         lines.Sort(StringComparer.Ordinal);
         lines.Add($"last session {view.LastSessionId}");
+        if (view.Shard is { } shard) lines.Add($"shard {Convert.ToHexString(ShardEncoder.Encode(shard))}");
+        if (state.Staging.Area is { } area) lines.Add($"staged {area.Offset} bytes with checksum {area.Checksum}");
         foreach (var upload in view.Uploads)
             lines.Add($"{upload} {Convert.ToHexString(upload.Buffer.AsSpan(0, upload.Received))}");
         foreach (var session in view.Sessions)

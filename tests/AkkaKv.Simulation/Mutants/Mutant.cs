@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.SimulatedStorage;
@@ -39,6 +40,9 @@ internal sealed record Mutant(string Name)
 
     /// <summary>Runs after each step of a server's replica, to change its state outside the protocol.</summary>
     public Action<SimulatedServer>? AfterReplicaStep { get; init; }
+
+    /// <summary>The commands that all servers and the reference state execute; null for the product's.</summary>
+    public OperationSet? Operations { get; init; }
 
     /// <summary>The nonce that all leaders use; null for random nonces.</summary>
     public ulong? Nonce { get; init; }

@@ -7,7 +7,7 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
 {
     private const long Million = 1_000_000;
 
-    private readonly long _wallOffset = wallOffsetMilliseconds;
+    private long _wallOffset = wallOffsetMilliseconds;
     private long _since;
     private long _local = bootNanoseconds;
 
@@ -26,6 +26,9 @@ internal sealed class SimulatedClock(Timeline timeline, long bootNanoseconds, lo
 
     /// <summary>Sets the error of the wall clock; null restores the initial error.</summary>
     public void SetWall(long? offsetMilliseconds) => WallOffsetMilliseconds = offsetMilliseconds ?? _wallOffset;
+
+    /// <summary>Adds to the initial error of the wall clock.</summary>
+    public void Shift(long milliseconds) => WallOffsetMilliseconds = _wallOffset += milliseconds;
 
     public void SetRate(long ratePerMillion)
     {

@@ -29,7 +29,9 @@ internal sealed class SimulatedCluster
     /// <param name="mutant">The bug to inject, if any.</param>
     /// <param name="recordsLines">Whether to record a readable trace.</param>
     /// <param name="change">Adjusts the plan that the seed drew.</param>
-    public SimulatedCluster(ulong seed, Mutant? mutant = null, bool recordsLines = false, Func<Plan, Plan>? change = null)
+    /// <param name="timeline">The timeline that the cluster shares with others; null for one of its own.</param>
+    public SimulatedCluster(
+        ulong seed, Mutant? mutant = null, bool recordsLines = false, Func<Plan, Plan>? change = null, Timeline? timeline = null)
     {
         _random = new Prng(seed);
         _mutant = mutant ?? Mutant.None;
@@ -44,7 +46,7 @@ internal sealed class SimulatedCluster
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
-        Timeline = new Timeline();
+        Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
         Rosters = new RosterChecks(this, Roster.Configured(Plan.Founders ?? Plan.Servers));
@@ -73,6 +75,12 @@ internal sealed class SimulatedCluster
         _minority = Plan.HasSickMinority ? new SickMinority(this, new Prng(seed + 19)) : null;
         Availability = _minority is null ? null : new AvailabilityCheck(this, _minority);
     }
+
+    /// <summary>Raised when the process of a server has ended.</summary>
+    public event Action<SimulatedServer>? ServerDied;
+
+    /// <summary>Raised after each step of a replica.</summary>
+    public event Action<SimulatedServer>? ReplicaStepped;
 
     public Plan Plan { get; }
 
@@ -122,6 +130,9 @@ internal sealed class SimulatedCluster
 
     /// <summary>Whether fault injection has ended.</summary>
     public bool IsHealed { get; private set; }
+
+    /// <summary>Whether no server can start, see <see cref="PowerOff"/>.</summary>
+    public bool IsPoweredOff { get; private set; }
 
     public bool ClientsStop { get; private set; }
 
@@ -237,8 +248,22 @@ internal sealed class SimulatedCluster
         Upgrades.Begin();
     }
 
+    /// <summary>Takes all servers down until <see cref="PowerOn"/>.</summary>
+    public void PowerOff()
+    {
+        IsPoweredOff = true;
+        foreach (var server in Servers) server.LosePower();
+    }
+
+    public void PowerOn()
+    {
+        IsPoweredOff = false;
+        foreach (var server in Servers) server.Start();
+    }
+
     public void OnDied(SimulatedServer server)
     {
+        ServerDied?.Invoke(server);
         foreach (var client in _clients) client.OnServerDied(server);
         foreach (var client in Transfers) client.OnServerDied(server);
         foreach (var client in Watchers) client.OnServerDied(server);
@@ -290,6 +315,7 @@ internal sealed class SimulatedCluster
         _mutant.AfterReplicaStep?.Invoke(server);
         Checks.OnReplicaStep(server);
         Corruption.OnReplicaStep(server);
+        ReplicaStepped?.Invoke(server);
     }
 
     public IFileSystem DiskFor(SimulatedFileSystem disk) => _mutant.Disk(disk);

@@ -59,10 +59,10 @@ internal sealed partial class SimulatedServer
     /// <summary>Starts the process on the current disk. A failed start is retried, as an operator would.</summary>
     public void Start()
     {
-        if (IsUp || !Membership.MayStart) return;
+        if (IsUp || !Membership.MayStart || _cluster.IsPoweredOff) return;
         Membership.OnStarted();
         var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
-        Software = IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First;
+        Software = _cluster.Mutant.Operations ?? (IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First);
         DurableStore? store = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try

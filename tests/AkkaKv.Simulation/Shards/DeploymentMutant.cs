@@ -1,0 +1,131 @@
+using System.Runtime.CompilerServices;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
+using AkkaKv.Simulation.Mutants;
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation.Shards;
+
+/// <summary>One deliberately injected bug in the rules of shards (S1 to S5).</summary>
+/// <param name="Violation">The beginning of the message with which a check must report the bug.</param>
+internal sealed record DeploymentMutant(string Name, string Violation)
+{
+    private delegate void Behaviour(ref Execution x, ShardState shard);
+
+    /// <summary>The unmodified product.</summary>
+    public static DeploymentMutant None { get; } = new("none", "");
+
+    public static IReadOnlyList<DeploymentMutant> All { get; } =
+    [
+        new("release before the target has committed", "I17: no shard has slots") { Tamper = ConfirmSealAtOnce },
+        new("reads past freeze", "I16")
+        {
+            InShards = Replacing(Variant.Of<ShardFreeze>(static (ref x, _) => Run<ShardFreeze>(ref x), KeySpec.None)),
+        },
+        new("own without waiting for the clock", "I17")
+        {
+            Tamper = OwnAtOnce,
+            Scenario = DeploymentScenarios.KeysExpireWhileTheyMoveToALateClock,
+        },
+        new("stale directory is believed", "I1") { InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)) },
+        new("writes accepted while frozen", "I17")
+        {
+            InShards = Replacing(
+                Variant.Of<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant.Of<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
+        },
+        new("deleted key is not sent", "I17")
+        {
+            InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
+        },
+        new("removed shard accepts moves", "I17: shard 2 has left")
+        {
+            InShards = Replacing(Variant.Of<ShardImport>(ImportAsMember)),
+            Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
+        },
+    ];
+
+    /// <summary>The bug that all shards have.</summary>
+    public Mutant InShards { get; init; } = Mutant.None;
+
+    /// <summary>Returns the request that a link carries instead of an agent's. It may also reply to the agent.</summary>
+    public Func<OwnedRequest, Action<RespValue?>, OwnedRequest> Tamper { get; init; } = static (request, _) => request;
+
+    /// <summary>Drives three stores without faults to where the bug shows; null if random schedules find it.</summary>
+    public Action<SimulatedDeployment>? Scenario { get; init; }
+
+    private static OwnedRequest ConfirmSealAtOnce(OwnedRequest request, Action<RespValue?> onReply)
+    {
+        if (OperationTable.Find(request.Arguments) is ShardSeal) onReply(SimulatedShard.Parse("+OK\r\n"u8));
+        return request;
+    }
+
+    private static OwnedRequest OwnAtOnce(OwnedRequest request, Action<RespValue?> onReply) =>
+        OperationTable.Find(request.Arguments) is ShardOwn
+            ? ShardOperation.Request<ShardOwn>(request[2].ToArray(), request[3].ToArray(), request[4].ToArray(), 0)
+            : request;
+
+    private static void BelieveDirectory(ref Execution x, ShardState shard)
+    {
+        Run<ShardLearn>(ref x);
+        var learned = x.Log.Shard!;
+        x.Log.Shard = learned with { Directory = learned.Directory with { Slots = ShardDecoder.DecodeDirectory(x[2])!.Slots } };
+    }
+
+    private static void FreezeAndRelease(ref Execution x, ShardState shard)
+    {
+        if (shard.Outgoing is { Phase: MovePhase.Copying } move && move.Number == x.Integer(2))
+            x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Frozen } };
+        Run<ShardRelease>(ref x);
+    }
+
+    /// <summary>The number of keys is a second defence, which would hide a key that is not deleted from the copy.</summary>
+    private static void SealUncounted(ref Execution x, ShardState shard)
+    {
+        if (shard.Incoming is { } move && move.Source == x.Integer(2) && move.Number == x.Integer(3))
+            x.Log.Shard = shard with { Incoming = move with { IsSealed = true } };
+        x.Reply.Ok();
+    }
+
+    private static void ForgetDeletedKeys(SimulatedServer server)
+    {
+        if (server.Replica?.State is { Tracker: { } tracker } state)
+            KeysOf(tracker).RemoveAll(written => state.Peek(written.Key, written.Database) is null);
+    }
+
+    private static void ImportAsMember(ref Execution x, ShardState shard)
+    {
+        x.Log.Shard = shard with { Directory = shard.Directory.With(shard.Id, shard.Listing with { IsRemoved = false }) };
+        Run<ShardImport>(ref x);
+        x.Log.Shard = x.Log.Shard! with { Directory = shard.Directory };
+    }
+
+    private static void Run<T>(ref Execution x)
+        where T : Operation => OperationTable.Get<T>().Run(ref x);
+
+    private static Mutant Replacing(params Operation[] variants) => Mutant.None with
+    {
+        Operations = new OperationSet([.. variants.UnionBy(OperationTable.All, static operation => operation.Code)], FeatureLevel.Current),
+    };
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_keys")]
+    private static extern ref List<(int Database, byte[] Key)> KeysOf(WriteTracker tracker);
+
+    /// <summary>A SHARD subcommand that behaves differently at a shard, or marks other keys.</summary>
+    private sealed class Variant(Operation original, Behaviour behaviour, KeySpec keys)
+        : Operation(original.Code, original.Group, $"{original.Name} {original.Syntax}", original.Summary, original.Flags, keys)
+    {
+        public override int Level => original.Level;
+
+        public static Variant Of<T>(Behaviour behaviour, KeySpec? keys = null)
+            where T : ShardOperation => new(OperationTable.Get<T>(), behaviour, keys ?? OperationTable.Get<T>().Keys);
+
+        internal override void Run(ref Execution x)
+        {
+            if (x.Log.Shard is { } shard) behaviour(ref x, shard);
+            else original.Run(ref x);
+        }
+    }
+}

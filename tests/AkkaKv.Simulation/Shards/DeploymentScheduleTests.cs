@@ -1,0 +1,63 @@
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.Shards;
+
+/// <summary>Tests shards and the moves of slots (rules S1 to S5) under all faults.</summary>
+public sealed class DeploymentScheduleTests
+{
+    private const ulong ScheduleCount = 16;
+
+    public static TheoryData<string> Mutants => [.. DeploymentMutant.All.Select(static mutant => mutant.Name)];
+
+    [Fact]
+    public void Each_slot_has_one_server_and_keys_survive_moves_in_every_schedule()
+    {
+        var coverage = default(DeploymentCoverage);
+        for (var seed = 1UL; seed <= ScheduleCount; seed++)
+        {
+            var deployment = new SimulatedDeployment(seed);
+            if (DeploymentSchedules.Run(deployment) is { } failure) Assert.Fail(DeploymentSchedules.Describe(seed, failure));
+            coverage = coverage.Add(deployment);
+        }
+
+        Assert.True(
+            coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 },
+            $"Too little coverage: {coverage}");
+    }
+
+    [Theory]
+    [MemberData(nameof(Mutants))]
+    public void Mutant_is_caught_and_the_product_passes_its_scenario(string name)
+    {
+        var mutant = DeploymentMutant.All.Single(mutant => mutant.Name == name);
+
+        var (_, failure) = DeploymentSchedules.FindCatchingSeed(mutant);
+
+        Assert.StartsWith(mutant.Violation, Assert.IsType<SafetyViolationException>(failure).Message, StringComparison.Ordinal);
+        if (mutant.Scenario is not null) new SimulatedDeployment(1, DeploymentMutant.None with { Scenario = mutant.Scenario }).Run();
+    }
+
+    [Fact]
+    public void Messages_per_server_do_not_grow_with_the_number_of_shards()
+    {
+        var (one, four, many) = (MessageCounter.Measure(1), MessageCounter.Measure(4), MessageCounter.Measure(64));
+
+        Assert.Equal((0, 0), (four.Steady.OnLinks, many.Steady.OnLinks));
+        Assert.InRange(many.Steady.Mean, 1, one.Steady.Mean * 1.05);
+        Assert.InRange(many.Steady.Busiest, 1, one.Steady.Busiest * 1.05);
+
+        // The announcing server calls every shard, but no other shard has more to do in a larger deployment.
+        Assert.InRange(many.Failover.Bystander, 1, four.Failover.Bystander);
+        Assert.InRange(many.Move.Bystander, 1, four.Move.Bystander);
+    }
+
+    [Fact]
+    public void The_same_seed_gives_the_same_run()
+    {
+        var (first, second) = (new SimulatedDeployment(2), new SimulatedDeployment(2, recordsLines: true));
+        first.Run();
+        second.Run();
+
+        Assert.Equal((first.Trace.Hash, first.Timeline.Steps), (second.Trace.Hash, second.Timeline.Steps));
+    }
+}

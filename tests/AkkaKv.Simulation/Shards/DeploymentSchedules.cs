@@ -1,0 +1,55 @@
+using AkkaKv.Core;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.Shards;
+
+/// <summary>Runs schedules of a deployment, and describes their failures.</summary>
+internal static class DeploymentSchedules
+{
+    private const ulong SeedsPerMutant = 200;
+
+    /// <summary>Runs a schedule and returns its failure, or null if it passed.</summary>
+    public static Exception? Run(SimulatedDeployment deployment)
+    {
+        try
+        {
+            deployment.Run();
+            return null;
+        }
+        catch (Exception failure)
+        {
+            // Any exception from the product or from a checker is a failure of this seed.
+            return failure;
+        }
+    }
+
+    /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(DeploymentMutant mutant)
+    {
+        for (var seed = 1UL; seed <= SeedsPerMutant; seed++)
+        {
+            if (Run(new SimulatedDeployment(seed, mutant)) is { } failure) return (seed, failure);
+        }
+
+        return (0, null);
+    }
+
+    /// <summary>Describes a failure, with the command that replays it.</summary>
+    public static string Describe(ulong seed, Exception failure) =>
+        $"seed {seed}: {(failure is SafetyViolationException or InvariantException ? failure.Message : failure)}\n"
+        + $"replay: dotnet run --project tests/AkkaKv.Simulation -- shards --seed {seed} --trace";
+}
+
+/// <summary>What some schedules have exercised together.</summary>
+internal readonly record struct DeploymentCoverage(
+    int Schedules, long Steps, int Operations, int Transactions, int Redirections, int Pauses, int Moves, int MovedKeys, int Aborts,
+    int Removals, int SnapshotsOfMoves)
+{
+    public DeploymentCoverage Add(SimulatedDeployment run) => new(
+        Schedules + 1, Steps + run.Timeline.Steps, Operations + run.Keys.Operations,
+        Transactions + run.Clients.Sum(static client => client.Transactions),
+        Redirections + run.Clients.Sum(static client => client.Router.Redirections),
+        Pauses + run.Clients.Sum(static client => client.Router.Pauses), Moves + run.Checks.MovedKeys.Moves,
+        MovedKeys + run.Checks.MovedKeys.Keys, Aborts + run.Checks.Aborts, Removals + run.Stores.Count(run.IsRemoved),
+        SnapshotsOfMoves + run.Checks.SnapshotsOfMoves);
+}
