@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Membership;
 using AkkaKv.Faults.Tests.Processes;
+using AkkaKv.Faults.Tests.Shards;
 
 const string usage = """
     usage: AkkaKv.Faults.Tests [--minutes N] [--seed N] [--clients N] [--only FAULT,...] [--strikes N]
@@ -15,12 +16,31 @@ const string usage = """
       Prints a report at the end or on Ctrl-C. Exits with 1 if it found a violation.
     usage: AkkaKv.Faults.Tests membership [RELEASE-BUILD-DIRECTORY]
       Grows and shrinks a cluster under load, without and with leader kills, after a rolling upgrade from the release if one is given.
+    usage: AkkaKv.Faults.Tests shards KEYS [RELEASE-BUILD-DIRECTORY] [-- COMMAND...]
+      Grows a store to three shards and shrinks it to two, under load and leader kills. KEYS is at least 12000.
+      If a release is given, it writes the keys and is then upgraded.
+      The command runs alongside, with shard 0's client ports in AKKAKV_NODES. It must exit with 0 after SIGINT.
     """;
 
 if (args is ["membership", .. { Length: <= 1 } release])
 {
     foreach (var killsLeader in new[] { false, true })
         await MembershipJourney.RunAsync(killsLeader, release.FirstOrDefault(), Console.WriteLine);
+    return 0;
+}
+
+var ownCount = args.TakeWhile(static argument => argument != "--").Count();
+if (args[..ownCount] is ["shards", var count, .. { Length: <= 1 } build]
+    && int.TryParse(count, out var keys) && keys >= ShardJourney.KeysMin)
+{
+    var journeyOptions = new ShardJourneyOptions(keys)
+    {
+        Release = build.FirstOrDefault(),
+        IsThorough = true,
+        Companion = [.. args.Skip(ownCount + 1)],
+    };
+    using var journey = new ShardJourney(journeyOptions, Console.WriteLine);
+    await journey.RunAsync();
     return 0;
 }
 

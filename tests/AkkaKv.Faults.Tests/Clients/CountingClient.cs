@@ -3,11 +3,10 @@ using AkkaKv.Faults.Tests.Processes;
 
 namespace AkkaKv.Faults.Tests.Clients;
 
-/// <summary>Increments a counter of its own at one server, so that a write that is lost or applied twice shows in the value.</summary>
+/// <summary>Increments a counter of its own, so that a write that is lost or applied twice shows in the value.</summary>
 internal sealed class CountingClient : IAsyncDisposable
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly List<string> _failures = [];
@@ -16,11 +15,21 @@ internal sealed class CountingClient : IAsyncDisposable
     private long _acknowledged;
     private long _unknown;
 
+    /// <summary>Counts at one server.</summary>
     public CountingClient(ServerUnderTest server)
+        : this($"counter-{server.Id}", new KvClient(server.Host, server.ClientPort, Timeout), TimeSpan.FromMilliseconds(10))
     {
-        Key = $"counter-{server.Id}";
-        _loop = Task.Run(() => RunAsync(server));
     }
+
+    /// <summary>Counts with a client, and disposes it at the end.</summary>
+    public CountingClient(string key, ICommandClient client, TimeSpan interval)
+    {
+        Key = key;
+        _loop = Task.Run(() => RunAsync(client, interval));
+    }
+
+    /// <summary>Whether counting has ended. If that is due to a wrong value, <see cref="StopAsync"/> throws.</summary>
+    public bool HasStopped => _loop.IsCompleted;
 
     public string Key { get; }
 
@@ -51,10 +60,10 @@ internal sealed class CountingClient : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task RunAsync(ServerUnderTest server)
+    private async Task RunAsync(ICommandClient connection, TimeSpan interval)
     {
-        using var client = new KvClient(server.Host, server.ClientPort, Timeout);
-        for (var last = Stopwatch.GetTimestamp(); !_stop.IsCancellationRequested; await Task.Delay(Interval, CancellationToken.None))
+        using var client = connection;
+        for (var last = Stopwatch.GetTimestamp(); !_stop.IsCancellationRequested; await Task.Delay(interval, CancellationToken.None))
         {
             var outcome = await client.ExecuteAsync("INCR", Key);
             if (outcome.IsDone)
@@ -69,7 +78,7 @@ internal sealed class CountingClient : IAsyncDisposable
 
             _unknown += outcome.Kind == OutcomeKind.Unknown ? 1 : 0;
             if (!_isServerLeaving)
-                _failures.Add($"{DateTime.UtcNow:HH:mm:ss.fff} server {server.Id}: {outcome}");
+                _failures.Add($"{DateTime.UtcNow:HH:mm:ss.fff} {Key}: {outcome}");
         }
     }
 }

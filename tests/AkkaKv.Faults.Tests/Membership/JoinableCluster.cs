@@ -17,7 +17,7 @@ internal sealed class JoinableCluster : IDisposable
     /// <param name="total">The number of all servers. Their ids begin at 1.</param>
     public JoinableCluster(int configured, int total)
     {
-        var (config, ports) = (Path.Combine(Folder, "cluster.conf"), FreePorts.Take(total * PortsPerServer));
+        var (config, ports) = (ConfigFile, FreePorts.Take(total * PortsPerServer));
         Servers = [.. ports.Chunk(PortsPerServer).Select((own, i) => new ServerUnderTest(i + 1, "127.0.0.1", own, config, Folder, null))];
         var entries = Servers.Take(configured).Select(static server =>
             $"{{ id = {server.Id}, {string.Join(", ", AddressOf(server).Select(static pair => $"{pair.Key} = \"{pair.Value}\""))} }}");
@@ -31,6 +31,8 @@ internal sealed class JoinableCluster : IDisposable
     }
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("akkakv-membership-").FullName;
+
+    public string ConfigFile => Path.Combine(Folder, "cluster.conf");
 
     public IReadOnlyList<ServerUnderTest> Servers { get; }
 
@@ -48,12 +50,12 @@ internal sealed class JoinableCluster : IDisposable
         AddressOf(server).SelectMany(static pair => new[] { $"--{pair.Key}", $"{pair.Value}" });
 
     /// <summary>Runs a subcommand of the real program to its end, and returns all its output. A null exit code accepts any.</summary>
-    public static async Task<string> RunAsync(string[] arguments, int? exitCode = 0)
+    public static async Task<string> RunAsync(string[] arguments, int? exitCode = 0, TimeSpan? timeout = null)
     {
         string[] command = [.. ServerUnderTest.ProgramOf(null), .. arguments];
         using var process = Process.Start(
             new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        using var deadline = new CancellationTokenSource(ProcessCluster.Timeout);
+        using var deadline = new CancellationTokenSource(timeout ?? ProcessCluster.Timeout);
         using var kill = deadline.Token.Register(process.Kill);
         var output = string.Concat(await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
         await process.WaitForExitAsync();

@@ -6,6 +6,7 @@ namespace AkkaKv.Faults.Tests.Processes;
 /// <summary>The operating system services that the tests use: signals, and external tools that may not be installed.</summary>
 internal static partial class HostSystem
 {
+    public const int SigInt = 2;
     public const int SigKill = 9;
     public const int SigTerm = 15;
     public const int SigCont = 18;
