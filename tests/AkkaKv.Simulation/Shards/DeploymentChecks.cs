@@ -14,6 +14,8 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
 
     public MovedKeyChecks MovedKeys { get; } = new();
 
+    public DefinitionChecks Definitions { get; } = new();
+
     /// <summary>The number of moves that were aborted.</summary>
     public int Aborts { get; private set; }
 
@@ -50,6 +52,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
             if (directory.Plan.Draining.Contains(id)) return $"shard {id} has not left";
             if (shard.Listing.Primary.Id != store.Leader?.Id.Slot) return $"shard {id} does not list its leader first";
             if (!Agree(shard.Directory, directory)) return $"the directories of shards 0 and {id} differ";
+            if (!DefinitionChecks.HasConverged(store.Data!, deployment.Stores[0].State!)) return $"shard {id} has other definitions";
         }
 
         return directory.Misplaced is { IsEmpty: false } slots ? $"slots {slots} are not where the plan wants them" : null;
@@ -84,6 +87,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
         }
 
         foreach (var server in shard.Cluster.Servers) OwnershipChecks.CheckReads(shard, server);
+        Definitions.OnChanged(shard.Data!, before);
         if (before is null) return;
         MovedKeys.OnChanged(shard.Data!, before, timestamp);
         if (after.Outgoing is { } outgoing && outgoing != before.Outgoing)

@@ -9,7 +9,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>One deliberately injected bug in the rules of shards (S1 to S5).</summary>
+/// <summary>One deliberately injected bug in the rules of shards (S1 to S6).</summary>
 /// <param name="Violation">The beginning of the message with which a check must report the bug.</param>
 internal sealed record DeploymentMutant(string Name, string Violation)
 {
@@ -45,6 +45,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             InShards = Replacing(Variant.Of<ShardImport>(ImportAsMember)),
             Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
         },
+        new("late definitions are applied", "I18") { InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)) },
     ];
 
     /// <summary>The bug that all shards have.</summary>
@@ -100,6 +101,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         x.Log.Shard = shard with { Directory = shard.Directory.With(shard.Id, shard.Listing with { IsRemoved = false }) };
         Run<ShardImport>(ref x);
         x.Log.Shard = x.Log.Shard! with { Directory = shard.Directory };
+    }
+
+    private static void DefineInAnyOrder(ref Execution x, ShardState shard)
+    {
+        if (x.Integer(2) < shard.Definitions.Version)
+            x.Log.Shard = shard with { Definitions = shard.Definitions with { Version = x.Integer(3), Offered = 0 } };
+        Run<ShardDefine>(ref x);
     }
 
     private static void Run<T>(ref Execution x)

@@ -2,7 +2,7 @@ using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>Tests shards and the moves of slots (rules S1 to S5) under all faults.</summary>
+/// <summary>Tests shards and the moves of slots (rules S1 to S6) under all faults.</summary>
 public sealed class DeploymentScheduleTests
 {
     private const ulong ScheduleCount = 16;
@@ -23,6 +23,7 @@ public sealed class DeploymentScheduleTests
         Assert.True(
             coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 },
             $"Too little coverage: {coverage}");
+        Assert.InRange(coverage.DefinitionCopies, 50, int.MaxValue);
     }
 
     [Theory]

@@ -83,6 +83,7 @@ internal sealed class SimulatedDeployment
 
         Start();
         Administrator.Begin();
+        new DefinitionWorkload(this, _random.Fork()).Begin();
         while (Members.Count() < 2 && Timeline.Now < Timeline.Milliseconds(10_000)) RunFor(20);
         for (var step = 0; step < Plan.Steps; step++) Timeline.Step();
         IsHealed = true;

@@ -1,0 +1,56 @@
+using System.Text;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.Shards;
+
+/// <summary>
+/// Checks I18: the users, functions and scripts of a shard that has joined are exactly those of one version of shard 0, and its version
+/// never decreases.
+/// </summary>
+internal sealed class DefinitionChecks
+{
+    private static readonly byte[][] Tables =
+        [[.. ScriptStore.Loaded], [.. ScriptStore.LongLimit], [.. Libraries.All], [.. Libraries.Functions]];
+
+    private readonly Dictionary<long, string> _versions = [];
+
+    /// <summary>The number of versions that shards have received from shard 0.</summary>
+    public int Copies { get; private set; }
+
+    /// <summary>Returns true if a shard has the version of shard 0, and no script that shard 0 lacks.</summary>
+    public static bool HasConverged(KeyValueState state, ShardState first) =>
+        state.Shard!.Definitions.Version == first.Definitions.Version
+        && state.Peek(DefinitionTables.Unshared, Databases.ScriptDatabase) is null;
+
+    /// <summary>Checks the committed state of a shard after its <see cref="ShardState"/> has changed.</summary>
+    public void OnChanged(KeyValueState state, ShardState? before)
+    {
+        var (shard, old) = (state.Shard!, before?.Definitions.Version ?? 0);
+        var version = shard.Definitions.Version;
+        if (version < old) throw new SafetyViolationException($"I18: shard {shard.Id} goes back from version {old} to {version}");
+        if (version == 0 && !shard.Listing.HasJoined) return;
+
+        var actual = Describe(state);
+        if (shard.Id == 0) _versions.TryAdd(version, actual);
+        else if (version > old) Copies++;
+        if (_versions.GetValueOrDefault(version) is var expected && expected != actual)
+            throw new SafetyViolationException($"I18: shard {shard.Id} has '{actual}' as version {version}, which is '{expected}'");
+    }
+
+    private static string Describe(KeyValueState state)
+    {
+        var text = new StringBuilder(state.Users?.ToString());
+        foreach (var name in Tables)
+        {
+            text.Append('|');
+            var elements = (state.Peek(name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+            for (var cursor = elements.First; cursor.IsFound; cursor.MoveNext())
+                text.Append(Convert.ToHexString(cursor.Key)).Append(Encoding.Latin1.GetString(cursor.Value)).Append(',');
+        }
+
+        return text.ToString();
+    }
+}
