@@ -29,7 +29,7 @@ internal static class CommandTable
         .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
-        .. PubSubCommands.Commands, .. ClusterCommands.Commands,
+        .. PubSubCommands.Commands, .. CrossSlotCommand.Commands, .. ClusterCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
         .. MemberCommands.Commands, .. RosterCommand.Commands, .. ShardStateCommand.Commands,
     ]);

@@ -22,7 +22,7 @@ internal sealed class InProcessClients(GatewayContext gateway, Action<ClientConn
     {
         var connection = new ClientConnection(gateway, loop, new(null, null, transport.Attach), gateway.NextClientId(), onEnded);
         var client = connection.Client;
-        (client.Name, client.IsInProcess) = (Name, true);
+        (client.Name, client.MayCrossSlots) = (Name, true);
         client.Authentication.LogInPermanently(Application);
         _connections[client.Id] = connection;
         gateway.Clients[client.Id] = client;

@@ -40,8 +40,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>True if the client has connected to the Sentinel port.</summary>
     public bool IsSentinel { get; } = gateway.IsSentinelPort(local);
 
-    /// <summary>True for a connection of the application that embeds the server.</summary>
-    public bool IsInProcess { get; set; }
+    /// <summary>True if keys only have to be in this shard: for the application that embeds the server, and for an import.</summary>
+    public bool MayCrossSlots { get; set; }
 
     public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));
 

@@ -40,12 +40,11 @@ internal static class CommandValidator
         return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments) : null;
     }
 
-    /// <summary>The embedding application is no cluster client, so its keys only have to be in this shard.</summary>
     private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments)
     {
         var client = context.Client;
-        var error = CommandRouter.Locate(command, arguments, context.Gateway.View.State.Shard, client.IsInProcess, out var slot);
-        if (slot is not null && client is { IsInTransaction: true, IsInProcess: false })
+        var error = CommandRouter.Locate(command, arguments, context.Gateway.View.State.Shard, client.MayCrossSlots, out var slot);
+        if (slot is not null && client is { IsInTransaction: true, MayCrossSlots: false })
             client.Transaction!.AddSlot(slot.Value);
         return error;
     }

@@ -32,6 +32,7 @@ public sealed class CommandTableTests
         ["stage|append: (unknown)"] = "restores and imports use it",
         ["stage|commit: (unknown)"] = "restores and imports use it",
         ["stage|renew: (unknown)"] = "restores and imports use it",
+        ["stage|crossslot: (unknown)"] = "imports use it",
         ["stage|end: (unknown)"] = "restores and imports use it",
         ["hexpire: (unknown)"] = "Redis 7.4 has it, and Valkey 9",
         ["hpexpire: (unknown)"] = "Redis 7.4 has it, and Valkey 9",

@@ -54,6 +54,19 @@ public sealed class SlotRoutingTests : IDisposable
     }
 
     [Fact]
+    public void Import_may_combine_slots_but_not_shards()
+    {
+        Freeze();
+        Submit<ShardRelease>(_move);
+        var client = _fixture.Connect();
+        Send(client, "STAGE CROSSSLOT", "MULTI", "SET b 1", "MSET c 2 d 3");
+
+        Assert.Equal(("[OK, OK]", Moved), (client.Do("EXEC"), client.Do("MSET", "b", "4", "a", "5")));
+        Assert.Equal((Moved, "1"), (client.Do("MGET", "b", "a"), client.Do("GET", "b")));
+        Assert.Equal(CrossSlot, _fixture.Connect().Do("MGET", "b", "c"));
+    }
+
+    [Fact]
     public void Every_command_for_a_slot_of_another_shard_is_redirected_without_entering_the_log()
     {
         Freeze();

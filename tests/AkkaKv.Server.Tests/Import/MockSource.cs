@@ -77,9 +77,11 @@ internal sealed class MockSource : IDisposable
     }
 
     /// <summary>Sends commands to the replica.</summary>
-    public void Propagate(params string[] commands)
+    public void Propagate(params string[] commands) => PropagateEncoded(SourceData.Requests(commands));
+
+    public void PropagateEncoded(string requests)
     {
-        var bytes = SourceData.Bytes(SourceData.Requests(commands));
+        var bytes = SourceData.Bytes(requests);
         Advance(bytes.Length);
         _replica!.Write(bytes);
     }

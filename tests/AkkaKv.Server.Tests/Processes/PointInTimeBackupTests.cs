@@ -74,6 +74,6 @@ public sealed class PointInTimeBackupTests : IDisposable
     private long CountKeysInBackup(string name, string? until, string? from = null)
     {
         Assert.Equal(ExitCode.Success, PointInTimeBackup.Run(_folder.At("1"), from, until, _folder.At(name), _output));
-        return BackupFile.Read(_folder.At(name), new SnapshotReader()).CountOf(0).Keys;
+        return BackupFile.Read(_folder.At(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
     }
 }

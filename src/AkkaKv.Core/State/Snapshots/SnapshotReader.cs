@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.State;
 
@@ -30,6 +31,9 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
 
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
     internal long Timestamp => _assembler.State.Timestamp;
+
+    /// <summary>See <see cref="KeyValueState.Shard"/>. It is known before the first item.</summary>
+    internal ShardState? Shard => _offset > SnapshotFormat.PreambleBytes ? _assembler.State.Shard : null;
 
     /// <summary>The number of bytes parsed so far.</summary>
     public long Length => _offset;

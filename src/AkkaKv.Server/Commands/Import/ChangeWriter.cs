@@ -1,7 +1,9 @@
 using System.Diagnostics;
 using AkkaKv.Cli;
 using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
+using static AkkaKv.Server.Commands.Transfer.RetryingConnection;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -10,7 +12,8 @@ namespace AkkaKv.Server.Commands.Import;
 /// to the batch's number. After an uncertain outcome the marker shows whether the batch was applied; if the first attempt is only delayed,
 /// WATCH aborts whichever of the two attempts comes second.
 /// </summary>
-internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings warnings)
+/// <param name="slots">The target's slots, of which it needs at least one; null if it is not in cluster mode.</param>
+internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings warnings, SlotSet? slots = null)
 {
     private const int MarkerDatabase = Limits.DatabasesMax - 1;
 
@@ -20,7 +23,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly string _marker = $"akkakv:import:{Guid.NewGuid():N}";
+    private readonly string _marker = CreateMarker(slots ?? SlotSet.All);
 
     /// <summary>The number of the last transaction that was applied.</summary>
     private long _sequence;
@@ -61,10 +64,16 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         }
     }
 
-    private static ReadOnlyMemory<byte>[] Select(int database) => [Arg.Of("SELECT"), Arg.Of(database)];
+    private static string CreateMarker(SlotSet slots)
+    {
+        while (true)
+        {
+            if ($"akkakv:import:{Guid.NewGuid():N}" is var name && slots.Contains(HashSlot.Of(Arg.Of(name).Span)))
+                return name;
+        }
+    }
 
-    private static bool IsTransient(RespValue reply) =>
-        reply.IsError && reply.Text.Split(' ')[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS" or "UNCERTAIN";
+    private static ReadOnlyMemory<byte>[] Select(int database) => [Arg.Of("SELECT"), Arg.Of(database)];
 
     private static IOException Refused(SourceChange change, string error) =>
         new($"The target refused {string.Join(' ', change.Command.Take(2).Select(static argument => Arg.Quote(argument.Span)))}: {error}");
@@ -117,8 +126,10 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
     /// <summary>Watches the marker and returns its value.</summary>
     private long WatchMarker()
     {
+        // The connection may be a new one. In cluster mode, it could not combine the marker with keys of other slots.
+        ReadOnlyMemory<byte>[][] setup = slots is null ? [] : [Arg.Command("STAGE", "CROSSSLOT")];
         var replies = target.ExecuteAll(
-            [Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", _marker), Arg.Command("GET", _marker)]);
+            [.. setup, Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", _marker), Arg.Command("GET", _marker)]);
         if (replies.FirstOrDefault(static reply => reply.IsError) is { } error)
             throw IsTransient(error) ? new ServerLostException(error.Text) : new IOException($"The target refused a read: {error.Text}");
         var value = RespNumber.TryParse(replies[^1].Bytes.Span, out var number) ? number : 0;

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using AkkaKv.Cli;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 
 namespace AkkaKv.Server.Commands.Import;
@@ -11,14 +13,12 @@ namespace AkkaKv.Server.Commands.Import;
 /// </summary>
 internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool isForced, TextWriter output)
 {
-    private const string Unchanged = "The store was not changed.";
-
     private readonly ImportWarnings _warnings = new(output);
 
     /// <summary>Imports an RDB file, an append-only file or an <c>appendonlydir</c>.</summary>
     public int ImportFiles(string path)
     {
-        using var staging = StagingClient.Begin(servers, isForced);
+        using var staging = BeginStaging();
         var expired = Fill(staging, expectedKeys: 0, sink => new FileSource(sink).Load(path)).Expired;
         output.WriteLine($"Imported {staging.Commit()} keys from {path}.{(expired == 0 ? "" : $" {expired} more had expired.")}");
         return ExitCode.Success;
@@ -31,7 +31,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         var topology = new SourceTopology(source);
         var before = CountKeys(topology);
         var after = before;
-        using var staging = StagingClient.Begin(servers, isForced);
+        using var staging = BeginStaging();
         Fill(staging, before.Keys, sink =>
         {
             foreach (var shard in topology.Shards)
@@ -59,7 +59,7 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         var topology = new SourceTopology(source);
         var links = new List<ReplicationLink>();
         using var queue = new ChangeQueue();
-        using var staging = StagingClient.Begin(servers, isForced);
+        using var staging = BeginStaging();
         try
         {
             Fill(staging, expectedKeys: 0, sink =>
@@ -109,8 +109,10 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         return new KeyCount(counts.Sum(static count => count.Keys), counts.Sum(static count => count.Expiring));
     }
 
+    private DeploymentStaging BeginStaging() => new(DeploymentDiscovery.DiscoverReachable(servers), isForced, SlotSet.All);
+
     /// <summary>Loads the source into the staging area, and throws unless all of it fits the store.</summary>
-    private ImportSink Fill(StagingClient staging, long expectedKeys, Action<ImportSink> load)
+    private ImportSink Fill(DeploymentStaging staging, long expectedKeys, Action<ImportSink> load)
     {
         var keys = new ProgressReporter(output, "Importing", "keys", expectedKeys);
         ProgressReporter? commands = null;
@@ -132,17 +134,16 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
             sink.ThrowIfRejected();
             return sink;
         }
-        catch (IOException failure) when (!failure.Message.Contains(Unchanged, StringComparison.Ordinal))
+        catch (IOException failure) when (!failure.Message.Contains(StagingClient.Unchanged, StringComparison.Ordinal))
         {
-            throw new IOException($"{failure.Message}\n{Unchanged}", failure);
+            throw new IOException($"{failure.Message}\n{StagingClient.Unchanged}", failure);
         }
     }
 
     private void ApplyChanges(
-        StagingClient staging, SourceTopology topology, List<ReplicationLink> links, ChangeQueue queue, CancellationToken stop)
+        DeploymentStaging staging, SourceTopology topology, List<ReplicationLink> links, ChangeQueue queue, CancellationToken stop)
     {
-        using var target = Terminal.Connect(servers);
-        var writer = new ChangeWriter(target, _warnings);
+        using var writer = new DeploymentWriter(staging.Map, _warnings);
         var follower = new Follower(links, queue, Write, _warnings);
         try
         {
@@ -155,10 +156,6 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
             throw new IOException(
                 $"{failure.Message}\nFollowing ended after {follower.Applied} changes. Later ones are missing: import again with --force.",
                 failure);
-        }
-        finally
-        {
-            writer.RemoveMarker();
         }
 
         void Write(IReadOnlyList<List<SourceChange>> units)

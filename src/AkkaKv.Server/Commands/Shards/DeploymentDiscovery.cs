@@ -57,6 +57,15 @@ internal static class DeploymentDiscovery
         return outdated ?? single;
     }
 
+    /// <summary>Like <see cref="Discover"/>, for a caller that must not mistake an unreachable deployment for a single store.</summary>
+    /// <exception cref="ServerLostException">No server is reachable.</exception>
+    public static DeploymentMap DiscoverReachable(ImmutableArray<ServerAddress> named)
+    {
+        using (var probe = Terminal.Connect(named))
+            probe.EnsureConnected();
+        return Discover(named);
+    }
+
     private static DeploymentMap ReadClusterShards(RespValue reply, ServerAddress contact)
     {
         var shards = reply.Items.Select((shard, position) => new MappedShard(

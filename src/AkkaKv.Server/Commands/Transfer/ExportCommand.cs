@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using AkkaKv.Cli;
-using AkkaKv.Core.State;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -25,8 +24,8 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
             throw new IOException($"{file} exists and was not overwritten.");
         var directory = file == StandardOutput ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file))!;
         using var snapshot = backup is null ? Download(directory) : BackupFile.Open(backup);
-        var (keys, index) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
-        log.WriteLine($"Exported {keys} keys as of entry {index}. Load them with `redis-cli --pipe`.");
+        var (keys, content) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
+        log.WriteLine($"Exported {keys} keys {content.Origin}. Load them with `redis-cli --pipe`.");
         return ExitCode.Success;
     }
 
@@ -40,8 +39,7 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         try
         {
             File.Delete(snapshot.Name);
-            using var connection = Terminal.Connect(servers);
-            BackupCommand.Download(connection, snapshot.Write, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes));
+            BackupCommand.Download(servers, snapshot.Write, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes));
             snapshot.Position = 0;
             return snapshot;
         }
@@ -53,11 +51,11 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
     }
 
     /// <summary>Verifies the snapshot first, because commands that went to a pipe cannot be withdrawn.</summary>
-    private (long Keys, long Index) ExportToStandardOutput(FileStream snapshot)
+    private (long Keys, BackupContent Content) ExportToStandardOutput(FileStream snapshot)
     {
         if (snapshot.CanSeek)
         {
-            Read(snapshot, new SnapshotReader(loadsItems: false), "Verifying");
+            Read(snapshot, onItem: null, "Verifying");
             snapshot.Position = 0;
         }
 
@@ -66,13 +64,13 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
     }
 
     /// <summary>The file gets its name last, because a truncated export would replay without an error.</summary>
-    private (long Keys, long Index) ExportToFile(FileStream snapshot, string file)
+    private (long Keys, BackupContent Content) ExportToFile(FileStream snapshot, string file)
     {
         var unfinished = $"{file}.unfinished";
         var output = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.Delete, bufferSize: 0);
         try
         {
-            (long Keys, long Index) result;
+            (long Keys, BackupContent Content) result;
             using (output)
                 result = Export(snapshot, output);
 
@@ -90,20 +88,18 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         }
     }
 
-    private (long Keys, long Index) Export(FileStream snapshot, Stream output)
+    private (long Keys, BackupContent Content) Export(FileStream snapshot, Stream output)
     {
         var writer = new CommandWriter(output);
         var exporter = new ItemExporter(writer);
-        SnapshotReader? reader = null;
-        reader = new SnapshotReader(loadsItems: false, (database, item) => exporter.Write(database, item, reader!.Timestamp));
-        var state = Read(snapshot, reader, "Exporting");
+        var content = Read(snapshot, exporter.Write, "Exporting");
         writer.Flush();
-        return (exporter.Keys, state.AppliedIndex.Value);
+        return (exporter.Keys, content);
     }
 
-    private KeyValueState Read(FileStream snapshot, SnapshotReader reader, string activity)
+    private BackupContent Read(FileStream snapshot, BackupFile.TimedItemSink? onItem, string activity)
     {
         var progress = new ProgressReporter(log, activity, ProgressReporter.Bytes, snapshot.CanSeek ? snapshot.Length : 0);
-        return BackupFile.Read(backup ?? "The downloaded snapshot", snapshot, reader, progress);
+        return BackupFile.ReadItems(backup ?? "The downloaded snapshot", snapshot, onItem, progress);
     }
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>
 /// Makes a backup of an earlier point in time from a stopped server's data directory: it loads the snapshot or an earlier backup, and
-/// replays the log from there. The directory is not modified.
+/// replays the log from there. The directory is not modified. The directory of a shard yields a backup of that shard alone.
 /// </summary>
 /// <param name="store">The stopped server's store.</param>
 internal sealed class PointInTimeBackup(StoppedStore store)
@@ -38,8 +38,9 @@ internal sealed class PointInTimeBackup(StoppedStore store)
         var next = recovery.Replay(state, end);
         if (state.AppliedIndex == LogIndex.Zero)
             throw new IOException($"{directory} held no data yet at that time.");
-        var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink));
-        output.WriteLine($"{file}: all data as of {Describe(written.AppliedIndex, written.Timestamp)}, read back and verified.");
+        var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink), needsAllSlots: false);
+        var scope = written.HasAllSlots ? "all data" : $"the data of shard {state.Shard!.Id} alone ({written.Slots.Count} slots)";
+        output.WriteLine($"{file}: {scope} as of {Describe(state.AppliedIndex, state.Timestamp)}, read back and verified.");
         output.WriteLine(
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
         return ExitCode.Success;
@@ -54,10 +55,17 @@ internal sealed class PointInTimeBackup(StoppedStore store)
         if (backup is null)
             return store.LoadSnapshot();
 
-        var state = BackupFile.Read(backup, new SnapshotReader());
-        return state.Cluster == store.Identity.ClusterId
-            ? state
-            : throw new IOException($"{backup} and {directory} belong to different clusters.");
+        // The first part is loaded at once, because most backups have no other, and a pipe can be read only once.
+        var parts = Load(0);
+        var own = parts.FindIndex(state => state.Cluster == store.Identity.ClusterId);
+        return own switch
+        {
+            < 0 => throw new IOException($"{backup} and {directory} belong to different clusters."),
+            0 => parts[0],
+            _ => Load(own)[own],
+        };
+
+        List<KeyValueState> Load(int wanted) => [.. BackupFile.Read(backup, part => new SnapshotReader(loadsItems: part == wanted)).Parts];
     }
 
     /// <summary>Applies the log up to the recovery point.</summary>

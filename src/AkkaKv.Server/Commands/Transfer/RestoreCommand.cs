@@ -2,13 +2,15 @@ using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>
-/// Replaces the data of a running cluster with that of a backup, all or nothing. The backup may come from another cluster or an older
-/// release. It is streamed, so the program holds one key in memory at a time.
+/// Replaces the data of a running cluster or deployment with that of a backup, all or nothing in each shard. The backup may come from any
+/// number of shards, or from an older release. It is streamed, so the program holds one key of each of its shards in memory at a time.
 /// </summary>
 /// <param name="replacesData">False to fail if the store holds keys.</param>
 /// <param name="restoresUsers">True to replace the users too. That is not the default, because it can revive revoked passwords.</param>
@@ -17,60 +19,112 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     public const string MemoryAdvice =
         "Raise max-memory, or restore into an empty cluster; to empty this one, take a backup and run FLUSHALL.";
 
+    /// <summary>The memory of the backup's keys in each slot.</summary>
+    private readonly long[] _slotBytes = new long[HashSlot.Count];
+    private long _scriptBytes;
+    private bool _hasLongLimit;
+
     /// <exception cref="ServerLostException">No server is reachable.</exception>
     /// <exception cref="IOException">The file cannot be read or is damaged, or the servers refuse the data.</exception>
     public int Run(string file)
     {
         using var content = BackupFile.Open(file);
-        var length = content.CanSeek ? content.Length : 0;
-        if (content.CanSeek)
-        {
-            // A pipe can be read only once. Staging protects the store from its damage just as well, only later.
-            CheckBeforeStaging(file, content);
-            content.Position = 0;
-        }
 
-        using var staging = StagingClient.Begin(servers, replacesData);
+        // A pipe can be read only once. Staging protects the store from its damage just as well, only later.
+        var verified = content.CanSeek ? Verify(file, content) : null;
+        var map = DeploymentDiscovery.DiscoverReachable(servers);
+        var isOneShard = verified is { HasAllSlots: false } && map.Shards.Length > 1;
+        if (isOneShard)
+            map = map with { Shards = [FindShardOf(verified!, map)] };
+        foreach (var shard in verified is null ? [] : map.Shards)
+            CheckMemory(shard, isOneShard || map.Shards.Length > 1 ? $" in shard {shard.Id}" : "");
+
+        using var staging = new DeploymentStaging(map, replacesData, isOneShard ? verified!.Slots : SlotSet.All);
         staging.SetScriptLimit(isLong: true); // Every library that was once loaded must load again.
-        var hasLongLimit = false;
-        var reader = new SnapshotReader(loadsItems: false, (database, item) =>
+        var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
+        var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
         {
-            hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
-            staging.Add(database, item);
-        });
-        var backup = BackupFile.Read(file, content, reader, new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, length));
-        staging.SetScriptLimit(hasLongLimit);
+            if (!isOneShard || database != Databases.ScriptDatabase)
+                Stage(staging, database, item);
+        }, progress);
+        if (isOneShard && map.Shards[0].Id == 0)
+            StageCurrentScripts(staging);
+        if (!backup.HasAllSlots && map.Shards.Length > 1)
+            throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
+        staging.SetScriptLimit(_hasLongLimit);
 
         var keys = restoresUsers && backup.Users is { } users ? staging.Commit(users) : staging.Commit();
-        output.WriteLine($"Restored {keys} keys as of entry {backup.AppliedIndex.Value}.");
-        if (backup.Users is not null)
+        output.WriteLine($"Restored {keys} keys {backup.Origin}{(map.Shards.Length > 1 ? $" into {map.Shards.Length} shards" : "")}.");
+        if (isOneShard)
+            output.WriteLine($"Only the keys of shard {map.Shards[0].Id} were replaced. Functions, scripts and users were not changed.");
+        else if (backup.Users is not null)
             output.WriteLine(restoresUsers ? "The users were restored too." : "The backup's users were left out; --users restores them.");
         else if (restoresUsers)
             output.WriteLine("The users were not changed: the backup holds none, because its cluster used those of its configuration.");
         return ExitCode.Success;
     }
 
-    /// <summary>Verifies the checksums of the backup, and that its data fits beside the data that it replaces.</summary>
-    private void CheckBeforeStaging(string file, FileStream content)
+    /// <summary>Verifies the checksums of the backup, measures its data, and rewinds it.</summary>
+    private BackupContent Verify(string file, FileStream content)
     {
-        var needed = 0L;
-        var reader = new SnapshotReader(loadsItems: false, (_, item) => needed += item.MemoryBytes);
-        BackupFile.Read(file, content, reader, new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length));
+        var backup = BackupFile.ReadItems(
+            file, content,
+            (database, item, _) =>
+                (database == Databases.ScriptDatabase ? ref _scriptBytes : ref _slotBytes[HashSlot.Of(item.Key)]) += item.MemoryBytes,
+            new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length));
+        content.Position = 0;
+        return backup;
+    }
 
+    /// <summary>A backup of a single shard must not empty the others, so it replaces only the shard that has the same slots.</summary>
+    private MappedShard FindShardOf(BackupContent backup, DeploymentMap map)
+    {
+        var subject = $"The backup holds the data {backup.Origin}";
+        if (restoresUsers)
+            throw new IOException($"{subject}, but --users would affect all shards. {StagingClient.Unchanged}");
+        return map.Shards.FirstOrDefault(shard => shard.Slots.Equals(backup.Slots)) ?? throw new IOException(
+            $"{subject}, and no shard owns exactly these slots. {StagingClient.Unchanged} Restore it into a store without shards.");
+    }
+
+    /// <summary>Verifies that the shard's part of the backup fits beside the data that it replaces.</summary>
+    /// <param name="where">Names the shard in a message.</param>
+    private void CheckMemory(MappedShard shard, string where)
+    {
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.
-        using var connection = Terminal.Connect(servers);
+        using var connection = Terminal.Connect(shard.Servers);
         var info = connection.Execute("INFO", "memory").Text.Split("\r\n");
-        var (used, max) = (Field("used_memory:"), Field("maxmemory:"));
+        var (needed, used, max) = (_scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]), Field("used_memory:"), Field("maxmemory:"));
         if (max == 0 || used + needed <= max)
             return;
         throw new IOException(needed > max
-            ? $"The backup needs {TextTable.FormatBytes(needed)}, but max-memory is {TextTable.FormatBytes(max)}. "
-                + "The store was not changed. Raise max-memory."
-            : $"The backup needs {TextTable.FormatBytes(needed)} beside the {TextTable.FormatBytes(used)} in use, but max-memory is "
-                + $"{TextTable.FormatBytes(max)}. The store was not changed. {MemoryAdvice}");
+            ? $"The backup needs {TextTable.FormatBytes(needed)}{where}, but max-memory is {TextTable.FormatBytes(max)}. "
+                + $"{StagingClient.Unchanged} Raise max-memory."
+            : $"The backup needs {TextTable.FormatBytes(needed)}{where} beside the {TextTable.FormatBytes(used)} in use, but max-memory is "
+                + $"{TextTable.FormatBytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
 
         long Field(string name) => info.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal)) is { } line
             ? long.Parse(line.AsSpan(name.Length), CultureInfo.InvariantCulture)
             : 0;
+    }
+
+    private void Stage(DeploymentStaging staging, int database, Item item)
+    {
+        _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
+        staging.Add(database, item);
+    }
+
+    /// <summary>Keeps the scripts and functions of shard 0, which all shards use. Only a snapshot lists all of them.</summary>
+    private void StageCurrentScripts(DeploymentStaging staging)
+    {
+        var reader = new SnapshotReader(loadsItems: false, (database, item) =>
+        {
+            if (database == Databases.ScriptDatabase)
+                Stage(staging, database, item);
+        });
+        using var download = new SnapshotDownload(staging.Map.Shards[0].Servers);
+        download.Begin();
+        while (download.Next() is { IsEmpty: false } chunk)
+            reader.Append(chunk.Span);
+        reader.Complete();
     }
 }

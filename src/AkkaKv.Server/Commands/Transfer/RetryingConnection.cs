@@ -56,6 +56,7 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
         _connection = null;
     }
 
-    private static bool IsTransient(RespValue reply) =>
+    /// <summary>Returns true for an error that another attempt may not get.</summary>
+    public static bool IsTransient(RespValue reply) =>
         reply.IsError && reply.Text.Split(' ')[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS" or "UNCERTAIN";
 }

@@ -6,9 +6,12 @@ using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
+using AkkaKv.Server.Commands.Import;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -18,7 +21,7 @@ namespace AkkaKv.Server.Commands.Transfer;
 /// </summary>
 internal sealed class StagingClient : IDisposable
 {
-    private const string Unchanged = "The store was not changed.";
+    public const string Unchanged = "The store was not changed.";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(StagingState.TimeoutMilliseconds);
 
@@ -26,6 +29,8 @@ internal sealed class StagingClient : IDisposable
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
 
     private readonly long _id = (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
+    private readonly ImmutableArray<ServerAddress> _servers;
+    private readonly bool _replacesExisting;
     private readonly RetryingConnection _connection;
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
@@ -39,11 +44,12 @@ internal sealed class StagingClient : IDisposable
 
     private StagingClient(ImmutableArray<ServerAddress> servers, bool replaceExisting)
     {
+        (_servers, _replacesExisting) = (servers, replaceExisting);
         _connection = new RetryingConnection(servers);
         _records = new RecordWriter(Append);
         var reply = _connection.Send(ShortTimeout, replaceExisting ? ["STAGE", "BEGIN", _id, "REPLACE"] : ["STAGE", "BEGIN", _id]);
         _chunkBytes = (int)Require(reply).Integer;
-        new Thread(() => Renew(servers)) { IsBackground = true, Name = "staging renewal" }.Start();
+        new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
 
     /// <summary>Opens a staging area.</summary>
@@ -74,6 +80,40 @@ internal sealed class StagingClient : IDisposable
 
     /// <summary>Sets the script limit of the staged data. Otherwise the store keeps its own.</summary>
     public void SetScriptLimit(bool isLong) => StagedScripts.WriteScriptLimit(_records, isLong);
+
+    /// <summary>Returns the store's state as a shard; null if it is none. It is at least as recent as this call.</summary>
+    public ShardState? ReadShardState()
+    {
+        // SHARD STATE reports what one server has applied, so a write through that server precedes it.
+        using var connection = Terminal.Connect(_servers);
+        var replies = connection.ExecuteAll([[.. Arg.Command("STAGE", "RENEW"), Arg.Of(_id)], Arg.Command("SHARD", "STATE")]);
+        if (RetryingConnection.IsTransient(replies[0]))
+            Require(replies[0]);
+        return ShardReport.Parse(Require(replies[1])).State;
+    }
+
+    /// <summary>Throws if the servers would refuse a commit now, because the area is gone or clients have filled an empty store.</summary>
+    public void RequireCommittable()
+    {
+        SendBeforeCommit("STAGE", "RENEW", _id);
+        if (!_replacesExisting)
+            SendBeforeCommit("STAGE", "BEGIN", _id);
+    }
+
+    /// <summary>Sends everything that has been staged so far.</summary>
+    public void Flush()
+    {
+        for (var rest = _chunk.WrittenMemory; !rest.IsEmpty;)
+        {
+            var accepted = (int)(SendBeforeCommit("STAGE", "APPEND", _id, _offset, rest).Integer - _offset);
+            _checksum = Crc32C.Append(_checksum, rest.Span[..accepted]);
+            _offset += accepted;
+            rest = rest[accepted..];
+        }
+
+        _chunk.ResetWrittenCount();
+        _chunkWork = 0;
+    }
 
     /// <summary>Makes the staged data visible in place of the old data, and returns the number of keys.</summary>
     /// <param name="holdExpiry">True if no key may expire until this client is disposed.</param>
@@ -159,34 +199,25 @@ internal sealed class StagingClient : IDisposable
             Flush();
     }
 
-    private void Flush()
+    private RespValue SendBeforeCommit(params ReadOnlySpan<object> command)
     {
-        for (var rest = _chunk.WrittenMemory; !rest.IsEmpty;)
+        RespValue reply;
+        try
         {
-            RespValue reply;
-            try
-            {
-                reply = _connection.Send(Timeout, "STAGE", "APPEND", _id, _offset, rest);
-            }
-            catch (IOException failure)
-            {
-                throw new IOException($"{failure.Message.TrimEnd('.')}. {Unchanged}", failure);
-            }
-
-            var accepted = (int)(Require(reply).Integer - _offset);
-            _checksum = Crc32C.Append(_checksum, rest.Span[..accepted]);
-            _offset += accepted;
-            rest = rest[accepted..];
+            reply = _connection.Send(Timeout, command);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException($"{failure.Message.TrimEnd('.')}. {Unchanged}", failure);
         }
 
-        _chunk.ResetWrittenCount();
-        _chunkWork = 0;
+        return Require(reply);
     }
 
     /// <summary>Keeps the area alive while the caller waits for its source.</summary>
-    private void Renew(ImmutableArray<ServerAddress> servers)
+    private void Renew()
     {
-        using var connection = new RetryingConnection(servers);
+        using var connection = new RetryingConnection(_servers);
         while (_lost is null && !_stop.Wait(ShortTimeout))
         {
             try

@@ -1,0 +1,178 @@
+using AkkaKv.Core.Sharding;
+using AkkaKv.Server.Commands.Import;
+using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Server.Tests.Import;
+using AkkaKv.Server.Tests.Processes;
+using AkkaKv.Server.Tests.RoundTrip;
+using static AkkaKv.Server.Tests.Import.SourceData;
+
+namespace AkkaKv.Server.Tests.Transfer;
+
+/// <summary>The steps share four server processes, and follow a deployment from one shard to three and on to two.</summary>
+[Collection(nameof(RealProcesses))]
+public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
+{
+    private const string Library = "#!lua name=followed\nredis.register_function('followed', function() return 1 end)";
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly TransferStore _plain = new(isClusterMode: false);
+    private readonly TransferStore[] _shards = [new(isClusterMode: true), new(isClusterMode: true), new(isClusterMode: true)];
+    private List<string> _scripts = [];
+    private List<string> _expected = [];
+
+    public Task InitializeAsync() => Task.WhenAll(_shards.Append(_plain).Select(static store => store.WaitUntilReadyAsync()));
+
+    public Task DisposeAsync() => Task.WhenAll(_shards.Append(_plain).Select(static store => store.DisposeAsync().AsTask()));
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Data_is_transferred_between_any_numbers_of_shards()
+    {
+        FillPlainStore();
+        Backup(_plain, "one");
+        await FollowAsync(_shards[..1]);
+        Restore("one", _shards[..1]);
+
+        await _shards[0].AddAsync(_shards[1]);
+        await _shards[0].AddAsync(_shards[2]);
+        await ChangePlanAsync("SHARD REBALANCE", _shards);
+        await FollowAsync(_shards);
+        Restore("one", _shards);
+        Backup(_shards[1], "three");
+        AssertThatOneRefusalChangesNoShard();
+        AssertThatFailedCommitNamesTheShards();
+        Restore("three", [_plain]);
+        Restore("three", _shards);
+        AssertThatExportsAgree();
+
+        await ChangePlanAsync("SHARD REMOVE 2", _shards[..2]);
+        Restore("three", _shards[..2]);
+        await AssertThatPointInTimeBackupCoversOneShardAsync(1);
+        await AssertThatPointInTimeBackupCoversOneShardAsync(0);
+    }
+
+    private void FillPlainStore()
+    {
+        using var client = new BinaryClient(_plain.Address.Port);
+        List<string[]> commands = [.. new RandomDataset(seed: 1).Small()];
+        var replies = client.SendAll(commands);
+        _scripts = [.. commands.Zip(replies).Where(static pair => pair.First[0] == "SCRIPT").Select(static pair => pair.Second.Text)];
+        _expected = _plain.ReadContent(_scripts);
+    }
+
+    private async Task ChangePlanAsync(string command, TransferStore[] shards)
+    {
+        Assert.Equal("OK", _shards[0].Call(command));
+        foreach (var shard in shards)
+            await shard.WaitUntilSettledAsync(shards.Length);
+    }
+
+    private void Backup(TransferStore store, string name) => BackupCommand.Run([store.Address], _folder.At(name), TextWriter.Null);
+
+    private void Restore(string name, TransferStore[] shards)
+    {
+        Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
+        Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
+        new RestoreCommand([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(_folder.At(name));
+        AssertContent(shards);
+    }
+
+    /// <summary>Every shard must have all libraries and scripts, and every key must be in one.</summary>
+    private void AssertContent(TransferStore[] shards)
+    {
+        static bool IsShared(string line) => line.Split(' ')[0] is "library" or "script";
+        var lines = Array.ConvertAll(shards, shard => shard.ReadContent(_scripts).ToLookup(IsShared));
+        Assert.All(lines, shard => Assert.Equal(_expected.Where(IsShared), shard[true]));
+        var keys = lines.SelectMany(static shard => shard[false]).Order(StringComparer.Ordinal);
+        Assert.Equal(_expected.Where(static line => !IsShared(line)), keys);
+    }
+
+    /// <summary>With three shards, the keys a, b and c are each in another one.</summary>
+    private static async Task FollowAsync(TransferStore[] shards)
+    {
+        using var source = new MockSource();
+        using var stop = new CancellationTokenSource();
+        source.Offer(Rdb(RdbKey("a", "1") + RdbKey("b", "1") + RdbKey("c", "1")));
+        var import = new ImportCommand([shards[^1].Address], isForced: true, TextWriter.Null);
+        var following = Task.Run(() => import.Follow(source.Address(), stop.Token));
+        await shards[0].EventuallyAsync(() => following.IsCompleted || source.Received.Contains($"REPLCONF ACK {source.Offset}"), "loaded");
+
+        source.Propagate(
+            "SELECT 1", "MSET a 1 b 1 c 1", "FLUSHDB", "SELECT 0", "MULTI", "INCR a", "INCR b", "EXEC", "MSET d 4 e 5 f 6", "DEL c e",
+            "RENAME d {a}d", "PUBLISH news 1");
+        source.PropagateEncoded(List(Bulk("FUNCTION"), Bulk("LOAD"), Bulk(Library)));
+        await stop.CancelAsync();
+
+        Assert.Equal(0, await following);
+        var values = shards.SelectMany(static shard => "a b c d e f {a}d".Split(' ').Select(key => $"{key}={shard.Call($"GET {key}")}"));
+        Assert.Equal(
+            ["a=2", "b=2", "c=nil", "d=nil", "e=nil", "f=6", "{a}d=4"],
+            values.Where(static value => !value.Contains("MOVED", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+        Assert.All(shards, static shard => Assert.Equal("1", shard.Call("FCALL followed 0")));
+        Assert.All(shards, static shard => Assert.DoesNotMatch("db[1-9]", shard.Call("INFO keyspace")));
+    }
+
+    private void AssertThatOneRefusalChangesNoShard()
+    {
+        Array.ForEach(_shards, static shard => shard.Call("FLUSHALL"));
+        using var staging = new DeploymentStaging(DeploymentDiscovery.Discover([_shards[0].Address]), replaceExisting: false, SlotSet.All);
+        staging.Execute(0, Arg.Command("MSET", "a", "new", "b", "new", "c", "new"));
+        _shards[1].Call("SET c old");
+
+        Assert.StartsWith("Shard 1: The store holds 1 keys", Assert.Throws<IOException>(() => staging.Commit()).Message);
+        Assert.Equal(["0", "1", "0"], _shards.Select(static shard => shard.Call("DBSIZE")));
+    }
+
+    /// <summary>A wrong map sends the key c to shard 0, which refuses it only at its commit.</summary>
+    private void AssertThatFailedCommitNamesTheShards()
+    {
+        var shards = DeploymentDiscovery.Discover([_shards[0].Address]).Shards;
+        var wrong = new DeploymentMap([shards[0], shards[1] with { Slots = SlotSet.Empty }, shards[2]]);
+        using var staging = new DeploymentStaging(wrong, replaceExisting: true, SlotSet.All);
+        staging.Execute(0, Arg.Command("MSET", "a", "new", "b", "new", "c", "new"));
+
+        var failure = Assert.Throws<IOException>(() => staging.Commit());
+
+        Assert.Matches("^Shard 0: .* It has its old data.\nShards with the new data: 1, 2. It is safe", failure.Message);
+        Assert.Equal(["0", "0", "1"], _shards.Select(static shard => shard.Call("DBSIZE")));
+    }
+
+    private void AssertThatExportsAgree()
+    {
+        new ExportCommand([_shards[2].Address], backup: null, TextWriter.Null).Run(_folder.At("live export"));
+        new ExportCommand([], _folder.At("one"), TextWriter.Null).Run(_folder.At("plain export"));
+        Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
+
+        List<string> CommandsOf(string name)
+        {
+            using var file = File.OpenRead(_folder.At(name));
+            var (input, commands) = (new InputBuffer(file), new List<string>());
+            for (var reader = new ChangeReader(input); input.Peek() >= 0;)
+                commands.AddRange(reader.Read().Select(Format));
+            return [.. commands.Order(StringComparer.Ordinal)];
+        }
+
+        static string Format(SourceChange change) =>
+            $"{change.Database} {string.Join(' ', change.Command.Select(static argument => Convert.ToHexString(argument.Span)))}";
+    }
+
+    private async Task AssertThatPointInTimeBackupCoversOneShardAsync(int id)
+    {
+        var (shard, other) = (_shards[id], _shards[1 - id]);
+        Backup(other, $"before {id}");
+        await shard.StopAsync();
+        Assert.Throws<Cli.ServerLostException>(() => Backup(other, "incomplete"));
+        Assert.False(File.Exists(_folder.At("incomplete")));
+
+        using var output = new StringWriter();
+        PointInTimeBackup.Run(shard.Data, _folder.At($"before {id}"), until: null, _folder.At($"shard {id}"), output);
+        Assert.Contains($"shard {id} alone", output.ToString());
+
+        shard.Start();
+        await shard.WaitUntilReadyAsync();
+        new RestoreCommand([other.Address], replacesData: true, restoresUsers: false, output).Run(_folder.At($"shard {id}"));
+        AssertContent(_shards[..2]);
+    }
+}
