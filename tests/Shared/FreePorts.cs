@@ -18,7 +18,7 @@ internal static class FreePorts
     /// </summary>
     public static int[] Take(int count)
     {
-        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
+        var taken = ListeningPorts();
         var ports = new int[count];
         for (var i = 0; i < count; i++)
         {
@@ -28,6 +28,16 @@ internal static class FreePorts
 
         return ports;
     }
+
+    /// <summary>Reserves the given ports like <see cref="Take"/>. Returns false if one of them is not free.</summary>
+    public static bool TryTake(IEnumerable<int> ports)
+    {
+        var taken = ListeningPorts();
+        return ports.All(port => taken.Add(port) && TryReserve(port));
+    }
+
+    private static HashSet<int> ListeningPorts() =>
+        [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port)];
 
     private static bool TryReserve(int port)
     {

@@ -191,6 +191,8 @@ internal static class InfoCommand
         int IdOf(ReplicaId slot) => servers.FirstOrDefault(server => server.Slot == slot)?.Id ?? status.Roster?.IdOf(slot) ?? 0;
 
         Field(text, "server", IdOf(status.Id));
+        if (gateway.View.State.Shard is { } shard)
+            Field(text, "shard", shard.Id);
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
         Field(text, "store", status.Mode.ToString().ToLowerInvariant());
         Field(text, "ready", status.Ready ? 1 : 0);

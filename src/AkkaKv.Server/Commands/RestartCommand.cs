@@ -4,6 +4,7 @@ using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core.Replication;
+using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Commands;
 
@@ -21,6 +22,11 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
     /// <returns>0 if all servers were restarted and are serving, otherwise 1.</returns>
     public async Task<int> RunAsync()
     {
+        // The servers of different shards have the same ids, so one that is up could hide one that is down.
+        var named = await ServerReport.QueryAllAsync(servers).ConfigureAwait(false);
+        if (named.Select(static report => report.Text("shard")).Where(static shard => shard.Length > 0).Distinct().Count() > 1)
+            throw new ConfigurationProblemException("--servers names servers of several shards. Run `restart` once for each shard.");
+
         var (clusterSize, restarted) = (0, 0);
         for (var remaining = servers.ToList(); remaining.Count > 0;)
         {

@@ -29,7 +29,9 @@ internal sealed class PlanProgress(ShardDirectory start)
         if (slots > 0)
         {
             var rate = _keysPeak > keys ? FormattableString.Invariant($", {(_keysPeak - keys) / elapsed.TotalSeconds:N0} keys/s") : "";
-            waits.Insert(0, FormattableString.Invariant($"{slots:N0} slots and {keys:N0} keys left to move{rate}."));
+            var staged = view.Shards.Sum(static shard => shard.Current?.Incoming is null ? 0 : shard.Report!.StagedBytes);
+            var transit = staged > 0 ? $", {TextTable.FormatBytes(staged)} in transit" : "";
+            waits.Insert(0, FormattableString.Invariant($"{slots:N0} slots and {keys:N0} keys left to move{rate}{transit}."));
         }
 
         return waits.Count == 0 ? null : string.Join(' ', waits);
