@@ -223,6 +223,9 @@ internal sealed class TlsConnection : PolledConnection
 
     private void OnReady(int ready)
     {
+        // The step uses the descriptor on another thread. Once closed, its number could belong to another connection.
+        if (_isStepRunning)
+            return;
         if ((ready & NativeSocket.Out) != 0 && !_stream.IsFlushed)
             Flush();
         if (_isDisposed)
@@ -234,8 +237,7 @@ internal sealed class TlsConnection : PolledConnection
 
         if (!_isHandshakeDone)
         {
-            if (!_isStepRunning)
-                ScheduleHandshakeStep();
+            ScheduleHandshakeStep();
             return;
         }
 

@@ -37,6 +37,59 @@ public sealed class TlsConnectionTests
         Assert.True(SpinWait.SpinUntil(() => sender.HasEnded, TestTimeout));
     }
 
+    [Fact]
+    public async Task Connection_that_is_disposed_and_reset_during_a_handshake_step_is_closed_after_it()
+    {
+        using var loop = new EventLoop("test");
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var peer = new TcpClient();
+        await peer.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
+        var (socket, member, scheduler) = (await listener.AcceptSocketAsync(), new RemoteControlledMember(loop), new HandshakeScheduler(1));
+        using ManualResetEventSlim hasBegun = new(), mayEnd = new();
+        TlsConnection? connection = null;
+        member.Run(() => connection = TlsConnection.Accept(member, socket, BlockingOptions, scheduler, NativeSocket.In));
+        peer.Client.Send([0]);
+        Assert.True(hasBegun.Wait(TestTimeout));
+
+        member.Run(connection!.Dispose);
+        peer.Client.Close(timeout: 0);
+        member.Run(static () => { });
+        member.Run(static () => { }); // The loop has polled since the reset.
+        var wasClosedDuringStep = socket.SafeHandle.IsClosed;
+        mayEnd.Set();
+
+        Assert.False(wasClosedDuringStep);
+        Assert.True(SpinWait.SpinUntil(() => socket.SafeHandle.IsClosed, TestTimeout));
+
+        SslServerAuthenticationOptions BlockingOptions()
+        {
+            hasBegun.Set();
+            mayEnd.Wait(TestTimeout);
+            return new SslServerAuthenticationOptions();
+        }
+    }
+
+    private sealed class RemoteControlledMember(EventLoop loop) : LoopMember(loop)
+    {
+        private Action? _next;
+
+        /// <summary>Runs an action on the loop's thread, and waits for it.</summary>
+        public void Run(Action action)
+        {
+            var done = new TaskCompletionSource();
+            _next = action + done.SetResult;
+            Post(1);
+            Assert.True(done.Task.Wait(TestTimeout));
+        }
+
+        public override void OnSignals(int signals) => _next!();
+
+        public override void OnFailure(Exception failure)
+        {
+        }
+    }
+
     /// <summary>Sends until the socket is full, then only waits for input.</summary>
     private sealed class FloodingMember(EventLoop loop, Socket socket, ServerCertificate certificate) : LoopMember(loop)
     {
