@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using AkkaKv.Core;
+using AkkaKv.Gateway;
 
 namespace AkkaKv.Hosting;
 

@@ -18,7 +18,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Resp"] = [],
         ["AkkaKv.Polling"] = [],
         ["AkkaKv.Storage"] = ["AkkaKv.Core"],
-        ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Storage", Akka, "Google.Protobuf"],
+        ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
         ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Akka],
         ["AkkaKv.Cli"] = ["AkkaKv.Resp"],
         ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "HdrHistogram"],

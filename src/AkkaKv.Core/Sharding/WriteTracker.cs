@@ -1,3 +1,5 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
@@ -6,28 +8,27 @@ namespace AkkaKv.Core.Sharding;
 /// </summary>
 internal sealed class WriteTracker(SlotSet slots) : IDisposable
 {
-    private readonly HashSet<byte[]>?[] _seen = new HashSet<byte[]>?[Limits.DatabasesMax];
+    /// <summary>The last recorded key for each hash. Two keys with one hash may be recorded repeatedly, which does no harm.</summary>
+    private readonly Dictionary<(int Database, ulong Hash), byte[]> _seen = [];
     private List<(int Database, byte[] Key)> _keys = [];
     private volatile bool _isClosed;
 
     /// <summary>Records a write. Returns false if the tracker is closed and needs no further calls.</summary>
-    public bool Add(int database, ReadOnlySpan<byte> key)
+    public bool Add(int database, Item item)
     {
         if (_isClosed) return false;
-        if (database >= _seen.Length || !slots.Contains(HashSlot.Of(key))) return true;
-        var seen = _seen[database] ??= new HashSet<byte[]>(ByteArrayComparer.Instance);
-        if (seen.GetAlternateLookup<ReadOnlySpan<byte>>().Contains(key)) return true;
-        _keys.Add((database, key.ToArray()));
-        seen.Add(_keys[^1].Key);
+        if (!slots.Contains(HashSlot.Of(item.Key))) return true;
+        if (_seen.TryGetValue((database, item.Hash), out var seen) && item.Key.SequenceEqual(seen)) return true;
+        _keys.Add((database, _seen[(database, item.Hash)] = item.Key.ToArray()));
         return true;
     }
 
-    /// <summary>Returns the keys that were written since the previous call, each once.</summary>
+    /// <summary>Returns the keys that were written since the previous call.</summary>
     public List<(int Database, byte[] Key)> Take()
     {
         var keys = _keys;
         _keys = [];
-        Array.Clear(_seen);
+        _seen.Clear();
         return keys;
     }
 

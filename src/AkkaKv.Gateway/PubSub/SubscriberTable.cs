@@ -10,7 +10,7 @@ internal sealed class SubscriberTable<T>
     private const int MemberBytes = 64;
 
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<byte[], SubscriberSet<T>> _subscriberSets = new(Core.ByteArrayComparer.Instance);
+    private readonly ConcurrentDictionary<byte[], SubscriberSet<T>> _subscriberSets = new(Gateway.ByteArrayComparer.Instance);
     private readonly ConcurrentDictionary<byte[], SubscriberSet<T>>.AlternateLookup<ReadOnlySpan<byte>> _byName;
     private int _count;
     private int _members;

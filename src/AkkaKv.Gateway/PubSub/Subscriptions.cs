@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Sessions;
 

@@ -4,7 +4,8 @@ namespace AkkaKv.Hosting.Tests.Configuration;
 
 public sealed class RedisClusterSettingTests
 {
-    private const string Servers = "akkakv.servers = [{ id = 1, host = localhost, cluster-port = 4050, client-port = 6379, http-port = 0 }]\n";
+    private const string Servers =
+        "akkakv.servers = [{ id = 1, host = localhost, cluster-port = 4050, client-port = 6379, http-port = 0 }]\n";
 
     private static readonly KeyValueStoreOptions Off = SettingsReader.Parse(Servers, "test").For(1);
     private static readonly KeyValueStoreOptions On = SettingsReader.Parse(Servers + "akkakv.redis-cluster = on", "test").For(1);

@@ -88,7 +88,7 @@ internal sealed class UndoLog
     public void RecordWrite(ItemStore store, Item item)
     {
         Outcomes.RecordChange();
-        if (Tracker?.Add(store.Number, item.Key) == false) Tracker = null;
+        if (Tracker is not null && store.Number != Databases.ScriptDatabase && !Tracker.Add(store.Number, item)) Tracker = null;
     }
 
     /// <summary>Records that the contents of a store were replaced.</summary>

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace AkkaKv.Core;
+namespace AkkaKv.Gateway;
 
 /// <summary>Compares byte arrays by content. Dictionaries that use it can be searched with a span, without allocating.</summary>
 internal sealed class ByteArrayComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
