@@ -10,10 +10,12 @@ and any other line for an error.
 import collections
 import contextlib
 import os
+import queue
 import signal
 import socket
 import subprocess
 import sys
+import threading
 import time
 
 RESULTS = 40
@@ -49,25 +51,34 @@ def process_of(node):
 class Results:
     """The output of the client so far."""
 
-    def __init__(self, lines, names):
-        self.lines, self.errors, self.longest_pause = lines, [], 0
+    def __init__(self, output, names):
+        self.lines, self.errors, self.longest_pause = queue.SimpleQueue(), [], 0
         self.values = {(kind, name): [] for kind in KINDS for name in names}
+        threading.Thread(target=self.receive, args=[output], daemon=True).start()
+
+    def receive(self, output):
+        """Timestamps the lines as they arrive, so that results from before a fault do not pass for later ones."""
+        for line in output:
+            self.lines.put((time.monotonic(), line))
+        self.lines.put((0, None))
 
     def read(self):
-        """Reads until every kind of result has arrived RESULTS more times for every name."""
-        targets = {stream: len(values) + RESULTS for stream, values in self.values.items()}
-        counted_at = time.monotonic()
-        while any(len(self.values[stream]) < target for stream, target in targets.items()):
-            line = self.lines.readline()
+        """Reads until every kind of result has arrived RESULTS times from now on, for every name."""
+        missing = dict.fromkeys(self.values, RESULTS)
+        counted_at = start = time.monotonic()
+        while max(missing.values()) > 0:
+            arrived_at, line = self.lines.get()
             assert line, "the client has exited"
-            stream, value = tuple(line.split()[:2]), line.split()[2:]
+            stream = tuple(line.split()[:2])
             if stream not in self.values:
                 self.errors.append(line.strip())
                 continue
-            self.values[stream].append(int(value[0]))
+            self.values[stream].append(int(line.split()[2]))
+            if arrived_at < start:
+                continue
+            missing[stream] -= 1
             if stream[0] == "counted":
-                self.longest_pause = max(self.longest_pause, time.monotonic() - counted_at)
-                counted_at = time.monotonic()
+                self.longest_pause, counted_at = max(self.longest_pause, arrived_at - counted_at), arrived_at
 
     def check(self):
         """Returns the number of increments that were executed without a reply."""
@@ -123,10 +134,9 @@ def main(fault, command):
         else:
             with failing(process_of(victim), fault):
                 results.read()
-                results.read()  # The first results may have been buffered before the fault.
     finally:
         client.kill()
-        print(*results.errors, sep="\n")
+        print(*results.errors, {stream: len(values) for stream, values in results.values.items()}, sep="\n")
 
     # An increment that is in flight at a failure may be executed without a reply, whether the client reports that or resends it.
     unacknowledged = results.check()

@@ -3,7 +3,8 @@ import { consume, names, nodes, produce, received, script } from './work.js';
 
 const connect = () => createCluster({
   rootNodes: nodes.map((socket) => ({ socket })),
-  defaults: { pingInterval: 500, socket: { socketTimeout: 2000 } },
+  defaults: { pingInterval: 500, socket: { socketTimeout: 2000, reconnectStrategy: 200 } },
+  topologyRefreshOnReconnectionAttemptStrategy: 500,
 }).on('error', () => {}).connect();
 
 const client = await connect();
