@@ -67,6 +67,19 @@ public sealed class SlotRoutingTests : IDisposable
     }
 
     [Fact]
+    public void Released_slot_has_no_keys_before_they_are_purged()
+    {
+        var client = _fixture.Connect();
+        client.Run("SET a 1 => OK");
+        Freeze();
+        client.Run($"CLUSTER COUNTKEYSINSLOT {Slot} => 1", $"CLUSTER GETKEYSINSLOT {Slot} 9 => [a]");
+
+        Submit<ShardRelease>(_move);
+
+        client.Run($"CLUSTER COUNTKEYSINSLOT {Slot} => 0", $"CLUSTER GETKEYSINSLOT {Slot} 9 => []");
+    }
+
+    [Fact]
     public void Every_command_for_a_slot_of_another_shard_is_redirected_without_entering_the_log()
     {
         Freeze();
