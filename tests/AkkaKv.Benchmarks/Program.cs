@@ -3,6 +3,7 @@ using AkkaKv.Benchmarks.Micro;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.NoisyNeighbor;
 using AkkaKv.Benchmarks.Scale;
+using AkkaKv.Benchmarks.Shards;
 using AkkaKv.Benchmarks.Standard;
 
 (string Name, string Help, Func<Flags, Task<int>> Run)[] commands =
@@ -10,6 +11,7 @@ using AkkaKv.Benchmarks.Standard;
     ("load", LoadCommand.Help, LoadCommand.RunAsync),
     ("standard", StandardCommand.Help, StandardCommand.RunAsync),
     ("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
+    ("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
     ("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
     ("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
     ("idle", IdleCommand.Help, IdleCommand.RunAsync),

@@ -80,6 +80,13 @@ internal sealed partial class ChildProcess : IAsyncDisposable
     /// <summary>Suspends the process with SIGSTOP. Its connections stay open, so its peers notice only its silence.</summary>
     public void Freeze() => _ = Signal(_process.Id, SigStop);
 
+    /// <summary>Waits for the process to end by itself, and returns its exit code.</summary>
+    public async Task<int> WaitForExitAsync()
+    {
+        await _process.WaitForExitAsync().ConfigureAwait(false);
+        return _process.ExitCode;
+    }
+
     /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {

@@ -60,6 +60,9 @@ internal sealed class LocalCluster : Target, IFailoverTarget
 
     public override IEnumerable<ChildProcess> Processes => _children.OfType<ChildProcess>();
 
+    private static string DotNet =>
+        Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";
+
     private int Count => _children.Length;
 
     private string Program => Path.Combine(_build ?? AppContext.BaseDirectory, "AkkaKv.Server.dll");
@@ -90,11 +93,20 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     public ChildProcess this[int server] => _children[server] ?? throw new InvalidOperationException("The server is not running.");
 
     public void Start(int server) => _children[server] = new ChildProcess(
-        Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet",
+        DotNet,
         [
             Program, "--config", _config, "--server", (server + 1).ToString(CultureInfo.InvariantCulture), "--data", DataDirectory(server),
         ],
         (SupervisedVariable, "1"));
+
+    /// <summary>Runs a subcommand of the server program against this cluster.</summary>
+    /// <exception cref="InvalidOperationException">The subcommand failed.</exception>
+    public async Task RunSubcommandAsync(params string[] arguments)
+    {
+        await using var command = new ChildProcess(DotNet, [Program, .. arguments, "--servers", string.Join(',', Servers)]);
+        if (await command.WaitForExitAsync().ConfigureAwait(false) != 0)
+            throw new InvalidOperationException($"'{string.Join(' ', arguments)}' failed:\n{command.LastLines}");
+    }
 
     public string DataDirectory(int server) => Path.Combine(Root, (server + 1).ToString(CultureInfo.InvariantCulture));
 
