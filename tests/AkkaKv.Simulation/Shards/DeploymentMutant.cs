@@ -10,7 +10,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation.Shards;
 
 /// <summary>One deliberately injected bug in the rules of shards (S1 to S6).</summary>
-/// <param name="Violation">The beginning of the message with which a check must report the bug.</param>
+/// <param name="Violation">A pattern for the message with which a check must report the bug.</param>
 internal sealed record DeploymentMutant(string Name, string Violation)
 {
     private delegate void Behaviour(ref Execution x, ShardState shard);
@@ -30,7 +30,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Tamper = OwnAtOnce,
             Scenario = DeploymentScenarios.KeysExpireWhileTheyMoveToALateClock,
         },
-        new("stale directory is believed", "I1") { InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)) },
+        new("stale directory is believed", "I1[67]") { InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)) },
         new("writes accepted while frozen", "I17")
         {
             InShards = Replacing(

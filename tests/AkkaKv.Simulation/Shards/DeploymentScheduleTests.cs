@@ -34,7 +34,7 @@ public sealed class DeploymentScheduleTests
 
         var (_, failure) = DeploymentSchedules.FindCatchingSeed(mutant);
 
-        Assert.StartsWith(mutant.Violation, Assert.IsType<SafetyViolationException>(failure).Message, StringComparison.Ordinal);
+        Assert.Matches($"^{mutant.Violation}", Assert.IsType<SafetyViolationException>(failure).Message);
         if (mutant.Scenario is not null) new SimulatedDeployment(1, DeploymentMutant.None with { Scenario = mutant.Scenario }).Run();
     }
 
