@@ -125,12 +125,13 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
     /// <summary>Adds a transaction.</summary>
     /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
-    public void Add(TransactionQueue transaction, TransactionReply? replies, bool isSuppressed)
+    /// <param name="hidesRedirect">True to reply <see cref="StatusErrors.TransactionMoved"/> instead of MOVED.</param>
+    public void Add(TransactionQueue transaction, TransactionReply? replies, bool isSuppressed, bool hidesRedirect)
     {
         transaction.WriteTo(_commands);
         HasSlowTransaction |= transaction.HasSlowReply;
-        if (replies is not null || isSuppressed)
-            _specials.Add(new SpecialReply(_length, null, replies, isSuppressed));
+        if (replies is not null || isSuppressed || hidesRedirect)
+            _specials.Add(new SpecialReply(_length, null, replies, isSuppressed, HidesRedirect: hidesRedirect));
         _length++;
     }
 
@@ -174,6 +175,12 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             else
                 ReplyTranscoder.Copy(ref replies, writer);
 
+            if (special.HidesRedirect && writer.From(mark).Span.StartsWith("-MOVED "u8))
+            {
+                writer.Truncate(mark);
+                writer.Error(StatusErrors.TransactionMoved);
+            }
+
             var reply = writer.From(mark).Span;
             if (!reply.IsEmpty && reply[0] == (byte)'-')
                 onFailed(_replied + index, reply, !isSubmitted);
@@ -208,6 +215,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// <param name="Transaction">Builds the reply of a transaction with local commands.</param>
     /// <param name="IsSuppressed">True if the reply is suppressed.</param>
     /// <param name="IsRead">True for a read, which counts as a keyspace hit or miss.</param>
+    /// <param name="HidesRedirect">True for a transaction whose client must not get MOVED.</param>
     private readonly record struct SpecialReply(
-        int Index, byte[]? Immediate, TransactionReply? Transaction, bool IsSuppressed, bool IsRead = false);
+        int Index, byte[]? Immediate, TransactionReply? Transaction, bool IsSuppressed, bool IsRead = false, bool HidesRedirect = false);
 }

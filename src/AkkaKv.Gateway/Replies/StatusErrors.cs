@@ -10,6 +10,8 @@ internal static class StatusErrors
 {
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 
+    public const string TransactionMoved = "TRYAGAIN the slot has just moved to another shard; the transaction was not executed";
+
     public const string LocalReplyTooLarge =
         "ERR the reply would be larger than max-command-memory allows for connection and server commands";
 

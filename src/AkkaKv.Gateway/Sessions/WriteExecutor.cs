@@ -148,7 +148,10 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         if (Admit((int)transaction.Bytes) is { } obstacle)
             return obstacle;
         var replies = transaction.LocalCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
-        _batch.Add(transaction, replies, _client.TakeReplySuppression());
+
+        // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
+        var hidesRedirect = _gateway.IsClusterMode && _client.LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
+        _batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
         return WriteOutcome.Added;
     }
 

@@ -5,6 +5,7 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 using AkkaKv.TestSupport;
@@ -121,6 +122,19 @@ public sealed class SlotRoutingTests : IDisposable
             Assert.Equal(isReleased ? Moved : expected, client.Read().ToString());
             Submit<ShardFinish>(_move);
         }
+    }
+
+    [Fact]
+    public void StackExchange_Redis_is_not_redirected_at_exec()
+    {
+        var client = _fixture.Connect();
+        Freeze();
+        Send(client, "CLIENT SETINFO lib-name SE.Redis", "MULTI", "INCR {a}");
+        SendAndWait(client, "EXEC");
+
+        Submit<ShardRelease>(_move);
+
+        Assert.Equal(("-" + StatusErrors.TransactionMoved, Moved), (client.Read().ToString(), client.Do("INCR", "{a}")));
     }
 
     [Fact]
