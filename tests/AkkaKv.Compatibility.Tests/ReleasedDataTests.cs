@@ -15,6 +15,8 @@ public sealed class ReleasedDataTests : IDisposable
 
     public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([Fixture.FirstRelease])];
 
+    public static TheoryData<string> ReleasesWithShards => [.. DeploymentFixture.Releases];
+
     [Theory]
     [MemberData(nameof(Releases))]
     public void Log_replays_to_the_same_replies_costs_and_keys(string release)
@@ -68,6 +70,33 @@ public sealed class ReleasedDataTests : IDisposable
 
         Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
         AssertUsersAndFunctions(fixture, client);
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithShards))]
+    public void Logs_of_shards_replay_to_the_same_replies_costs_and_keys(string release)
+    {
+        foreach (var shard in DeploymentFixture.Extract(release, _cluster.PathOf("fixture")).Shards)
+        {
+            var replay = LogReplayer.Replay(shard.DataDirectory);
+
+            Lines.AssertEqual(File.ReadAllLines(shard.Results), replay.Results, "Results");
+            Lines.AssertEqual(File.ReadAllLines(shard.Keys), ContentDump.Keys(replay.State), "Keys");
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithShards))]
+    public void Backup_of_a_deployment_is_restored_completely(string release)
+    {
+        var fixture = DeploymentFixture.Extract(release, _cluster.PathOf("fixture"));
+        using var client = StartServer();
+
+        ServerBuild.Current.Run("restore", fixture.Whole.Backup, "--users", "--servers", _cluster.Address(1));
+
+        var keys = fixture.Shards.SelectMany(static shard => File.ReadAllLines(shard.Keys)).Order(StringComparer.Ordinal);
+        Lines.AssertEqual([.. keys], ContentDump.Keys(client), "Keys");
+        AssertUsersAndFunctions(fixture.Whole, client);
     }
 
     public void Dispose() => _cluster.Dispose();

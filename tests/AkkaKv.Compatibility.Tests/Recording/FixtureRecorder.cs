@@ -56,7 +56,7 @@ internal static class FixtureRecorder
         Console.WriteLine($"{archive}: {File.ReadAllLines(fixture.Keys).Length} keys, {new FileInfo(archive).Length / 1024} KiB");
     }
 
-    private static RespClient Start(MixedBuildCluster cluster, ServerBuild release, string settings)
+    public static RespClient Start(MixedBuildCluster cluster, ServerBuild release, string settings)
     {
         cluster.Start(1, release, settings);
         cluster.WaitUntilReady(1);

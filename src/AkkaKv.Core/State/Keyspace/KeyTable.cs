@@ -51,7 +51,8 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     /// after a snapshot is loaded. May be read from any thread.
     /// </summary>
     public long MemoryBytes =>
-        (PartitionCount * (long)IntPtr.Size) + (Volatile.Read(ref _used) * (long)HeapSize.Partition) + Volatile.Read(ref _itemBytes);
+        (PartitionCount * (long)IntPtr.Size) + (HashSlot.Count * sizeof(int)) + (Volatile.Read(ref _used) * (long)HeapSize.Partition)
+        + Volatile.Read(ref _itemBytes);
 
     public TableContents Contents => new(_partitions, _count, _itemBytes, _used, _slotCounts);
 
