@@ -11,7 +11,7 @@ internal sealed record MovePlan(long Version, SlotMap Goal, ImmutableArray<int> 
 {
     public const long DefaultBytesPerSecond = 32 * 1024 * 1024;
 
-    /// <summary>The lowest rate. At this rate a shard still sends a chunk every few seconds.</summary>
+    /// <summary>The lowest rate. At this rate a shard still sends about one chunk a second.</summary>
     public const long BytesPerSecondMin = 64 * 1024;
 
     public static MovePlan Initial { get; } = new(0, SlotMap.Initial, [], DefaultBytesPerSecond);

@@ -15,6 +15,9 @@ internal static class RebalanceMeasurement
 
     private const int StayingProbes = 3;
 
+    /// <summary>A probe for every move would saturate a small machine.</summary>
+    private const int MovingProbes = 16;
+
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
@@ -28,7 +31,7 @@ internal static class RebalanceMeasurement
         await LoadCommand.FillAsync(store.CreateLoadOptions(), data, () => new RespWire(data)).ConfigureAwait(false);
         await store.GrowAsync().ConfigureAwait(false);
 
-        var (slots, moving) = (store.ReadSlots()!, MovingProbeSlots(keys));
+        var (slots, moving) = (store.ReadSlots()!, MovingProbeSlots());
         string[] probed = [.. Enumerable.Range(1, StayingProbes).Concat(moving).Select(KeyIn)];
         await ProbeAsync(Task.Delay(warmUp)).ConfigureAwait(false);
         var started = Stopwatch.GetTimestamp();
@@ -61,12 +64,9 @@ internal static class RebalanceMeasurement
         }
     }
 
-    /// <summary>Returns slots that are closer together than a move is long. The last move may be short, and has the last slot.</summary>
-    private static int[] MovingProbeSlots(int keys)
-    {
-        var step = (int)Math.Clamp(0.8 * MoveLimits.Default.Keys * HashSlot.Count / keys, 1, FirstMovingSlot / 2);
-        return [.. Enumerable.Range(FirstMovingSlot, FirstMovingSlot).Where(slot => (HashSlot.Count - 1 - slot) % step == 0)];
-    }
+    /// <summary>Returns evenly spaced slots of the moving half, up to the last slot.</summary>
+    private static int[] MovingProbeSlots() =>
+        [.. Enumerable.Range(0, MovingProbes).Select(static probe => HashSlot.Count - 1 - (probe * FirstMovingSlot / MovingProbes))];
 
     private static string KeyIn(int slot) =>
         Enumerable.Range(0, int.MaxValue).Select(static number => $"probe:{number}").First(key => SlotTable.SlotOf(key) == slot);

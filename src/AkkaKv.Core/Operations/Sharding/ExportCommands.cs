@@ -87,13 +87,16 @@ internal sealed class ShardFinish() : ExportOperation(484, "FINISH move", "Forge
 /// <summary>Replies with the next cursor. The cursor wraps around, and any value is a valid start.</summary>
 internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Deletes some keys of released slots.", CommandFlags.Composed)
 {
+    /// <summary>The cursor at which a pass over all databases ends.</summary>
+    public const int Cursors = Limits.DatabasesMax * KeyTable.PartitionCount;
+
     /// <summary>The number of keys that one command visits, which takes a few milliseconds.</summary>
-    private const int VisitsMax = 8192;
+    private const int VisitsMax = 4096;
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (databases, items) = (x.Log.Databases, new List<Item>());
-        var (database, partition) = Math.DivRem(x.Integer(2) % (Limits.DatabasesMax * KeyTable.PartitionCount), KeyTable.PartitionCount);
+        var (database, partition) = Math.DivRem(x.Integer(2) % Cursors, KeyTable.PartitionCount);
         var next = 0L;
         if (databases.Find((int)database) is { } store && store.Table.CountIn(shard.Leftover) > 0)
         {

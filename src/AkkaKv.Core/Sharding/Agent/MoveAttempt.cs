@@ -6,7 +6,7 @@ using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>Drives one move up to the release of its slots. After a failure, the <see cref="SlotSender"/> aborts it.</summary>
-internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int target, SlotSet slots)
+internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int target, SlotSet slots, SlotKeyIndex index)
 {
     private readonly int _source = context.Shard.Id;
     private long _number;
@@ -35,8 +35,9 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         if (Math.Max(before - _result, _result - context.Inputs.ClusterTime) is var skew && skew > limits.ClockSkew.TotalMilliseconds)
             yield return Fail($"the clocks of shards {_source} and {target} differ by {skew} ms");
 
-        using var copy = new SlotCopy(slots);
-        yield return SendRound(copy, isThrottled: true);
+        yield return Scan();
+        var copy = new SlotCopy(index, slots);
+        while (copy.HasScannedKeys) yield return SendRound(copy, isThrottled: true);
         var lastRound = TimeSpan.MaxValue;
         for (var round = 0; round < limits.Rounds && lastRound > limits.ShortRound; round++)
         {
@@ -54,6 +55,14 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         yield return Call(_source, Request<ShardRelease>(_number));
     }
 
+    private IEnumerable<Suspension> Scan()
+    {
+        var read = new StateRead(index.Attach);
+        yield return new Suspension(Deadline, read);
+        foreach (var wait in read.HasSucceeded ? [] : Fail("")) yield return wait;
+        while (index.ScanNext()) yield return context.Sleep(TimeSpan.Zero);
+    }
+
     private IEnumerable<Suspension> SendRound(SlotCopy copy, bool isThrottled)
     {
         var read = new StateRead(copy.BeginRound);
@@ -63,12 +72,8 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         {
             copy.Fill(limits.ChunkBytes);
             var (start, chunk) = (context.Now, copy.Unsent[..Math.Min(copy.Unsent.Length, limits.ChunkBytes)].ToArray());
-            if (chunk.Length > 0)
-            {
-                foreach (var wait in Call(target, Request<ShardAppend>(_source, _number, copy.Offset, chunk))) yield return wait;
-                isValid = copy.TryAdvanceTo(_result);
-            }
-
+            foreach (var wait in Call(target, Request<ShardAppend>(_source, _number, copy.Offset, chunk))) yield return wait;
+            isValid = copy.TryAdvanceTo(_result);
             var rate = context.Shard.Directory.Plan.BytesPerSecond;
             yield return new Suspension(start + TimeSpan.FromSeconds(isThrottled ? (double)chunk.Length / rate : 0));
         }

@@ -6,13 +6,13 @@ internal sealed record MoveLimits
     public static MoveLimits Default { get; } = new();
 
     /// <summary>
-    /// The keys of one move, unless a single slot has more. The target inserts them during the pause, and each move walks all keys of the
-    /// source, so more keys lengthen the pause and fewer slow the move down.
+    /// The keys of one move, unless a single slot has more. The target inserts them during the pause, so more keys lengthen
+    /// it. Fewer need more moves, each of which invalidates the caches of tracking clients.
     /// </summary>
-    public long Keys { get; init; } = 30_000;
+    public long Keys { get; init; } = 10_000;
 
-    /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
-    public int ChunkBytes { get; init; } = 240 * 1024;
+    /// <summary>The copies of a larger chunk would be on the large object heap, whose growth causes full collections.</summary>
+    public int ChunkBytes { get; init; } = 76 * 1024;
 
     /// <summary>The slots are frozen once a round of changed keys takes no longer than this.</summary>
     public TimeSpan ShortRound { get; init; } = TimeSpan.FromMilliseconds(25);

@@ -9,9 +9,13 @@ namespace AkkaKv.Core.Sharding;
 /// </summary>
 internal sealed class ShardAgent : IDisposable
 {
+    /// <summary>Released keys are deleted at the latest when they are this fraction of all keys.</summary>
+    private const int PurgedFraction = 4;
+
     private readonly AgentContext _context = new();
     private readonly List<Routine> _routines;
     private readonly DefinitionSender _definitions;
+    private readonly SlotSender _sender;
 
     /// <summary>The number of shards for which routines have been started.</summary>
     private int _shards;
@@ -19,10 +23,11 @@ internal sealed class ShardAgent : IDisposable
     public ShardAgent(MoveLimits limits)
     {
         _definitions = new DefinitionSender(_context, limits);
+        _sender = new SlotSender(_context, limits);
         _routines =
         [
             new(_context.Repeat(_ => UpdateListing())),
-            new(new SlotSender(_context, limits).Run()),
+            new(_sender.Run()),
             new(_context.Repeat(Purge)),
             new(_definitions.Observe()),
         ];
@@ -50,6 +55,7 @@ internal sealed class ShardAgent : IDisposable
     public void Dispose()
     {
         foreach (var routine in _routines) routine.Dispose();
+        _sender.Dispose();
     }
 
     private ShardCall? UpdateListing()
@@ -62,9 +68,19 @@ internal sealed class ShardAgent : IDisposable
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
     }
 
-    private ShardCall? Purge(ShardCall? previous) => _context.Shard is { Leftover.IsEmpty: false } shard
-        ? new(shard.Id, ShardOperation.Request<ShardPurge>(previous?.Reply!.Integer ?? 0))
-        : null;
+    /// <summary>
+    /// A pass over all keys deletes the released ones. While more slots are leaving, it waits until it is worth its cost, unless the plan
+    /// brings some of them back.
+    /// </summary>
+    private ShardCall? Purge(ShardCall? previous)
+    {
+        var (shard, state) = (_context.Shard, _context.Inputs.State);
+        if (shard.Leftover.IsEmpty) return null;
+        var cursor = (previous?.Reply!.Integer ?? 0) % ShardPurge.Cursors;
+        var isDue = cursor > 0 || shard.Leaving.IsEmpty || state.CountIn(shard.Leftover) * PurgedFraction >= state.Count
+            || !shard.Leftover.Intersect(shard.Directory.Plan.Goal.SlotsOf(shard.Id)).IsEmpty;
+        return isDue ? new(shard.Id, ShardOperation.Request<ShardPurge>(cursor)) : null;
+    }
 
     /// <summary>Sends the directory to another shard until that has logged the current revision.</summary>
     private IEnumerable<Suspension> AnnounceTo(int other)

@@ -7,46 +7,43 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
-/// Encodes the keys of some slots as the stream of a staging area, in rounds: first a point-in-time view, then the keys that have changed
-/// since the previous round. It sends values, not commands, because commands depend on the source's index, time and other keys.
+/// Encodes the keys of some slots as the stream of a staging area, in rounds: first the keys that a scan has found, then those that have
+/// been written since. It sends values, not commands, because commands depend on the source's index, time and other keys.
 /// </summary>
-internal sealed class SlotCopy : IDisposable
+internal sealed class SlotCopy
 {
-    /// <summary>The number of keys that one call of <see cref="Fill"/> inspects, which takes a few milliseconds.</summary>
-    private const int VisitsMax = 32 * 1024;
+    /// <summary>The number of scanned keys that one round looks up on the replica's thread, which takes a few milliseconds.</summary>
+    private const int LookupsMax = 4096;
 
     private static readonly Operation Delete = OperationTable.Named("del");
 
-    /// <summary>Orders <see cref="BeginRound"/>, which may run after its read has timed out, and <see cref="Dispose"/>.</summary>
-    private readonly Lock _lock = new();
-    private readonly Queue<(int Database, byte[]? Key, Item? Item)> _queue = new();
+    private readonly Queue<(KeyName Name, Item? Item)> _queue = new();
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly SlotSet _slots;
     private readonly RecordWriter _records;
     private readonly WriteTracker _tracker;
-    private KeyValueState? _state;
-    private PointInTimeView? _view;
-    private bool _isDisposed;
-
-    /// <summary>The number of the slots' keys that the view has not returned yet.</summary>
-    private long _unseen;
+    private readonly Queue<KeyName> _scanned;
 
     /// <summary>The number of bytes of the buffer that the target has accepted.</summary>
     private int _accepted;
 
-    public SlotCopy(SlotSet slots)
+    /// <param name="index">An index whose scan is complete.</param>
+    public SlotCopy(SlotKeyIndex index, SlotSet slots)
     {
-        (_slots, _tracker) = (slots, new WriteTracker(slots));
+        (_slots, _tracker, _scanned) = (slots, index.Tracker, index.Claim(slots));
         _records = new RecordWriter((record, _) => _buffer.Write(record));
     }
 
-    /// <summary>False if the copy cannot be completed, because a snapshot has replaced the state or another copy has begun.</summary>
+    /// <summary>False if the copy cannot be completed, because a snapshot has replaced the state or another agent tracks writes.</summary>
     public bool IsValid { get; private set; } = true;
 
-    /// <summary>The number of keys in the slots when the round began.</summary>
+    /// <summary>True while the next round has scanned keys, and not written ones.</summary>
+    public bool HasScannedKeys => _scanned.Count > 0;
+
+    /// <summary>The number of keys in the slots when the last round of written keys began.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>The largest key of the last round of changes.</summary>
+    /// <summary>The largest key of that round.</summary>
     public Item? Largest { get; private set; }
 
     /// <summary>The number of bytes of the stream that the target has accepted.</summary>
@@ -58,39 +55,36 @@ internal sealed class SlotCopy : IDisposable
     /// <summary>The bytes from <see cref="Offset"/> on that <see cref="Fill"/> has encoded.</summary>
     public ReadOnlySpan<byte> Unsent => _buffer.WrittenSpan[_accepted..];
 
-    public bool IsRoundOver => Unsent.IsEmpty && !_records.HasFragments && _queue.Count == 0 && _view is null;
+    public bool IsRoundOver => Unsent.IsEmpty && !_records.HasFragments && _queue.Count == 0;
 
     /// <summary>Collects what the next round sends. Runs on the replica's thread.</summary>
     public void BeginRound(KeyValueState state)
     {
-        lock (_lock)
+        IsValid &= state.Tracker == _tracker;
+        if (!IsValid) return;
+        if (HasScannedKeys)
         {
-            IsValid &= !_isDisposed && (_state is null || (_state == state && state.Tracker == _tracker));
-            if (!IsValid) return;
-            Keys = state.CountIn(_slots);
-            if (_state is not null)
-            {
-                QueueChanges(state);
-                return;
-            }
-
-            (_state, state.Tracker, _unseen) = (state, _tracker, Keys);
-            if (Keys > 0) _view = state.OpenView();
+            while (_queue.Count < LookupsMax && _scanned.TryDequeue(out var name)) Enqueue(state, name);
+            return;
         }
+
+        (Keys, Largest) = (state.CountIn(_slots), null);
+        foreach (var name in _tracker.Take(_slots))
+            if (Enqueue(state, name) is { } item && item.MemoryBytes > (Largest?.MemoryBytes ?? 0)) Largest = item;
     }
 
-    /// <summary>Encodes about this many bytes, unless some are unsent. It may find nothing although the round is not over.</summary>
+    /// <summary>Encodes about this many bytes, unless some are unsent.</summary>
     public void Fill(int bytes)
     {
         if (!Unsent.IsEmpty) return;
         _buffer.ResetWrittenCount();
         _accepted = 0;
-        for (var visits = 0; _buffer.WrittenCount < bytes && visits < VisitsMax;)
+        while (_buffer.WrittenCount < bytes)
         {
             if (_records.HasFragments) _records.WriteFragment();
-            else if (_queue.TryDequeue(out var next)) Write(next.Database, next.Key, next.Item);
-            else if (_view is not null) visits += QueueNextPartition(_view);
-            else return;
+            else if (!_queue.TryDequeue(out var next)) return;
+            else if (next.Item is not null) _records.WriteHeader(next.Name.Database, next.Item);
+            else _records.Write(next.Name.Database, Delete, new OwnedRequest("del", next.Name.Key).Arguments);
         }
     }
 
@@ -104,47 +98,11 @@ internal sealed class SlotCopy : IDisposable
         return true;
     }
 
-    public void Dispose()
+    /// <summary>An expired key is sent as it is, so that both shards count the same keys.</summary>
+    private Item? Enqueue(KeyValueState state, KeyName name)
     {
-        lock (_lock)
-        {
-            _isDisposed = true;
-            _tracker.Dispose();
-            _view?.Dispose();
-        }
-    }
-
-    private void QueueChanges(KeyValueState state)
-    {
-        Largest = null;
-        foreach (var (database, key) in _tracker.Take())
-        {
-            // An expired key is sent as it is, so that both shards count the same keys.
-            var item = state.TableOf(database)?.Find(key, state.HashOf(key))?.Pin();
-            if (item?.MemoryBytes > (Largest?.MemoryBytes ?? 0)) Largest = item;
-            _queue.Enqueue((database, key, item));
-        }
-    }
-
-    /// <summary>Closes the view only when its earlier items have been encoded, because it keeps them from changing.</summary>
-    private int QueueNextPartition(PointInTimeView view)
-    {
-        if (_unseen == 0 || !view.TryNext(out var items))
-        {
-            view.Dispose();
-            _view = null;
-            return 0;
-        }
-
-        foreach (var item in view.Database < Limits.DatabasesMax ? items.Span : default)
-            if (_slots.Contains(HashSlot.Of(item.Key))) _queue.Enqueue((view.Database, null, item));
-        _unseen -= _queue.Count;
-        return items.Length;
-    }
-
-    private void Write(int database, byte[]? key, Item? item)
-    {
-        if (item is not null) _records.WriteHeader(database, item);
-        else _records.Write(database, Delete, new OwnedRequest("del", key).Arguments);
+        var item = state.TableOf(name.Database)?.Find(name.Key, state.HashOf(name.Key))?.Pin();
+        _queue.Enqueue((name, item));
+        return item;
     }
 }

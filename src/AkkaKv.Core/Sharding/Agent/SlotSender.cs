@@ -4,8 +4,14 @@ using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>Moves the slots that the plan assigns to other shards, one batch at a time, and settles the moves that it finds.</summary>
-internal sealed class SlotSender(AgentContext context, MoveLimits limits)
+internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDisposable
 {
+    /// <summary>One scan finds this fraction of the shard's keys. More would need more memory, and fewer more scans.</summary>
+    private const int IndexedFraction = 8;
+
+    /// <summary>After this many failures in a row the index is dropped, because it grows with every key that is written.</summary>
+    private const int IndexFailuresMax = 3;
+
     /// <summary>The wait after a hot key has failed a move. Each attempt copies the key several times.</summary>
     private static readonly TimeSpan HotSlotDelay = TimeSpan.FromSeconds(10);
 
@@ -18,6 +24,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
     /// <summary>Counts the moves that have failed, and thereby rotates through the targets.</summary>
     private int _rotation;
 
+    private SlotKeyIndex? _index;
+
     public IEnumerable<Suspension> Run()
     {
         for (var failures = 0; ;)
@@ -26,6 +34,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
             var attempt = isUnsettled ? null : NextMove(context.Shard);
             foreach (var wait in attempt?.Run() ?? []) yield return wait;
             foreach (var wait in Settle(attempt?.Problem ?? "")) yield return wait;
+            if (attempt is null || failures >= IndexFailuresMax) Dispose();
             if (attempt?.Problem is null)
             {
                 failures = 0;
@@ -38,6 +47,13 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
             if (attempt.HotSlot is { } slot) _hot = _hot.Union(SlotSet.Of([slot]));
             yield return wasHot ? context.Sleep(HotSlotDelay) : context.BackOff(failures++);
         }
+    }
+
+    /// <summary>Drops the index. A later move creates another.</summary>
+    public void Dispose()
+    {
+        _index?.Dispose();
+        _index = null;
     }
 
     private MoveAttempt? NextMove(ShardState shard)
@@ -56,14 +72,19 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits)
 
         var target = targets[_rotation % targets.Count];
         var slots = candidates.Intersect(directory.Plan.Goal.SlotsOf(target));
-        return new MoveAttempt(context, limits, target, SlotSet.Of(isHot ? [slots.ElementAt(_rotation % slots.Count)] : Batch(slots)));
+        if (isHot) slots = SlotSet.Of([slots.ElementAt(_rotation % slots.Count)]);
+        if (_index?.Unclaimed.Contains(slots.First()) != true)
+        {
+            Dispose();
+            _index = new SlotKeyIndex(First(slots, Math.Max(limits.Keys, context.Inputs.State.Count / IndexedFraction)));
+        }
+
+        return new MoveAttempt(context, limits, target, First(slots.Intersect(_index.Unclaimed), limits.Keys), _index);
     }
 
-    private IEnumerable<int> Batch(SlotSet slots)
-    {
-        var keys = 0L;
-        return slots.TakeWhile((slot, index) => (keys += context.Inputs.State.CountIn(slot)) <= limits.Keys || index == 0);
-    }
+    /// <summary>Returns the first slots that together have at most this many keys, but at least one slot.</summary>
+    private SlotSet First(SlotSet slots, long keys) =>
+        SlotSet.Of(slots.TakeWhile((slot, position) => (keys -= context.Inputs.State.CountIn(slot)) >= 0 || position == 0));
 
     /// <summary>
     /// Ends the outgoing move, if there is one. An undecided move is aborted, because its copy was lost with the attempt that made it. The
