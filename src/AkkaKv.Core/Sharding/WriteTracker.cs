@@ -34,5 +34,5 @@ internal sealed class WriteTracker(SlotSet slots) : IDisposable
     public void Dispose() => _isClosed = true;
 
     /// <param name="Seen">The last recorded key for each hash. Two keys with one hash may be recorded repeatedly, without harm.</param>
-    private sealed record SlotWrites(List<KeyName> Keys, Dictionary<(int Database, ulong Hash), byte[]> Seen);
+    internal sealed record SlotWrites(List<KeyName> Keys, Dictionary<(int Database, ulong Hash), byte[]> Seen);
 }

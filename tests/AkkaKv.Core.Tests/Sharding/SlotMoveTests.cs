@@ -50,6 +50,29 @@ public sealed class SlotMoveTests : IDisposable
     }
 
     [Fact]
+    public void Writes_between_a_scan_and_a_later_move_of_its_slots_are_not_lost()
+    {
+        Restart(MoveLimits.Default with { Keys = 20, IndexDivisor = 2 });
+        var (random, model) = (new TestRandom(1), new Dictionary<string, string>());
+        for (var i = 0; i < 1_000; i++) WriteRandomKey();
+        _shards.Do<ShardRebalance>(0);
+
+        _shards.RunUntil(() => WriteRandomKey() && _shards.IsSettled);
+
+        Assert.All(model, pair => Assert.Equal(pair.Value, _shards.Route($"GET {pair.Key}")));
+        Assert.Equal(model.Values.Count(static value => value != "nil"), _shards.Contents().Count);
+        Assert.DoesNotContain("abort", _shards.Calls);
+
+        bool WriteRandomKey()
+        {
+            var (key, value) = ($"key:{random.Below(1_500)}", random.OneIn(3) ? (int?)null : random.Below(1_000));
+            if (_shards.Route(value is null ? $"DEL {key}" : $"SET {key} {value}") != "")
+                model[key] = value is null ? "nil" : $"\"{value}\"";
+            return true;
+        }
+    }
+
+    [Fact]
     public void Slot_with_many_keys_and_a_large_collection_moves()
     {
         Restart(MoveLimits.Default);

@@ -92,8 +92,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     private static void ForgetDeletedKeys(SimulatedServer server)
     {
-        if (server.Replica?.State is { Tracker: { } tracker } state)
-            KeysOf(tracker).RemoveAll(written => state.Peek(written.Key, written.Database) is null);
+        if (server.Replica?.State is not { Tracker: { } tracker } state) return;
+        foreach (var writes in WritesOf(tracker).Values)
+        {
+            writes.Keys.RemoveAll(written => state.Peek(written.Key, written.Database) is null);
+            writes.Seen.Clear();
+        }
     }
 
     private static void ImportAsMember(ref Execution x, ShardState shard)
@@ -118,8 +122,8 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         Operations = new OperationSet([.. variants.UnionBy(OperationTable.All, static operation => operation.Code)], FeatureLevel.Current),
     };
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_keys")]
-    private static extern ref List<(int Database, byte[] Key)> KeysOf(WriteTracker tracker);
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_bySlot")]
+    private static extern ref Dictionary<int, WriteTracker.SlotWrites> WritesOf(WriteTracker tracker);
 
     /// <summary>A SHARD subcommand that behaves differently at a shard, or marks other keys.</summary>
     private sealed class Variant(Operation original, Behaviour behaviour, KeySpec keys)

@@ -77,6 +77,7 @@ internal sealed record DeploymentPlan
             Limits = new MoveLimits
             {
                 Keys = random.Chance(0.5) ? 3 : 30,
+                IndexDivisor = 1,
 
                 // With smaller chunks, a slow shard could not copy the changed keys as fast as clients change them.
                 ChunkBytes = isSlow ? 1024 : 48 << random.Next(4),

@@ -11,6 +11,9 @@ internal sealed record MoveLimits
     /// </summary>
     public long Keys { get; init; } = 10_000;
 
+    /// <summary>One scan indexes the shard's keys divided by this number. A larger index needs more memory, and saves scans.</summary>
+    public int IndexDivisor { get; init; } = 8;
+
     /// <summary>The copies of a larger chunk would be on the large object heap, whose growth causes full collections.</summary>
     public int ChunkBytes { get; init; } = 76 * 1024;
 

@@ -9,8 +9,8 @@ namespace AkkaKv.Core.Sharding;
 /// </summary>
 internal sealed class ShardAgent : IDisposable
 {
-    /// <summary>Released keys are deleted at the latest when they are this fraction of all keys.</summary>
-    private const int PurgedFraction = 4;
+    /// <summary>Released keys are deleted at the latest when they amount to all keys divided by this number.</summary>
+    private const int PurgeDivisor = 4;
 
     private readonly AgentContext _context = new();
     private readonly List<Routine> _routines;
@@ -77,7 +77,7 @@ internal sealed class ShardAgent : IDisposable
         var (shard, state) = (_context.Shard, _context.Inputs.State);
         if (shard.Leftover.IsEmpty) return null;
         var cursor = (previous?.Reply!.Integer ?? 0) % ShardPurge.Cursors;
-        var isDue = cursor > 0 || shard.Leaving.IsEmpty || state.CountIn(shard.Leftover) * PurgedFraction >= state.Count
+        var isDue = cursor > 0 || shard.Leaving.IsEmpty || state.CountIn(shard.Leftover) * PurgeDivisor >= state.Count
             || !shard.Leftover.Intersect(shard.Directory.Plan.Goal.SlotsOf(shard.Id)).IsEmpty;
         return isDue ? new(shard.Id, ShardOperation.Request<ShardPurge>(cursor)) : null;
     }

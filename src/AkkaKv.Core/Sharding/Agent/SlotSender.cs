@@ -6,9 +6,6 @@ namespace AkkaKv.Core.Sharding;
 /// <summary>Moves the slots that the plan assigns to other shards, one batch at a time, and settles the moves that it finds.</summary>
 internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDisposable
 {
-    /// <summary>One scan finds this fraction of the shard's keys. More would need more memory, and fewer more scans.</summary>
-    private const int IndexedFraction = 8;
-
     /// <summary>After this many failures in a row the index is dropped, because it grows with every key that is written.</summary>
     private const int IndexFailuresMax = 3;
 
@@ -76,7 +73,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         if (_index?.Unclaimed.Contains(slots.First()) != true)
         {
             Dispose();
-            _index = new SlotKeyIndex(First(slots, Math.Max(limits.Keys, context.Inputs.State.Count / IndexedFraction)));
+            _index = new SlotKeyIndex(First(slots, Math.Max(limits.Keys, context.Inputs.State.Count / limits.IndexDivisor)));
         }
 
         return new MoveAttempt(context, limits, target, First(slots.Intersect(_index.Unclaimed), limits.Keys), _index);
