@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Tests.Replication;
 /// <summary>Tests rule R23 without eviction.</summary>
 public sealed class MemoryLimitTests
 {
-    private const int Empty = 140_000;
+    private const int Empty = 205_000;
     private const int Max = 1_000_000;
 
     [Fact]

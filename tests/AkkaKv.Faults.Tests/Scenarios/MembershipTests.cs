@@ -28,28 +28,36 @@ public sealed class MembershipTests
         // A frozen server is downed like a dead one.
         using var client = new KvClient(second.Host, second.ClientPort, ProcessCluster.Timeout);
         Assert.True((await client.ExecuteAsync("CLIENT", "SETNAME", "patient")).IsDone);
+        var (starts, joins) = (CountStarts(cluster), Count(second, Joined));
         second.Freeze();
-        Assert.NotSame(second, await LeaderUnderSingletonAsync(cluster, starts: 3));
+        Assert.NotSame(second, await LeaderUnderSingletonAsync(cluster, starts + 1));
         Assert.Contains(cluster.Others(second), server => Count(server, Removed) > 0);
 
         second.Thaw();
-        await EventuallyAsync(() => Task.FromResult(Count(second, Joined) == 2));
+        await EventuallyAsync(() => Task.FromResult(Count(second, Joined) == joins + 1));
         Assert.Equal("patient", (await client.ExecuteAsync("CLIENT", "GETNAME")).Reply!.Text);
         Assert.True((await client.ExecuteAsync("SET", "key", "value")).IsDone);
         Assert.Equal(1, Count(second, "Recovered "));
         cluster.HasFailed = false;
     }
 
-    /// <summary>Waits until the singleton has started a number of times, and the server of its latest start leads.</summary>
+    /// <summary>
+    /// Waits until the singleton has started a number of times, and the server of its latest start leads. It may start twice: members that
+    /// lose their seed before they know each other each form a cluster, and those merge later.
+    /// </summary>
     private static async Task<ServerUnderTest> LeaderUnderSingletonAsync(ProcessCluster cluster, int starts)
     {
-        await EventuallyAsync(() => Task.FromResult(cluster.Servers.Sum(server => Count(server, SingletonStarted)) >= starts));
+        await EventuallyAsync(() => Task.FromResult(CountStarts(cluster) >= starts));
+        ServerUnderTest? host = null;
+        await EventuallyAsync(() => (host = LatestHost()).IsLeaderAsync());
+        return host!;
 
         // Log lines begin with their time.
-        var host = cluster.Servers.MaxBy(server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
-        await EventuallyAsync(host.IsLeaderAsync);
-        return host;
+        ServerUnderTest LatestHost() =>
+            cluster.Servers.MaxBy(static server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
     }
+
+    private static int CountStarts(ProcessCluster cluster) => cluster.Servers.Sum(static server => Count(server, SingletonStarted));
 
     private static int Count(ServerUnderTest server, string text) => server.LogLinesWith(text).Length;
 
