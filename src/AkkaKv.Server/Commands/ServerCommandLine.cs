@@ -8,6 +8,7 @@ using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
 using AkkaKv.Verification.Load;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands;
 
@@ -72,8 +73,9 @@ internal static class ServerCommandLine
         + "Without a subcommand, akkakv is a console like redis-cli, for example: akkakv GET color. For its options, run akkakv -h.\n"
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
-        CreateCluster(), CreateServe(), CreateStatus(), CreateRestart(), CreateBackup(), CreateRestore(), CreateImport(), CreateExport(),
-        CreateDoctor(), CreateVerify(), CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
+        CreateCluster(), CreateServe(), StatusCommandLine.Create(), CreateRestart(), BackupCommandLine.Create(), CreateRestore(),
+        CreateImport(), CreateExport(), DoctorCommandLine.Create(), VerifyCommandLine.Create(), CreateBench(),
+        MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()
@@ -128,15 +130,6 @@ internal static class ServerCommandLine
         return join.AddTo(command);
     }
 
-    private static Command CreateStatus()
-    {
-        var servers = new ServersOption();
-        var command = new Command(
-            "status", "Shows all servers of all shards. Exit code: 0 if all are healthy, 1 if not, 2 if none is reachable.");
-        command.SetAction((parsed, _) => StatusCommand.RunAsync(servers.Read(parsed), Console.Out));
-        return servers.AddTo(command);
-    }
-
     private static Command CreateRestart()
     {
         var servers = new ServersOption();
@@ -160,40 +153,10 @@ internal static class ServerCommandLine
         return servers.AddTo(command);
     }
 
-    private static Command CreateBackup()
-    {
-        var servers = new ServersOption();
-        var file = File("The file to write. An existing file is never overwritten.");
-        var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
-        var until = new Option<string?>("--until")
-        {
-            Description = "With --data: the last entry to include, as a time (2030-01-31T14:30:00Z, 14:30) or a log index.",
-            HelpName = "TIME|INDEX",
-        };
-        var from = new Option<string?>("--from")
-        {
-            Description = "With --data: an earlier backup to start from, if --until is before the server's snapshot.",
-            HelpName = "BACKUP",
-        };
-        var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
-        {
-            file, data, until, from,
-        };
-        command.Validators.Add(parsed =>
-        {
-            if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
-                parsed.AddError($"{orphan.Option.Name} requires --data: running servers can back up only their current data");
-        });
-        command.SetAction((parsed, _) => Task.Run(() => parsed.GetValue(data) is { } directory
-            ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
-            : BackupCommand.Run(servers.Read(parsed), parsed.GetValue(file)!, Console.Out)));
-        return servers.AddTo(command);
-    }
-
     private static Command CreateRestore()
     {
         var (servers, force) = (new ServersOption(), Force());
-        var file = File("A file written by `backup`.");
+        var file = FileArgument("A file written by `backup`.");
         var users = new Option<bool>("--users")
         {
             Description = "Replace the users with those of the backup. This can revive revoked passwords.",
@@ -236,7 +199,7 @@ internal static class ServerCommandLine
     private static Command CreateExport()
     {
         var servers = new ServersOption();
-        var file = File("The file to write, or - for standard output. An existing file is never overwritten.");
+        var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
         var backup = new Option<string?>("--from")
         {
             Description = "Export a backup file instead of running servers.",
@@ -248,32 +211,6 @@ internal static class ServerCommandLine
         };
         command.SetAction((parsed, _) => Task.Run(() => new ExportCommand(
             servers.Read(parsed), parsed.GetValue(backup), Console.Error).Run(parsed.GetValue(file)!)));
-        return servers.AddTo(command);
-    }
-
-    private static Command CreateDoctor()
-    {
-        var (servers, config) = (new ServersOption(), Config("A configuration file to check. Its servers are tried before --servers."));
-        var data = Data("The data directory whose disk is checked. Default: the working directory.");
-        var command = new Command("doctor", "Checks the servers, this machine and a configuration, and suggests fixes.")
-        {
-            config, data,
-        };
-        command.SetAction((parsed, _) => DoctorCommand.RunAsync(
-            servers.Read(parsed), parsed.GetValue(config), parsed.GetValue(data), Console.Out));
-        return servers.AddTo(command);
-    }
-
-    private static Command CreateVerify()
-    {
-        var servers = new ServersOption();
-        var (seconds, clients) = (Number("--seconds", 10, "The duration of the run."), Number("--clients", 8, "Concurrent clients."));
-        var command = new Command("verify", "Checks that running servers are linearizable. You may kill servers during the run.")
-        {
-            seconds, clients,
-        };
-        command.SetAction((parsed, _) => VerifyCommand.RunAsync(
-            servers.Read(parsed), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(clients), Console.Out));
         return servers.AddTo(command);
     }
 
@@ -317,26 +254,4 @@ internal static class ServerCommandLine
         });
         return servers.AddTo(command);
     }
-
-    private static Option<int> Number(string name, int defaultValue, string description, int minimum = 1)
-    {
-        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => defaultValue };
-        option.Validators.Add(parsed =>
-        {
-            if (parsed.Tokens.Count > 0 && parsed.GetValueOrDefault<int>() < minimum)
-                parsed.AddError($"{name} must be at least {minimum}");
-        });
-        return option;
-    }
-
-    private static Option<string?> Config(string description) => new("--config") { Description = description, HelpName = "FILE" };
-
-    private static Option<string?> Data(string description) => new("--data") { Description = description, HelpName = "DIR" };
-
-    private static Option<bool> Force() => new("--force")
-    {
-        Description = "Replace the data that the store holds. Otherwise the store must be empty.",
-    };
-
-    private static Argument<string> File(string description) => new("FILE") { Description = description };
 }

@@ -1,0 +1,29 @@
+using System.CommandLine;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>Declares the options and arguments that several subcommands have.</summary>
+internal static class CommonOptions
+{
+    public static Option<int> Number(string name, int defaultValue, string description, int minimum = 1)
+    {
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => defaultValue };
+        option.Validators.Add(parsed =>
+        {
+            if (parsed.Tokens.Count > 0 && parsed.GetValueOrDefault<int>() < minimum)
+                parsed.AddError($"{name} must be at least {minimum}");
+        });
+        return option;
+    }
+
+    public static Option<string?> Config(string description) => new("--config") { Description = description, HelpName = "FILE" };
+
+    public static Option<string?> Data(string description) => new("--data") { Description = description, HelpName = "DIR" };
+
+    public static Option<bool> Force() => new("--force")
+    {
+        Description = "Replace the data that the store holds. Otherwise the store must be empty.",
+    };
+
+    public static Argument<string> FileArgument(string description) => new("FILE") { Description = description };
+}

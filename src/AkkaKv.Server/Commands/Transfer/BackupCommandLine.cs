@@ -1,0 +1,38 @@
+using System.CommandLine;
+using static AkkaKv.Server.Commands.CommonOptions;
+
+namespace AkkaKv.Server.Commands.Transfer;
+
+/// <summary>Defines the subcommand <c>backup</c> and its options.</summary>
+internal static class BackupCommandLine
+{
+    public static Command Create()
+    {
+        var servers = new ServersOption();
+        var file = FileArgument("The file to write. An existing file is never overwritten.");
+        var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
+        var until = new Option<string?>("--until")
+        {
+            Description = "With --data: the last entry to include, as a time (2030-01-31T14:30:00Z, 14:30) or a log index.",
+            HelpName = "TIME|INDEX",
+        };
+        var from = new Option<string?>("--from")
+        {
+            Description = "With --data: an earlier backup to start from, if --until is before the server's snapshot.",
+            HelpName = "BACKUP",
+        };
+        var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
+        {
+            file, data, until, from,
+        };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
+                parsed.AddError($"{orphan.Option.Name} requires --data: running servers can back up only their current data");
+        });
+        command.SetAction((parsed, _) => Task.Run(() => parsed.GetValue(data) is { } directory
+            ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
+            : BackupCommand.Run(servers.Read(parsed), parsed.GetValue(file)!, Console.Out)));
+        return servers.AddTo(command);
+    }
+}
