@@ -1,5 +1,7 @@
 # Runs three servers on this machine, each with its own volume:
-#   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer && docker compose -f deploy/compose.yaml up --wait
+#   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer
+#   docker compose -f deploy/compose.yaml up --detach
+#   docker compose -f deploy/compose.yaml run --rm init    # Creates the cluster at the first start.
 # Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381.
 x-server: &server
   image: akkakv:latest
@@ -39,6 +41,10 @@ services:
     command: [serve, --config, /etc/akkakv/akkakv.conf, --server, "3", --data, /data]
     ports: ["7003:6379", "8003:8080", "26381:26379"]
     volumes: [kv3:/data]
+  init:
+    image: akkakv:latest
+    profiles: [init]
+    command: [init, --servers, "kv1:6379,kv2:6379,kv3:6379"]
 
 configs:
   servers:

@@ -12,6 +12,9 @@ data:
         { id = 2, host = "akkakv-2.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
         { id = 3, host = "akkakv-3.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
       ]
+      # A pod with an empty volume never starts a cluster by itself. It joins the others, or waits for the Job below.
+      bootstrap = off
+      join = ["akkakv-1.akkakv-servers:6379", "akkakv-2.akkakv-servers:6379", "akkakv-3.akkakv-servers:6379"]
       # Safe only if the network plugin enforces the NetworkPolicy below.
       insecure-cluster = on
       # max-memory defaults to a quarter of the pod's memory limit: .NET gives 75% of that to its heap, and the data gets a third of it.
@@ -131,3 +134,18 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 10Gi }
+---
+# Creates the cluster once all pods run. It changes nothing if the cluster exists.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: akkakv-init
+spec:
+  template:
+    spec:
+      restartPolicy: OnFailure
+      containers:
+        - name: init
+          image: akkakv:latest
+          imagePullPolicy: IfNotPresent
+          args: [init, --servers, "akkakv-1.akkakv-servers:6379", --timeout, "600"]

@@ -21,6 +21,9 @@ internal sealed class KeyValueActor : ReplicationShell
     private readonly RosterFollower _rosters;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
+    /// <summary>The last claim that has arrived while the store was being recovered.</summary>
+    private Claim? _earlyClaim;
+
     // Null until the store is recovered.
     private Replica? _replica;
     private DurableStore? _store;
@@ -68,7 +71,9 @@ internal sealed class KeyValueActor : ReplicationShell
             return;
         }
 
-        Options.Store.Take(CreateReplica).PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
+        var settings = Options.Replication with { ListeningSince = Options.Clock.Now };
+        Options.Store.Take((store, recovered) => CreateReplica(settings, store, recovered))
+            .PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
     }
 
     /// <inheritdoc/>
@@ -133,6 +138,12 @@ internal sealed class KeyValueActor : ReplicationShell
             case ChangeMembers change:
                 replica.ChangeMembers(change);
                 return true;
+            case Claim claim:
+                replica.OnClaim(claim);
+                return true;
+            case InitStore init:
+                OnInit(replica, init);
+                return true;
             case LogRead read:
                 replica.OnLogRead(read.Ticket, read.Previous, read.Entries);
                 return true;
@@ -190,6 +201,12 @@ internal sealed class KeyValueActor : ReplicationShell
             case ChangeMembers change:
                 change.Done("this server is not ready");
                 break;
+            case InitStore init:
+                init.Done("this server is starting or stopping");
+                break;
+            case Claim claim:
+                _earlyClaim = claim;
+                break;
             case Stop:
                 _stopped = true;
                 Sender.Tell(new Stop.Done());
@@ -200,8 +217,8 @@ internal sealed class KeyValueActor : ReplicationShell
         }
     }
 
-    private Replica CreateReplica(DurableStore store, RecoveredReplica recovered) =>
-        new(Options.Replication, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
+    private Replica CreateReplica(ReplicationSettings settings, DurableStore store, RecoveredReplica recovered) =>
+        new(settings, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
 
     private void OnRecovered(RecoveryResult recovered)
     {
@@ -219,9 +236,19 @@ internal sealed class KeyValueActor : ReplicationShell
         _schedule.OnRecovered(store.SnapshotLength, recovered.Replica.RecoveredBytes);
         _snapshots = new SnapshotFiles(_store);
         _replica = recovered.Replica;
+        if (_earlyClaim is not null)
+            _replica.OnClaim(_earlyClaim);
         Options.View.Set(_replica, _writer);
         _replica.Flush();
         ExecuteReady(_replica);
+    }
+
+    /// <summary>The reply waits for the origin file, so that a store that the operator has confirmed stays so after a restart.</summary>
+    private void OnInit(Replica replica, InitStore init)
+    {
+        var refusal = replica.Init(init.IsForced);
+        ExecuteReady(replica);
+        Options.Store.Origins.Attempted.ContinueWith(_ => init.Done(refusal), TaskScheduler.Default);
     }
 
     private void OnStop(Replica replica)
@@ -242,6 +269,8 @@ internal sealed class KeyValueActor : ReplicationShell
                 _writer!.Enqueue(CollectionsMarshal.AsSpan(ready.Persist));
             if (_rosters.TryFollow(ready.Notices))
                 _schedule.Members = Options.Peers.Roster.Slots;
+            if (ready.Notices.FindLast(static notice => notice is Notice.OriginChanged) is Notice.OriginChanged changed)
+                Options.Store.Origins.Write(changed.Origin, Log);
             Send(ready.Send);
             foreach (var effect in ready.Effects)
                 Start(effect);

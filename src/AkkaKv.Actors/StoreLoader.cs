@@ -17,21 +17,27 @@ internal sealed class StoreLoader : IAsyncDisposable
     private Task _done;
     private DurableStore? _store;
 
-    private StoreLoader(IFileSystem files, StoreOptions options)
+    private StoreLoader(IFileSystem files, StoreOptions options, bool mayBootstrapItself)
     {
-        Rosters = new RosterWriter(files);
+        Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
+        Origins = new("the origin of the store", origin => OriginFile.Write(files, _store!.Identity.StoreId, origin));
         _recovered = Task.Factory.StartNew(
-            () => Open(files, options), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => Open(files, options, mayBootstrapItself), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
     }
 
     /// <summary>Writes the roster file of the store's directory.</summary>
-    public RosterWriter Rosters { get; }
+    public SideFileWriter<Roster> Rosters { get; }
+
+    /// <summary>Writes the origin file of the store's directory, once the store is open.</summary>
+    public SideFileWriter<StoreOrigin> Origins { get; }
 
     /// <summary>Starts opening the store in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
     /// <param name="options">The store's layout and owner.</param>
-    public static StoreLoader Begin(IFileSystem files, StoreOptions options) => new(files, options);
+    /// <param name="mayBootstrapItself">Whether an empty store may bootstrap a cluster without an operator.</param>
+    public static StoreLoader Begin(IFileSystem files, StoreOptions options, bool mayBootstrapItself = false) =>
+        new(files, options, mayBootstrapItself);
 
     /// <summary>
     /// Hands the store and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
@@ -59,17 +65,19 @@ internal sealed class StoreLoader : IAsyncDisposable
     {
         await _done.ConfigureAwait(false);
         await Rosters.DisposeAsync().ConfigureAwait(false);
+        await Origins.DisposeAsync().ConfigureAwait(false);
         _store?.Dispose();
     }
 
-    private (DurableStore Store, RecoveredReplica Content) Open(IFileSystem files, StoreOptions options)
+    private (DurableStore Store, RecoveredReplica Content) Open(IFileSystem files, StoreOptions options, bool mayBootstrapItself)
     {
         var store = DurableStore.Open(files, options, SnapshotFiles.Load);
         try
         {
             var content = store.Load(file => SnapshotFiles.Load(file, store.Identity.ClusterId));
+            var origin = OriginFile.Prepare(files, content.StoreId, content.Mode, mayBootstrapItself);
             _store = store;
-            return (store, content);
+            return (store, content with { Origin = origin });
         }
         catch
         {

@@ -140,8 +140,11 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         if (WhenRemoved.IsCompleted)
             throw new ConfigurationProblemException($"Server {Options.ServerId} was removed from the cluster, and cannot start again");
         PortGuard.InspectData();
-        _opening ??= StoreLoader.Begin(
-            LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable),
+        if (_opening is not null) return;
+        var files = LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
+        StartingRoster.AssignEmptyStore(files, Options.Self.Slot);
+        _opening = StoreLoader.Begin(
+            files,
             new StoreOptions
             {
                 Server = Options.Self.Slot,
@@ -149,7 +152,22 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
                 SegmentBytes = Options.LogSegmentSize,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
-            });
+            },
+            mayBootstrapItself: Options.BootstrapMode == BootstrapMode.Automatic && Options.StoredRoster is null);
+    }
+
+    /// <summary>
+    /// Creates the cluster unless it exists, as <c>akkakv init</c> does. It connects to the client ports of all servers, so one call on
+    /// any server is enough. Call it for an operator, and not at every start, where it would undo
+    /// <see cref="KeyValueStoreOptions.Bootstrap"/>.
+    /// </summary>
+    /// <returns>True if the cluster was created; false if it existed already.</returns>
+    /// <exception cref="KeyValueStoreException">A server is missing, refuses the login, or belongs to an existing store.</exception>
+    public Task<bool> InitAsync(InitOptions? options = null, CancellationToken cancellation = default)
+    {
+        options ??= new InitOptions();
+        var login = new JoinOptions { Servers = [Options.Self.ClientAddress], User = options.User, Password = options.Password };
+        return new StoreInitializer(login.WithDefaultsOf(Options), options.Force, options.Timeout).RunAsync(cancellation);
     }
 
     /// <summary>Returns the server's current statistics.</summary>
@@ -258,6 +276,9 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         _startup.OnStopped();
         _removed.TrySetResult();
     }
+
+    /// <summary>Passes a claim to the replica, if one is running.</summary>
+    internal void OnClaim(Claim claim) => _startup.Actors?.Replica.Tell(claim, ActorRefs.NoSender);
 
     internal void Attach(IActorRef replica, IActorRef gateway) => _startup.OnStarted(new StoreActors(replica, gateway));
 

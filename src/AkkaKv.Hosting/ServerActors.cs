@@ -100,6 +100,7 @@ internal sealed class ServerActors
             Servers = () => store.Servers.Listings,
             SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
             FindAddressProblem = MemberAddressRules.FindProblem,
+            BootstrapProblem = options.FindBootstrapProblem(),
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
             Threads = options.ClientThreads,

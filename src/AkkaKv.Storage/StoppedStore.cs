@@ -25,6 +25,8 @@ internal sealed class StoppedStore : IDisposable
 
     public StoreIdentity Identity { get; }
 
+    public StoreMode Mode => _log.Content.Mode;
+
     /// <summary>The last position that the snapshot covers, or <see cref="LogPosition.Start"/> if there is no snapshot.</summary>
     public LogPosition Snapshot => _log.Content.Base;
 

@@ -35,6 +35,7 @@ internal sealed class TestNode(IHost host) : IAsyncDisposable
                 .. FreePorts.Take(9).Chunk(3).Select((port, i) =>
                     new ServerEndpoint(i + 1, "127.0.0.1", port[0], port[1]) { StreamPort = port[2] }),
             ],
+            BootstrapDelay = TimeSpan.Zero,
             MaxValueSize = 64 * 1024,
             LogSegmentSize = 8 * 1024 * 1024,
             StartupTimeout = WaitMax,

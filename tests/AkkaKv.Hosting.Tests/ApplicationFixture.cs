@@ -48,6 +48,7 @@ public sealed class ApplicationFixture : IAsyncLifetime
             Servers = [new ServerEndpoint(1, "127.0.0.1", ports[0], ports[1]) { StreamPort = ports[2] }],
             ServerId = 1,
             DataDirectory = folder,
+            BootstrapDelay = TimeSpan.Zero,
             MaxValueSize = 64 * 1024,
             LogSegmentSize = 8 * 1024 * 1024,
         };

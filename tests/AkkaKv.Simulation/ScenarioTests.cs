@@ -37,6 +37,14 @@ public sealed class ScenarioTests
         ["a takeover counts by the leader's own roster"] = (MembershipScenarios.TakeoverWithStaleRoster, ChangingPlan(3), "I15"),
         ["leaving voters get leases in the joint epoch"] = (MembershipScenarios.TakeoverAfterTheJointEpoch, ChangingPlan(3), "I6"),
         ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
+        ["an empty server bootstraps without listening"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
+        ["an empty server bootstraps despite a claim"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
+        ["bootstrap = off is ignored"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
+        ["the permission of init lingers"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
+        ["a second store never yields"] = (BootstrapScenarios.ClaimedAfterTheBootstrap, ChangingPlan(1), "R15: a second"),
+        ["a confirmed store yields"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: a claim"),
+        ["a store yields to a typing error"] =
+            (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), ChangingPlan(1), "R15: a claim"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
@@ -132,6 +140,21 @@ public sealed class ScenarioTests
     [InlineData("leaving voters get leases in the joint epoch")]
     [InlineData("a joining server may bootstrap")]
     public void Broken_roster_rule_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Theory]
+    [InlineData("an empty server bootstraps without listening")]
+    [InlineData("an empty server bootstraps despite a claim")]
+    [InlineData("bootstrap = off is ignored")]
+    [InlineData("the permission of init lingers")]
+    [InlineData("a second store never yields")]
+    [InlineData("a confirmed store yields")]
+    [InlineData("a store yields to a typing error")]
+    public void Broken_guard_against_a_second_store_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Voter_that_is_moved_to_a_mistyped_address_stops_no_store() => AssertCaught(
+        "a store yields to a typing error", static driver => BootstrapScenarios.TypingError(driver, movesVoter: true), ChangingPlan(1),
+        "R15: a claim");
 
     [Fact]
     public void Hand_over_that_cuts_a_server_off_is_caught() => AssertCaught("a hand-over ignores which servers answer the singleton");

@@ -16,8 +16,9 @@ internal sealed class LinkConnector(PeerCertificate? certificate, CancellationTo
     /// <summary>Long enough for a resolver to give up on its first name server.</summary>
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(8);
 
+    /// <param name="claim">The answer to a refusal (<see cref="ClaimFormat"/>).</param>
     /// <exception cref="IOException">The link cannot be opened. The message names the cause.</exception>
-    public async Task<OutgoingLink> OpenAsync(ShardServer server, LinkHello hello)
+    public async Task<OutgoingLink> OpenAsync(ShardServer server, LinkHello hello, byte[] claim)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         Socket? socket = null;
@@ -38,7 +39,7 @@ internal sealed class LinkConnector(PeerCertificate? certificate, CancellationTo
                     .ConfigureAwait(false);
             }
 
-            await GreetAsync(stream, hello, Within(StepTimeout)).ConfigureAwait(false);
+            await GreetAsync(stream, hello, claim, Within(StepTimeout)).ConfigureAwait(false);
             return new OutgoingLink(new LinkChannel(stream), stopping);
         }
         catch (Exception failure)
@@ -55,12 +56,16 @@ internal sealed class LinkConnector(PeerCertificate? certificate, CancellationTo
         }
     }
 
-    private static async Task GreetAsync(Stream stream, LinkHello hello, CancellationToken cancellation)
+    private static async Task GreetAsync(Stream stream, LinkHello hello, byte[] claim, CancellationToken cancellation)
     {
         var reply = new byte[1];
         await stream.WriteAsync(hello.Encode(), cancellation).ConfigureAwait(false);
         await stream.ReadExactlyAsync(reply, cancellation).ConfigureAwait(false);
-        if ((LinkVerdict)reply[0] is not LinkVerdict.Accepted and var verdict) throw new LinkRefusedException(verdict);
+        if ((LinkVerdict)reply[0] == LinkVerdict.Accepted) return;
+
+        // An older release has closed the connection already.
+        await stream.WriteAsync(claim, cancellation).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        throw new LinkRefusedException((LinkVerdict)reply[0]);
     }
 
     private static string Explain(Exception failure) => failure switch

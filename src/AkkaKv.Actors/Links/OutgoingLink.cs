@@ -22,10 +22,13 @@ internal sealed class OutgoingLink : IDisposable
     {
         _channel = channel;
         _watchdog = new RequestTicker(CheckSilence);
-        _ = ReadRepliesAsync(stopping);
+        WhenClosed = ReadRepliesAsync(stopping);
     }
 
     public bool IsClosed => _closedBecause is not null;
+
+    /// <summary>Completes when the link has ended, and never fails.</summary>
+    public Task WhenClosed { get; }
 
     /// <summary>Sends a request and returns its reply.</summary>
     /// <exception cref="IOException">The link has ended, and the request may have been executed. The message names the cause.</exception>

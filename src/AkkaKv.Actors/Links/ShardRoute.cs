@@ -110,7 +110,7 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
         {
             // The caller may be an event loop, which must not read certificate files or run a TLS handshake.
             if (peer.Link is null or { IsFaulted: true } or { IsCompletedSuccessfully: true, Result.IsClosed: true })
-                peer.Link = Task.Run(() => connector.OpenAsync(peer.Server, hello));
+                peer.Link = Task.Run(() => connector.OpenAsync(peer.Server, hello, ShardClaims.ClaimOn(view, shard, isProven: false)));
             return peer.Link;
         }
     }

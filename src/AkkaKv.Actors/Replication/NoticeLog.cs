@@ -98,6 +98,17 @@ internal static class NoticeLog
             case Notice.ClusterBootstrapped n:
                 log.Info("Bootstrapped a new cluster because all servers were empty (cluster id {0})", n.Cluster);
                 break;
+            case Notice.OperatorNeeded n:
+                log.Warning("Not ready: {0}", n.Reason);
+                break;
+            case Notice.ClaimIgnored n:
+                log.Warning(
+                    "This server continues to serve its own cluster, although {0}. If that address is a mistake, correct it there with "
+                    + "`akkakv member`. If this server has lost its data, stop it, move its data directory aside, and start it with {1}",
+                    n.Claim, n.Claim.JoinArguments);
+                break;
+            case Notice.OriginChanged:
+                break; // A store that yields is logged as OperatorNeeded.
             case Notice.OwnStoreUninitialized:
                 log.Warning("This server cannot lead because its store is uninitialized and the cluster already has data");
                 break;

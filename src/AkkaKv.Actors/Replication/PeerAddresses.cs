@@ -9,6 +9,9 @@ namespace AkkaKv.Actors;
 /// <summary>Where the other servers reach a server.</summary>
 internal sealed record PeerAddress(ReplicaId Slot, int Id, string Host, int ClusterPort, int StreamPort)
 {
+    /// <summary>The port at which a server that has lost its data can join this one.</summary>
+    public int ClientPort { get; init; }
+
     public DnsEndPoint Stream => new(Host, StreamPort);
 
     /// <summary>Returns the Akka.NET address. The actor system has the same name on every server.</summary>

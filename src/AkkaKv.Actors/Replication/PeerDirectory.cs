@@ -23,6 +23,7 @@ internal sealed class PeerDirectory : IDisposable
     private readonly ReplicaId _self;
     private readonly PeerAddresses _addresses;
     private readonly PeerCertificate? _certificate;
+    private readonly StreamClaims _claims;
     private readonly IncomingStreams _incoming;
     private readonly MailboxRunQueue _runQueue;
 
@@ -43,7 +44,12 @@ internal sealed class PeerDirectory : IDisposable
     {
         (_system, _runQueue) = (system, runQueue);
         (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
-        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log) { Links = options.Links };
+        _claims = new StreamClaims(() => options.View.Status, _addresses, claim => _replicas[_self.Slot].Tell(claim, ActorRefs.NoSender));
+        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log)
+        {
+            Links = options.Links,
+            Claims = _claims,
+        };
         FollowAddresses();
     }
 
@@ -106,7 +112,10 @@ internal sealed class PeerDirectory : IDisposable
     private void Add(PeerAddress address)
     {
         var (slot, provider) = (address.Slot.Slot, ((ExtendedActorSystem)_system).Provider);
-        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _system.Log);
+        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _system.Log)
+        {
+            Claims = _claims,
+        };
         var user = new RootActorPath(address.In(_system.Name)) / "user";
         _outgoing[slot] = (address, stream);
         _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, _runQueue, Part.Replica);

@@ -7,7 +7,6 @@ namespace AkkaKv.Actors;
 internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers, ILoggingAdapter log)
 {
     private Roster _committed = options.Replication.Roster;
-    private Task _stored = Task.CompletedTask;
 
     /// <returns>True if the roster has changed.</returns>
     public bool TryFollow(List<Notice> notices)
@@ -23,7 +22,7 @@ internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers
             else if (notice is Notice.Removed)
             {
                 // The roster file is written first, because it makes the next start refuse this directory.
-                _stored.ContinueWith(_ => options.OnRemoved?.Invoke(), TaskScheduler.Default);
+                options.Store.Rosters.Attempted.ContinueWith(_ => options.OnRemoved?.Invoke(), TaskScheduler.Default);
             }
         }
 
@@ -37,7 +36,7 @@ internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers
         if (changed.Committed.Version <= _committed.Version) return;
         NoticeLog.WriteRoster(log, options.Replication.Self, before: _committed, changed.Committed);
         _committed = changed.Committed;
-        _stored = options.Store.Rosters.WriteAsync(_committed, log);
+        options.Store.Rosters.Write(_committed, log);
         options.OnRosterCommitted?.Invoke(_committed);
     }
 }

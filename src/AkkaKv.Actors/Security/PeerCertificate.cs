@@ -29,6 +29,12 @@ internal sealed class PeerCertificate(ServerCertificate certificate, PeerAddress
     /// <summary>Returns whether a certificate was issued for any member of the cluster.</summary>
     internal bool MatchesAnyServer(X509Certificate? certificate) => servers.Members.Any(server => MatchesHost(certificate, server.Host));
 
+    /// <summary>
+    /// Returns whether the holder of an accepted certificate is one of the operator's servers. Anyone can obtain a certificate that the
+    /// system's trust store accepts.
+    /// </summary>
+    internal bool IsOfOwnServer(X509Certificate? accepted) => certificate.Authority.Count > 0 || MatchesAnyServer(accepted);
+
     /// <summary>Starts the handshake on an inbound connection.</summary>
     internal TlsConnection Accept(LoopMember member, Socket socket) =>
         TlsConnection.Accept(member, socket, AcceptOptions, _inboundHandshakes, NativeSocket.In);

@@ -1,7 +1,10 @@
+using System.Buffers;
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Serialization;
 using Akka.Event;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Actors;
@@ -17,7 +20,11 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     private readonly ReceiveBuffer _input = new();
     private readonly IncomingStreams _streams;
     private readonly PolledConnection _connection;
+    private readonly IPAddress? _sender;
     private Inbox? _inbox;
+
+    /// <summary>The claim that a refused greeting implies. It counts if the sender says no more, as older releases do.</summary>
+    private Claim? _impliedClaim;
     private int _withoutReceipt;
     private bool _hasEnded;
 
@@ -27,6 +34,7 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         : base(streams.Loop)
     {
         _streams = streams;
+        _sender = (socket.RemoteEndPoint as IPEndPoint)?.Address;
         _connection = streams.Certificate is { } certificate
             ? certificate.Accept(this, socket)
             : new PolledSocket(this, socket, NativeSocket.In);
@@ -39,6 +47,8 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     {
         if (_hasEnded)
             return;
+        if (_impliedClaim is not null)
+            _streams.OnClaim(_impliedClaim, _connection);
         _connection.Dispose();
         End();
     }
@@ -99,6 +109,12 @@ internal sealed class IncomingStream : LoopMember, IDisposable
 
     private void Read()
     {
+        if (_impliedClaim is not null)
+        {
+            ReadClaim();
+            return;
+        }
+
         if (_inbox is null && !TryReadGreeting())
             return;
 
@@ -128,6 +144,12 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         var greeting = StreamFormat.ReadGreeting(_input.Unread);
         if (greeting is { Version: 0 })
             return false;
+        if (greeting is { } unknown && _streams.TryRefuse(unknown, _connection))
+        {
+            AwaitClaim(ClaimKind.Member, StreamFormat.GreetingBytes);
+            return false;
+        }
+
         if (greeting is not { } known || !_streams.Accept(this, known, _connection))
         {
             Dispose();
@@ -145,9 +167,30 @@ internal sealed class IncomingStream : LoopMember, IDisposable
     {
         if (_input.UnreadBytes < LinkHello.Bytes)
             return;
-        if (_input.UnreadBytes == LinkHello.Bytes && _streams.Links?.TryAccept(LinkHello.Read(_input.Unread), _connection) == true)
+        if (_input.UnreadBytes > LinkHello.Bytes || _streams.Links is not { } links)
+            Dispose();
+        else if (links.TryAccept(LinkHello.Read(_input.Unread), _connection))
             End();
         else
-            Dispose();
+            AwaitClaim(ClaimKind.Shard, LinkHello.Bytes);
+    }
+
+    private void AwaitClaim(ClaimKind kind, int greetingBytes)
+    {
+        _input.Consume(greetingBytes);
+        _impliedClaim = new Claim(kind, $"{_sender}", ClusterId.None, IsProven: false);
+        ReadClaim();
+    }
+
+    private void ReadClaim()
+    {
+        var status = ClaimFormat.Read(_input.Unread, out var claim);
+        if (status == OperationStatus.NeedMoreData)
+            return;
+        if (status == OperationStatus.Done)
+            _impliedClaim = null;
+        if (claim is not null)
+            _streams.OnClaim(claim, _connection);
+        Dispose();
     }
 }

@@ -67,6 +67,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     /// <summary>Takes over the connections from other shards; null to close them.</summary>
     public IncomingLinks? Links { get; init; }
 
+    /// <summary>Receives the claims of refused connections; null to drop them.</summary>
+    public StreamClaims? Claims { get; init; }
+
     /// <summary>Starts listening, unless already started.</summary>
     /// <exception cref="SocketException">The port cannot be bound.</exception>
     public void Listen()
@@ -108,12 +111,34 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
 
-    /// <summary>Validates a stream's greeting. A new stream from a server replaces its previous one, which may be half-open.</summary>
-    /// <returns>True if the sender is another known server with the same stream version.</returns>
+    /// <summary>Refuses a greeting whose sender has another roster, in which this server's address is that of another member.</summary>
+    /// <returns>True if it has done so. The sender may then follow up with a claim.</returns>
+    public bool TryRefuse(StreamFormat.Greeting greeting, PolledConnection connection)
+    {
+        var isKnown = _addresses[greeting.From] is not null && greeting.From != _self;
+        if (isKnown && greeting.To == _self)
+            return false;
+
+        Span<byte> reply = stackalloc byte[StreamFormat.RefusalBytes];
+        StreamFormat.WriteGreeting(reply, _self, isKnown ? greeting.From : StreamFormat.NoMember);
+        (Claims?.Cluster ?? ClusterId.None).Value.TryWriteBytes(reply[StreamFormat.GreetingBytes..]);
+        _ = connection.Send(reply);
+        return true;
+    }
+
+    /// <summary>Passes on the claim of a refused connection. A stranger's can only keep an empty server waiting.</summary>
+    public void OnClaim(Claim claim, PolledConnection connection)
+    {
+        var isStranger = connection is TlsConnection secure && !Certificate!.IsOfOwnServer(secure.PeerCertificate);
+        Claims?.OnReceived(isStranger ? claim with { Cluster = ClusterId.None, IsProven = false } : claim);
+    }
+
+    /// <summary>Validates a known server's greeting. Its new stream replaces its previous one, which may be half-open.</summary>
+    /// <returns>True if the sender has the right certificate and the same stream version.</returns>
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
-        var (slot, address) = (greeting.From.Slot, _addresses[greeting.From]);
-        if (connection is TlsConnection secure && address is not null && !PeerCertificate.MatchesHost(secure.PeerCertificate, address.Host))
+        var (slot, address) = (greeting.From.Slot, _addresses[greeting.From]!);
+        if (connection is TlsConnection secure && !PeerCertificate.MatchesHost(secure.PeerCertificate, address.Host))
         {
             Warn(greeting.From, "presented a certificate for another host");
             return false;
@@ -121,11 +146,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
         // Reply even to a peer that is about to be rejected, so that it can log the reason.
         Span<byte> reply = stackalloc byte[StreamFormat.GreetingBytes];
-        StreamFormat.WriteGreeting(reply, _self, address is null ? StreamFormat.NoMember : greeting.From);
+        StreamFormat.WriteGreeting(reply, _self, greeting.From);
         _ = connection.Send(reply);
 
-        if (address is null || greeting.From == _self || greeting.To != _self)
-            return false;
         if (greeting.Version != StreamFormat.Version)
         {
             Warn(greeting.From, $"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");

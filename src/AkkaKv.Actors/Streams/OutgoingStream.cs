@@ -77,6 +77,9 @@ internal sealed class OutgoingStream(
         Open,
     }
 
+    /// <summary>Answers a refusal; null to close the connection without an answer.</summary>
+    public StreamClaims? Claims { get; init; }
+
     /// <summary>Queues a message for the next <see cref="Flush"/>. During a back-off the message is dropped.</summary>
     public void Add(Part to, PeerMessage message)
     {
@@ -224,7 +227,7 @@ internal sealed class OutgoingStream(
     private void ReceiveGreeting()
     {
         // The greeting is the first data on the connection, so it arrives in a single read.
-        Span<byte> bytes = stackalloc byte[StreamFormat.GreetingBytes];
+        Span<byte> bytes = stackalloc byte[StreamFormat.RefusalBytes];
         var received = _connection!.Receive(bytes);
         if (received <= 0)
         {
@@ -236,12 +239,26 @@ internal sealed class OutgoingStream(
             Warn("is not an AkkaKv server");
         else if (greeting.Version != StreamFormat.Version)
             Warn($"uses stream version {greeting.Version}, but this server uses {StreamFormat.Version}");
-        else if (greeting.To == StreamFormat.NoMember)
-            Warn("does not list this server as a member (it was recovered into a new cluster, or one of the two has missed a change)");
         else if (greeting.From != peer || greeting.To != self)
-            Warn("is not the server that akkakv.servers lists for this address");
+            OnRefused(greeting, bytes[StreamFormat.GreetingBytes..received]);
         else
             Open();
+    }
+
+    /// <param name="greeting">The peer's greeting.</param>
+    /// <param name="cluster">The peer's cluster; empty if its release does not send it.</param>
+    private void OnRefused(StreamFormat.Greeting greeting, ReadOnlySpan<byte> cluster)
+    {
+        string? problem = null;
+        if (Claims is not null && cluster.Length == StreamFormat.RefusalBytes - StreamFormat.GreetingBytes)
+        {
+            _ = _connection!.Send(Claims.ClaimOn(peer));
+            problem = Claims.ExplainRefusal(new ClusterId(new Guid(cluster)));
+        }
+
+        Warn(problem ?? (greeting.To == StreamFormat.NoMember
+            ? "does not list this server as a member (it was recovered into a new cluster, or one of the two has missed a change)"
+            : "is not the server that akkakv.servers lists for this address"));
     }
 
     private void Open()

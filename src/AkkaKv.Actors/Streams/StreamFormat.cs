@@ -8,13 +8,14 @@ namespace AkkaKv.Actors;
 /// The wire format of a stream from one server to another, little-endian:
 /// <code>
 /// greeting  "AkkaKv" | version u8 | sender's slot u8 | receiver's slot u8
+/// refusal   a greeting whose slots are not those of the first one | the sender's cluster, 16 bytes (since 0.3.0)
 /// frame     length u24 | flags u8 | length bytes of a message (PeerMessageCodec)
 /// flags     bits 0-1: recipient (Part); bit 6: the message continues; bit 7: continuation of a message
 /// receipt   one byte of any value, sent back for every 256 KiB read
 /// </code>
 /// The connecting server sends its greeting, waits for the peer's, and then sends frames. Single-frame messages may appear between the
 /// frames of a split message. Two split messages interleave only if exactly one is a gateway broadcast, whose content is opaque here.
-/// A server of another shard sends a <see cref="LinkHello"/> instead of a greeting.
+/// A server of another shard sends a <see cref="LinkHello"/> instead of a greeting. A refusal is answered with <see cref="ClaimFormat"/>.
 /// </summary>
 internal static class StreamFormat
 {
@@ -22,6 +23,7 @@ internal static class StreamFormat
     public const byte Version = 1;
 
     public const int GreetingBytes = 9;
+    public const int RefusalBytes = GreetingBytes + 16;
     public const int HeaderBytes = 4;
 
     /// <summary>The maximum chunk in one frame, which bounds how long a small message waits.</summary>
@@ -43,7 +45,7 @@ internal static class StreamFormat
     private const byte HasMoreFlag = 0x40;
     private const byte ContinuationFlag = 0x80;
 
-    /// <summary>The receiver in the reply to a greeting from a slot that has no member. The connection is then closed.</summary>
+    /// <summary>The receiver in the reply to a greeting from a slot that has no member.</summary>
     public static ReplicaId NoMember => new(byte.MaxValue);
 
     private static ReadOnlySpan<byte> Magic => "AkkaKv"u8;

@@ -117,4 +117,12 @@ public sealed record ReplicaStatus
 
     /// <summary>The newest roster that is known to be committed; null while there is no replica.</summary>
     internal Roster? Roster { get; init; }
+
+    /// <summary>See <see cref="Replication.ProvenMembers"/>.</summary>
+    internal ReplicaSet ProvenMembers { get; init; }
+
+    internal StoreStage Stage { get; init; }
+
+    /// <summary>Why the server will not serve until an operator acts, and what to run; null if it needs no operator (rule R15).</summary>
+    internal string? OperatorReason { get; init; }
 }

@@ -129,6 +129,9 @@ internal abstract record Message(Epoch Epoch)
     {
         /// <summary>The details for a standby; the default from a build that has no standbys.</summary>
         public Standing Standing { get; init; }
+
+        /// <summary>Whether an uninitialized store does not consent to a bootstrap now (rule R15).</summary>
+        public bool DeclinesBootstrap { get; init; }
     }
 
     /// <summary>Confirms that the store's nomination for the cluster is durable.</summary>

@@ -10,6 +10,15 @@ internal abstract record Notice
     /// <summary>This server's store has become a voter of a new cluster (rule R15).</summary>
     public sealed record ClusterBootstrapped(ClusterId Cluster) : Notice;
 
+    /// <summary>This server does not serve until an operator acts (rule R15).</summary>
+    public sealed record OperatorNeeded(string Reason) : Notice;
+
+    /// <summary>Another store lists this server, which has a store of its own and continues to serve it (rule R15).</summary>
+    public sealed record ClaimIgnored(Claim Claim) : Notice;
+
+    /// <summary>The store was confirmed, or has yielded (rule R15). The host must store the origin for the next start.</summary>
+    public sealed record OriginChanged(StoreOrigin Origin) : Notice;
+
     /// <summary>This server's uninitialized store was seeded from a snapshot and is now a voter (rule R12).</summary>
     public sealed record StoreSeeded(LogPosition Position) : Notice;
 

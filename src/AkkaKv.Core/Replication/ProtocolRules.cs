@@ -67,6 +67,21 @@ internal class ProtocolRules
     /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
     public virtual bool PromiseCountsAsLeader => true;
 
+    /// <summary>R15: a server whose peers may all be unreachable is safe only if it waits for an operator.</summary>
+    public virtual bool BootstrapsWithoutInit(BootstrapMode mode) => mode == BootstrapMode.Automatic;
+
+    /// <summary>R15: the permission of <c>init</c> ends with that subcommand. Later, the server's peers may have lost their data.</summary>
+    public virtual bool IsPermitted(Instant now, Instant permittedUntil) => now < permittedUntil;
+
+    /// <summary>R15: an empty server gives the members of an existing store the time to reach it.</summary>
+    public virtual bool HasListened(Instant now, Instant listensUntil) => listensUntil <= now;
+
+    /// <summary>R15: any claim keeps an empty server from bootstrapping, because waiting loses nothing.</summary>
+    public virtual bool PreventsBootstrap(Claim? claim) => claim is not null;
+
+    /// <summary>R15: another cluster's claim stops a store only if that store may be an accident, and the claim cannot be one.</summary>
+    public virtual bool Yields(StoreOrigin origin, Claim claim) => !origin.IsConfirmed && claim.IsProven && claim.Cluster != ClusterId.None;
+
     // Leader rules.
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>

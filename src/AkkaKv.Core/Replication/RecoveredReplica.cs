@@ -30,6 +30,9 @@ internal sealed record RecoveredReplica
 
     public required Epoch Promised { get; init; }
 
+    /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the store.</summary>
+    public StoreOrigin Origin { get; init; } = StoreOrigin.Confirmed;
+
     /// <summary>The state in the snapshot; empty if there is no snapshot.</summary>
     public required KeyValueState State { get; init; }
 

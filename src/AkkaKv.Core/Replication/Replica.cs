@@ -33,6 +33,8 @@ internal sealed class Replica : IReplicaView
     private readonly PeerContacts _contacts;
     private readonly Acceptor _acceptor;
     private readonly RosterView _rosters;
+    private readonly BootstrapGuard _guard;
+    private readonly ProvenMembers _proven;
     private readonly LeaderView _leader;
     private readonly LeaderWatch _watch;
     private readonly LogApplier _applier;
@@ -88,6 +90,8 @@ internal sealed class Replica : IReplicaView
         _contacts = new PeerContacts(settings, clock);
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _rosters = new RosterView(settings, Ready, _acceptor);
+        _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin);
+        _proven = new ProvenMembers(settings.Roster);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
@@ -207,10 +211,10 @@ internal sealed class Replica : IReplicaView
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
     private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeEntry;
 
-    /// <summary>Processes a message. Messages from unknown slots are ignored.</summary>
+    /// <summary>Processes a message. Messages from unknown slots are ignored. A store that has yielded ignores all (R15).</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= Limits.ReplicasMax || _stopped) return;
+        if (from.Slot >= Limits.ReplicasMax || _stopped || _guard.HasYielded) return;
         _contacts.OnHeard(from);
         switch (message)
         {
@@ -264,6 +268,20 @@ internal sealed class Replica : IReplicaView
             : request.Change.FindProblem(_rosters.Committed, _leader.Working);
         if (problem is null) ToLeader(new Message.ChangeRoster(_acceptor.Promised, request.Change));
         request.Done(problem);
+    }
+
+    /// <summary>Processes another store's claim on this server's address (R15).</summary>
+    public void OnClaim(Claim claim)
+    {
+        if (!_stopped && _guard.OnClaim(claim)) StopServing(ReplyStatus.Loading);
+    }
+
+    /// <summary>Processes an operator's <c>init</c> (R15). Returns the reason for a refusal; null if there is none.</summary>
+    public string? Init(bool isForced)
+    {
+        var refusal = _guard.Init(isForced);
+        Publish(_clock.Now);
+        return refusal;
     }
 
     /// <summary>Queues a read that <see cref="Reads"/> could not serve. The sink is called exactly once, now or later.</summary>
@@ -395,6 +413,7 @@ internal sealed class Replica : IReplicaView
         {
             EnterEpoch(transfer.Epoch);
             _acceptor.BecomeVoter(cluster);
+            _guard.Confirm();
         }
 
         _forwarder.OnOutcomesMissed();
@@ -430,6 +449,7 @@ internal sealed class Replica : IReplicaView
     private void OnPrepare(Message.Prepare prepare)
     {
         if (_acceptor.RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
+        _guard.OnLeader();
         if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
         if (prepare.Epoch < _acceptor.Promised)
         {
@@ -480,18 +500,24 @@ internal sealed class Replica : IReplicaView
             CommittedVersion = _rosters.Committed.Version,
         };
         var isLed = standing.LedFor > TimeSpan.Zero;
-        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed) { Standing = standing });
+        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed)
+        {
+            Standing = standing,
+            DeclinesBootstrap = _acceptor.Mode == StoreMode.Blank && !_guard.Consents,
+        });
     }
 
     private void OnNominate(Message.Nominate nominate)
     {
-        if (_acceptor.TryNominate(nominate)) Hold(HeldKind.Nominated, nominate.Epoch, default);
+        if (!_guard.Consents || !_acceptor.TryNominate(nominate)) return;
+        _guard.OnNominated();
+        Hold(HeldKind.Nominated, nominate.Epoch, default);
     }
 
     private void OnPromote(Message.Promote promote)
     {
         if (promote.Store != _acceptor.Store || _acceptor.Cluster == ClusterId.None) return;
-        if (_acceptor.Mode == StoreMode.Blank && (promote.Proven || promote.Cluster == _acceptor.Cluster))
+        if (_acceptor.Mode == StoreMode.Blank && (promote.Proven || (promote.Cluster == _acceptor.Cluster && _guard.Consents)))
         {
             _acceptor.BecomeVoter(promote.Cluster);
             ReplaceState(new KeyValueState(_acceptor.Cluster));
@@ -532,6 +558,7 @@ internal sealed class Replica : IReplicaView
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
         if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
+        _guard.OnLeader();
         _acceptor.ThrowIfStoreRolledBack(heartbeat, _log.Last);
         if (!_acceptor.Accepts(heartbeat)) return;
         var now = _clock.Now;
@@ -713,17 +740,22 @@ internal sealed class Replica : IReplicaView
     private void StopServingIfDiverged()
     {
         if (!_divergence.TryRaiseAlarm()) return;
+        State.Feed = null;
+        StopServing(ReplyStatus.Diverged);
+    }
+
+    private void StopServing(ReplyStatus refusal)
+    {
         _leases.Revoke();
-        _reads.RefuseAll(ReplyStatus.Diverged);
+        _reads.RefuseAll(refusal);
         _forwarder.FailAll(IsMajorityReachable);
         _snapshots.Sender.CloseAll();
-        State.Feed = null;
         Publish(_clock.Now);
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
-        : _leavesBy is not null || !_acceptor.MayVote || State.IsMetadataOnly ? ReplyStatus.Loading : null;
+        : _leavesBy is not null || !_acceptor.MayVote || State.IsMetadataOnly || _guard.HasYielded ? ReplyStatus.Loading : null;
 
     private ReplyStatus RefusalOfRead(bool majorityReachable)
     {
@@ -762,6 +794,7 @@ internal sealed class Replica : IReplicaView
 
     private void Publish(Instant now)
     {
+        _guard.Observe(isShard: State.Shard is not null);
         _status = Describe(now);
         _statusDue = now + _settings.HeartbeatInterval;
     }
@@ -789,12 +822,15 @@ internal sealed class Replica : IReplicaView
             Snapshot = _snapshots.Latest,
             LeaseValid = _leases.IsValid(now),
             Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
-                && _acceptor.Mode == StoreMode.Voter && isCaughtUp,
+                && _acceptor.Mode == StoreMode.Voter && isCaughtUp && !_guard.HasYielded,
             HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
             Roster = _rosters.Committed,
+            ProvenMembers = _proven.Observe(_rosters, isLeaderActive ? _leader.Peers : []),
+            Stage = _guard.Stage,
+            OperatorReason = _guard.Reason,
             Room = DiskRoom,
             DiskWait = _disk.Wait,
             IsLeaderStandby = isLeaderActive && _leader.IsStandby,

@@ -33,6 +33,15 @@ internal sealed record ReplicationSettings
     /// <summary>The same hash without the list of servers. It replaces <see cref="Configuration"/> once the log has a roster.</summary>
     public ulong? SharedSettings { get; init; }
 
+    /// <summary>When this server takes part in the bootstrap of a new cluster (rule R15).</summary>
+    public BootstrapMode Bootstrap { get; init; }
+
+    /// <summary>How long a server without data listens for claims before it bootstraps (rule R15).</summary>
+    public TimeSpan BootstrapDelay { get; init; }
+
+    /// <summary>The time from which the host has collected claims; null for the start of the replica.</summary>
+    public Instant? ListeningSince { get; init; }
+
     /// <summary>D: the duration of a lease on its holder's clock. It must be at least six heartbeat intervals.</summary>
     public TimeSpan Lease { get; init; } = TimeSpan.FromMilliseconds(400);
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
@@ -22,6 +23,9 @@ internal static class MemberCommands
         ReplicaVerdict.Declare(
             "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
             Request, "TRYAGAIN the replica is busy; the request may still reach the leader"),
+        ReplicaVerdict.Declare(
+            "server", "MEMBER|INIT [FORCE]", "Permits this server to bootstrap a new cluster during the next seconds, if it has no data.",
+            Flags, Init, "TRYAGAIN the replica is busy; repeat the request"),
     ];
 
     private static void List(CommandContext context, RequestArguments arguments)
@@ -46,6 +50,20 @@ internal static class MemberCommands
             gateway.KeyValue.Tell(new ChangeMembers(change, OnVerdict), ActorRefs.NoSender);
 
         void OnVerdict(string? refusal) => done(refusal is null ? null : $"TRYAGAIN {refusal}");
+    }
+
+    /// <summary>With FORCE, the claims of other stores are overruled, and a store that has yielded to one serves again (R15).</summary>
+    private static void Init(GatewayContext gateway, RequestArguments arguments, Action<string?> done)
+    {
+        var isForced = arguments.Count == 3 && ArgumentText.Is(arguments[2], "FORCE"u8);
+        if (arguments.Count > 2 && !isForced)
+            done("ERR syntax error");
+        else if (gateway.View.Status.Stage == StoreStage.Loading)
+            done(StatusErrors.For(ReplyStatus.Loading));
+        else if (gateway.View.Status.Stage != StoreStage.Initialized && gateway.Settings.BootstrapProblem is { } problem)
+            done($"ERR {problem}");
+        else
+            gateway.KeyValue.Tell(new InitStore(isForced, refusal => done(refusal is null ? null : $"ERR {refusal}")), ActorRefs.NoSender);
     }
 
     private static MemberListing? ReadListing(GatewayContext gateway) =>

@@ -39,6 +39,15 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     /// <summary>The id of the leader's server; 0 if none is known.</summary>
     public int Leader { get; init; }
 
+    /// <summary>The id of the listing server; 0 if its release does not say.</summary>
+    public int Server { get; init; }
+
+    /// <summary>Whether the listing server has a store; null if its release does not say.</summary>
+    public StoreStage? Stage { get; init; }
+
+    /// <summary>See <see cref="ReplicaStatus.OperatorReason"/>.</summary>
+    public string? OperatorReason { get; init; }
+
     /// <summary>Whether a request can begin a change, or amend the current one.</summary>
     public bool AcceptsChange => !IsJoint && !Members.Any(static member => member.IsDismissed);
 
@@ -64,6 +73,9 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             IsReady = status.Ready,
             IsJoint = roster.IsJoint,
             Leader = status.Leader is { } leader ? roster.IdOf(leader) : 0,
+            Server = roster.IdOf(status.Id),
+            Stage = status.Stage,
+            OperatorReason = status.OperatorReason,
         };
     }
 
@@ -85,6 +97,9 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             IsReady = Flag(reply, "ready"),
             IsJoint = Flag(reply, "joint"),
             Leader = (int)Field(reply, "leader").Integer,
+            Server = (int)(FindField(reply, "server")?.Integer ?? 0),
+            Stage = Enum.TryParse<StoreStage>(FindField(reply, "store")?.Text, ignoreCase: true, out var stage) ? stage : null,
+            OperatorReason = FindField(reply, "needs-operator")?.Text is { Length: > 0 } reason ? reason : null,
         };
     }
 
@@ -92,7 +107,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
 
     public void Write(ReplyWriter reply)
     {
-        reply.Map(6);
+        reply.Map(9);
         Text("cluster", Cluster);
         Number("version", Version);
         Number("ready", IsReady ? 1 : 0);
@@ -112,6 +127,10 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             Number("lag", member.Lag);
         }
 
+        Number("server", Server);
+        Text("store", $"{Stage}".ToLowerInvariant());
+        Text("needs-operator", OperatorReason ?? "");
+
         void Text(string name, string value)
         {
             reply.Bulk(name);
@@ -128,7 +147,8 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     private static bool Flag(RespValue map, string name) => Field(map, name).Integer == 1;
 
     private static RespValue Field(RespValue map, string name) =>
-        map.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value]
-            ? value
-            : throw new IOException($"The reply to MEMBER LIST has no field '{name}'.");
+        FindField(map, name) ?? throw new IOException($"The reply to MEMBER LIST has no field '{name}'.");
+
+    private static RespValue? FindField(RespValue map, string name) =>
+        map.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value] ? value : null;
 }

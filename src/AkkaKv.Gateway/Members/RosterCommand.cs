@@ -22,7 +22,7 @@ internal static class RosterCommand
     private static void WriteRoster(CommandContext context, RequestArguments arguments)
     {
         var (replies, settings) = (context.Replies, context.Gateway.Settings.SharedSettings);
-        if (context.Gateway.View.Status is not { Mode: StoreMode.Voter, Roster: { } roster } status)
+        if (context.Gateway.View.Status is not { Mode: StoreMode.Voter, Stage: not StoreStage.Yielded, Roster: { } roster } status)
         {
             replies.Error("LOADING this server has not loaded the cluster's data yet");
             return;

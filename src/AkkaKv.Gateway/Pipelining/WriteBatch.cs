@@ -154,7 +154,8 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// the batch and <see cref="HasDeferred"/> becomes true.
     /// </summary>
     /// <param name="replies">The replies of the executed commands.</param>
-    public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies)
+    /// <param name="replica">Explains a refusal, or null.</param>
+    public void WriteReplies(ReplyWriter writer, ReplyStatus status, ReadOnlySpan<byte> replies, IReplicaView? replica = null)
     {
         var (index, specials, executed) = (0, 0, 0);
         for (; index < _length; index++)
@@ -169,7 +170,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             if (!isSubmitted)
                 ImmediateReply.Write(special.Immediate, writer);
             else if (status != ReplyStatus.Committed)
-                writer.Error(StatusErrors.For(status));
+                writer.Error(StatusErrors.For(status, replica));
             else if (special.Transaction is { } transaction)
                 transaction.Write(ref replies, writer);
             else

@@ -38,6 +38,12 @@ internal static class StatusErrors
         _ => throw new UnreachableException($"Unknown reply status {status}."),
     };
 
+    /// <summary>Like <see cref="For(ReplyStatus)"/>, but names the cause if the server waits for an operator.</summary>
+    public static string For(ReplyStatus status, IReplicaView? replica) =>
+        status == ReplyStatus.Loading && replica?.Status.OperatorReason is { } reason
+            ? $"LOADING {reason}. The command was not executed"
+            : For(status);
+
     /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
     public static string? ForGrowth(ReplicaStatus status) =>
         status.RefusesGrowth ? For(ReplyStatus.DiskFull) : status.IsOutOfMemory ? For(ReplyStatus.OutOfMemory) : null;

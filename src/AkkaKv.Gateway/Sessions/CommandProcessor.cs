@@ -212,7 +212,7 @@ internal sealed class CommandProcessor : IDisposable
             case Continuation.AfterReplicaRead or Continuation.AfterUserSync when Call.Status != ReplyStatus.Committed:
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
-                return Fail(StatusErrors.For(Call.Status));
+                return Fail(StatusErrors.For(Call.Status, _gateway.View));
             case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterUserSync:

@@ -183,7 +183,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     public void WriteReplies()
     {
         var submitted = _batch.Submitted;
-        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span);
+        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
         if (_batch.IsEmpty)
             recorder.CountBatch(submitted.Span, call.Trace);
         call.ClearResults();
@@ -194,7 +194,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         var isEmpty = call.Status == ReplyStatus.Committed && BlockingState.IsEmptyReply(call.Results.Span);
         context.BeginReply();
-        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span);
+        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
         call.ClearResults();
         if (isEmpty)
             context.DiscardReply();

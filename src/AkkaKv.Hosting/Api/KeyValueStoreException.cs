@@ -36,5 +36,6 @@ public sealed class KeyValueStoreException : Exception
         IsTransient = error.Split(' ', 2)[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS",
     };
 
-    internal static KeyValueStoreException FromStatus(ReplyStatus status) => FromError(StatusErrors.For(status));
+    internal static KeyValueStoreException FromStatus(ReplyStatus status, IReplicaView? replica = null) =>
+        FromError(StatusErrors.For(status, replica));
 }

@@ -145,6 +145,6 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 
         public void OnReadable(KeyValueState state) => _reply.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
 
-        public void OnRefused(ReplyStatus status) => _reply.TrySetException(KeyValueStoreException.FromStatus(status));
+        public void OnRefused(ReplyStatus status) => _reply.TrySetException(KeyValueStoreException.FromStatus(status, view));
     }
 }

@@ -15,6 +15,9 @@ internal sealed class StartupGate(ReplicaView view, TimeSpan timeout)
     private volatile StoreActors? _actors;
     private volatile bool _isOpen;
 
+    /// <summary>The running actors, whether or not the server is ready; otherwise null.</summary>
+    public StoreActors? Actors => _actors;
+
     /// <summary>Called when an actor system has started the server.</summary>
     public void OnStarted(StoreActors actors) => (_isOpen, _actors) = (false, actors);
 

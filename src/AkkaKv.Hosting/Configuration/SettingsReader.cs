@@ -1,3 +1,4 @@
+using System.Net;
 using Akka.Configuration;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.PubSub;
@@ -73,6 +74,9 @@ public static class SettingsReader
     {
         Servers = ServerListReader.Read(section),
         DataDirectory = section.ReadNonEmptyString("data-directory"),
+        Bootstrap = section.ReadBoolean("bootstrap"),
+        BootstrapDelay = section.ReadDuration("bootstrap-delay"),
+        Join = [.. section.ReadList("join").Select(address => ParseJoinAddress(address, section))],
         Lease = section.ReadDuration("lease"),
         HeartbeatInterval = section.ReadDuration("heartbeat-interval"),
         Reads = section.ReadChoice("reads", ["lease", "read-index"]) == 0 ? ReadMode.Lease : ReadMode.ReadIndex,
@@ -105,6 +109,11 @@ public static class SettingsReader
         LogRetention = section.ReadSize(RenamedSettings.ResolveKey(section, "log-retention"), OptionsValidator.LogRetentionMax),
         AkkaConfig = user.GetConfig("akka") is { } akka ? akka.Root.AtKey("akka") : Config.Empty,
     };
+
+    private static DnsEndPoint ParseJoinAddress(string address, SettingsSection section) =>
+        Uri.TryCreate($"tcp://{address}", UriKind.Absolute, out var uri) && uri is { Port: > 0, UserInfo: "", PathAndQuery: "/" }
+            ? new DnsEndPoint(uri.DnsSafeHost, uri.Port)
+            : throw section.Problem("join", $"invalid address '{address}' (example: \"10.0.0.1:6379\", in quotes)");
 
     private static TlsOptions ReadTls(SettingsSection section) => new()
     {

@@ -36,6 +36,19 @@ internal sealed record SettingsSection(string Path, HoconObject? User, HoconObje
             : throw Problem(key, $"invalid value '{name}' (use one of {string.Join(", ", names)})");
     }
 
+    /// <summary>Reads a list of strings, whose default is empty. A variable, or a single string, separates them by commas.</summary>
+    public IEnumerable<string> ReadList(string key)
+    {
+        IEnumerable<string?> parts = FromVariable(key) is { } text ? [text] : FromFile(key) switch
+        {
+            null => [],
+            var list when list.Values.Exists(static part => part.IsArray()) => list.GetArray().Select(static item => item.GetString()),
+            var single => [single.GetString()],
+        };
+        return parts.SelectMany(part => (part ?? throw Problem(key, "must be a list of strings"))
+            .Split([',', ' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries));
+    }
+
     public bool ReadBoolean(string key) => Read(key, "boolean", "on", SettingFormats.ParseBoolean);
 
     public int ReadInteger(string key)

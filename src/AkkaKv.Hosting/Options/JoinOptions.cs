@@ -24,6 +24,13 @@ public sealed record JoinOptions
     /// <summary>Performs the TLS handshake with a host, in place of the server's own TLS settings.</summary>
     internal Func<Stream, string, CancellationToken, Task<Stream>>? Secure { get; init; }
 
+    /// <summary>Returns a copy that uses a server's own password and TLS settings, unless it has others.</summary>
+    internal JoinOptions WithDefaultsOf(KeyValueStoreOptions server) => this with
+    {
+        Password = Password ?? server.Requirepass,
+        Secure = Secure ?? (server.Tls.Clients && server.Tls.Open() is { } certificate ? ServerClient.SecureWith(certificate) : null),
+    };
+
     /// <summary>Omits the password.</summary>
     public override string ToString() => string.Join(',', Servers.Select(static server => $"{server.Host}:{server.Port}"));
 }

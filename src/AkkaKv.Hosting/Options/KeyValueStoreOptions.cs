@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using System.Net;
 using Akka.Configuration;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -36,6 +37,21 @@ public sealed record KeyValueStoreOptions
     /// <see cref="For"/> selects a server.
     /// </summary>
     public string DataDirectory { get; init; } = "data";
+
+    /// <summary>
+    /// Whether servers without data bootstrap a new cluster by themselves. If false, they wait for <see cref="KeyValueStore.InitAsync"/>
+    /// or <c>akkakv init</c>, or for their cluster to refill them. Use false in production.
+    /// </summary>
+    public bool Bootstrap { get; init; } = true;
+
+    /// <summary>How long a server without data listens for an existing cluster that lists it, before it bootstraps a new one.</summary>
+    public TimeSpan BootstrapDelay { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The client addresses at which a server without data looks for its cluster (see <see cref="ForAsync"/>). With any, the server
+    /// bootstraps only as if <see cref="Bootstrap"/> were false.
+    /// </summary>
+    public ImmutableArray<DnsEndPoint> Join { get; init; } = [];
 
     /// <summary>Whether damaged data is moved aside at startup, so that the server is refilled from its peers.</summary>
     public bool DiscardDamaged { get; init; }
@@ -181,6 +197,27 @@ public sealed record KeyValueStoreOptions
     public KeyValueStoreOptions For(int id, string? directory = null) => StartingRoster.Apply(Select(id, directory));
 
     /// <summary>
+    /// Like <see cref="For"/>, but a server without data first asks the addresses in <see cref="Join"/>. If a cluster answers, it waits
+    /// until that lists the server, as <see cref="JoinAsync"/> does. If none answers, a server in <see cref="Servers"/> can start, and
+    /// waits for <see cref="KeyValueStore.InitAsync"/>.
+    /// </summary>
+    /// <param name="id">The server's id.</param>
+    /// <param name="directory">As for <see cref="For"/>.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="ConfigurationProblemException">As for <see cref="For"/> and <see cref="JoinAsync"/>.</exception>
+    public async Task<KeyValueStoreOptions> ForAsync(int id, string? directory = null, CancellationToken cancellation = default)
+    {
+        if (Join.IsEmpty) return For(id, directory);
+        var join = new ClusterJoin(Select(id, directory), new JoinOptions { Servers = Join }) { IsFromSetting = true };
+        return await join.TryAsync(cancellation).ConfigureAwait(false) switch
+        {
+            JoinResult.NoCluster when join.CanStartUnjoined => For(id, directory),
+            JoinResult.Joined => For(id, directory),
+            _ => await join.RunAsync(cancellation).ConfigureAwait(false),
+        };
+    }
+
+    /// <summary>
     /// Like <see cref="For"/>, for a server that joins a running cluster and need not be in <see cref="Servers"/>. Waits until the server
     /// has been added to the cluster, and stores the cluster's list of servers in the data directory. If the server has joined before, that
     /// list is only refreshed, and the cluster need not be reachable.
@@ -195,11 +232,9 @@ public sealed record KeyValueStoreOptions
     public async Task<KeyValueStoreOptions> JoinAsync(
         int id, JoinOptions join, string? directory = null, CancellationToken cancellation = default)
     {
-        OptionsValidator.RequireInRange(id, 1, byte.MaxValue, "--server");
         if (join.Servers.IsDefaultOrEmpty)
             throw new ConfigurationProblemException("Cannot join: JoinOptions.Servers is empty");
-        await new ClusterJoin(Select(id, directory), join).RunAsync(cancellation).ConfigureAwait(false);
-        return For(id, directory);
+        return await new ClusterJoin(Select(id, directory), join).RunAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Returns the options of one server, without reading its data directory.</summary>
@@ -222,6 +257,9 @@ public sealed record KeyValueStoreOptions
     /// <summary>What <see cref="SettingsReader"/> found out about these options.</summary>
     internal SettingsSource Source { get; init; } = SettingsSource.Code;
 
+    internal BootstrapMode BootstrapMode =>
+        !Join.IsEmpty ? BootstrapMode.Joining : Bootstrap ? BootstrapMode.Automatic : BootstrapMode.OnInit;
+
     /// <summary>Whether servers use mutual TLS with each other.</summary>
     internal bool UsesPeerTls => Tls.CertificateFile.Length > 0 && !InsecureCluster;
 
@@ -241,6 +279,8 @@ public sealed record KeyValueStoreOptions
         Roster = Roster,
         SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
         Configuration = ConfigurationHash,
+        Bootstrap = BootstrapMode,
+        BootstrapDelay = BootstrapDelay,
         Lease = Lease,
         HeartbeatInterval = HeartbeatInterval,
         Reads = Reads,

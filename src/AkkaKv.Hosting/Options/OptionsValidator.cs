@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Hosting;
 
@@ -36,6 +37,9 @@ internal static class OptionsValidator
         RequireDurationInRange(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");
         RequireDurationInRange(options.StartupTimeout, TimeSpan.Zero, TimeSpan.FromHours(1), "startup-timeout");
         RequireDurationInRange(options.DownAfter, TimeSpan.FromMilliseconds(500), TimeSpan.FromHours(1), "down-after");
+        RequireDurationInRange(options.BootstrapDelay, TimeSpan.Zero, TimeSpan.FromMinutes(10), "bootstrap-delay");
+        if (options.Join.IsDefault)
+            throw ConfigurationProblemException.ForKey($"{Section}.join", "must be a list, which may be empty");
         RequireToken(options.SentinelName, $"{Section}.sentinel-name");
         RequireInRange(options.MaxClients, 1, 1_000_000, $"{Section}.max-clients");
         RequireInRange(options.MaxClientsPerAddress, 0, 1_000_000, $"{Section}.max-clients-per-address");
@@ -73,11 +77,19 @@ internal static class OptionsValidator
             throw ConfigurationProblemException.ForKey(key, $"must be printable ASCII without spaces, but is '{value}'");
     }
 
+    /// <summary>Returns why the configured servers cannot become a new cluster; null if they can.</summary>
+    public static string? FindBootstrapProblem(this KeyValueStoreOptions options) => ServerCounts.Contains(options.Servers.Length)
+        ? null
+        : $"{Section}.servers must list 1, 3, 5 or 7 servers for a new cluster, not {options.Servers.Length}";
+
     private static void ValidateServers(KeyValueStoreOptions options)
     {
         const string key = $"{Section}.servers";
         var servers = options.Servers;
-        if (!ServerCounts.Contains(servers.Length))
+
+        // The file of a server that joins may list whatever members the cluster has by now.
+        var mayJoin = !options.Join.IsDefaultOrEmpty && servers.Length <= MembershipChange.MembersMax;
+        if (!ServerCounts.Contains(servers.Length) && !mayJoin)
             throw ConfigurationProblemException.ForKey(key, $"must list 1, 3, 5 or 7 servers, not {servers.Length}");
 
         var taken = new HashSet<(string, int)>();

@@ -32,7 +32,7 @@ internal static class RosterAddress
 
     /// <summary>Returns where the other servers reach a member; null if its address is invalid.</summary>
     public static PeerAddress? ToPeer(RosterMember member) => Parse(member.Id, member.Address, out _) is { } server
-        ? new PeerAddress(member.Slot, member.Id, server.Host, server.ClusterPort, server.StreamPort)
+        ? new PeerAddress(member.Slot, member.Id, server.Host, server.ClusterPort, server.StreamPort) { ClientPort = server.ClientPort }
         : null;
 
     /// <summary>Returns a listed member's endpoint, which has no slot.</summary>

@@ -59,6 +59,9 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         StreamPort = StreamPort,
     };
 
+    /// <summary>Where another server, or this one, reaches the client port.</summary>
+    internal DnsEndPoint ClientAddress => new(Host, ClientPort);
+
     /// <summary>This server's part of the configuration hash that servers compare.</summary>
     internal string ClusterAddress => $"{Id}={Host}:{ClusterPort}:{StreamPort}";
 
@@ -99,7 +102,15 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IPEndPoint Listening(int port) => ResolveEndpoint(port);
 
-    private static string Format(string host, int port) =>
+    /// <summary>Returns whether a host stands for all addresses of a machine. It can be bound, but means nothing to others.</summary>
+    internal static bool IsWildcard(string host) =>
+        IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+
+    /// <summary>Returns the host, or the loopback address in place of a wildcard.</summary>
+    internal static string Dialable(string host) =>
+        !IsWildcard(host) ? host : host.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
+
+    internal static string Format(string host, int port) =>
         host.Contains(':') && !host.StartsWith('[') ? $"[{host}]:{port}" : $"{host}:{port}";
 
     /// <param name="key">The entry's configuration path, for error messages.</param>

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 
 /// <summary>
 /// Decides with which roster a server starts. Once the cluster's servers have changed, that is the one in its data directory, and
-/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's slot.
+/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's slot, unless the store is empty.
 /// </summary>
 internal static class StartingRoster
 {
@@ -55,6 +55,19 @@ internal static class StartingRoster
         }
     }
 
+    /// <summary>Gives an empty store the slot with which its server starts now. Recovery reports any other store of another slot.</summary>
+    public static void AssignEmptyStore(IFileSystem files, ReplicaId slot)
+    {
+        try
+        {
+            if (ReadIdentity(files) is { } identity) EmptyStore.Assign(files, identity, slot);
+        }
+        catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
+        {
+            // Recovery reports this as well.
+        }
+    }
+
     private static RosterMember? FindRemaining(Roster roster, int id) =>
         roster.Members.FirstOrDefault(member => member.Id == id && !roster.Excludes(member));
 
@@ -69,8 +82,14 @@ internal static class StartingRoster
                 : null;
         }
 
-        return slot is { } owner && roster.Find(owner) is { } other && other.Id != id
-            ? $"The data in {directory} belongs to server {other.Id}, not to server {id}"
+        if (slot is null)
+        {
+            return $"Server {id} {(roster.HasRemoved(id) ? "was removed from" : "is not a member of")} the cluster that {directory} "
+                + "knows, and has no data there. Add it with `akkakv member add`, and start it with --join";
+        }
+
+        return roster.IdOf(slot.Value) is > 0 and var owner && owner != id
+            ? $"The data in {directory} belongs to server {owner}, not to server {id}"
             : $"Server {id} was removed from the cluster, so the data in {directory} cannot be used any more. To bring the server back, "
                 + "add it again, and start it with --join and an empty data directory";
     }
@@ -81,14 +100,17 @@ internal static class StartingRoster
         try
         {
             var files = LocalFiles.In(options.DataDirectory, EventLoop.IsPortable);
-            var slot = ReadIdentity(files)?.Server;
+            var identity = ReadIdentity(files);
+            var slot = identity?.Server;
             var isConfigured = options.Servers.Any(server => server.Id == options.ServerId && server.Slot == slot);
             var roster = RosterFile.Read(files);
 
             // A configured server without the file starts as configured, and its replica finds any roster in the log.
             if (roster is null && slot is { } owner && (RosterFile.ExistsIn(options.DataDirectory) || !isConfigured))
                 roster = Rebuild(files, owner);
-            return roster is null ? null : (roster, slot);
+            if (roster is null) return null;
+            var hasOtherSlot = FindRemaining(roster, options.ServerId)?.Slot != slot;
+            return (roster, hasOtherSlot && identity is not null && EmptyStore.IsIn(files, identity) ? null : slot);
         }
         catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
         {

@@ -13,6 +13,7 @@ internal sealed class ShardServices
     private readonly KeyValueStore _store;
     private readonly ActorSystem _system;
     private readonly LinkHandler _handler;
+    private readonly ShardClaims _claims;
     private volatile IActorRef? _agent;
 
     /// <summary>The state of which the agent was last notified; null if this server did not lead a shard then.</summary>
@@ -25,6 +26,7 @@ internal sealed class ShardServices
         system.RegisterOnTermination(stopping.Cancel);
         _handler = new LinkHandler(store.View, store.Gateway, store.Options.RequestTimeout);
         var connector = new LinkConnector(store.PeerCertificate, stopping.Token);
+        _claims = new ShardClaims(store.View, connector, stopping.Token);
         Links = new ShardLinks(store.View, _handler, connector, store.Options.RequestTimeout, log);
         Incoming = new IncomingLinks(store.View, _handler, new DirectoryRefresher(store.View, Links).Request, log, stopping.Token);
     }
@@ -43,6 +45,7 @@ internal sealed class ShardServices
     /// <summary>Wakes the agent when the shard's state or its leader has changed. Called on the replication thread.</summary>
     public void Watch(KeyValueState state)
     {
+        _claims.Follow(state.Shard);
         var led = state.Shard is { } shard && _store.View.Status is { Role: ReplicaRole.Leader, Ready: true } ? shard : null;
         if (ReferenceEquals(led, _notified) || _agent is not { } agent) return;
         _notified = led;

@@ -163,7 +163,7 @@ internal static class ClusterCommand
     /// <summary>
     /// Checks all ports before any server starts. Otherwise the servers that can start might join another cluster that has the other ports.
     /// </summary>
-    private static string? FindPortProblem(IEnumerable<ServerEndpoint> servers)
+    public static string? FindPortProblem(IEnumerable<ServerEndpoint> servers)
     {
         var endpoints = servers.SelectMany(server => server.Ports, (server, port) => (server, port));
         foreach (var (server, port) in endpoints)

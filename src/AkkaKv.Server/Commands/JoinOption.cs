@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.CommandLine;
 using System.Net;
 using AkkaKv.Cli;
@@ -15,14 +16,19 @@ internal sealed class JoinOption
 
     public Command AddTo(Command command) => _servers.AddTo(command);
 
-    /// <summary>Returns null if the server is not to join.</summary>
-    public JoinOptions? Read(ParseResult parsed) => _servers.Read(parsed) is [var first, ..] servers
-        ? new JoinOptions
-        {
-            Servers = [.. servers.Select(static server => new DnsEndPoint(server.Host, server.Port))],
-            User = first.Credentials?.User ?? Credentials.DefaultUser,
-            Password = first.Credentials?.Password,
-            Secure = first.Tls is { } tls ? tls.AuthenticateAsync : null,
-        }
-        : null;
+    /// <summary>Returns the servers with the login and the TLS settings of the first.</summary>
+    public static JoinOptions ToJoinOptions(ImmutableArray<ServerAddress> servers) =>
+        ToLogin(servers[0]) with { Servers = [.. servers.Select(static server => new DnsEndPoint(server.Host, server.Port))] };
+
+    /// <summary>Without <c>--join</c> the result has no servers, and its login applies to those of the setting <c>join</c>.</summary>
+    public JoinOptions Read(ParseResult parsed) =>
+        _servers.Read(parsed) is [_, ..] servers ? ToJoinOptions(servers) : ToLogin(_servers.ReadLogin(parsed));
+
+    private static JoinOptions ToLogin(ServerAddress server) => new()
+    {
+        Servers = [],
+        User = server.Credentials?.User ?? Credentials.DefaultUser,
+        Password = server.Credentials?.Password,
+        Secure = server.Tls is { } tls ? tls.AuthenticateAsync : null,
+    };
 }

@@ -21,44 +21,79 @@ internal static class ServeCommand
         }
         """;
 
-    public static async Task<int> RunAsync(string? config, int? server, string? data, bool discardDamaged, JoinOptions? join)
+    /// <param name="join">The addresses of <c>--join</c>, if any, and the login for them or for the setting <c>join</c>.</param>
+    public static async Task<int> RunAsync(string? config, int? server, string? data, bool discardDamaged, JoinOptions join)
     {
-        var environment = SettingVariables.OfProcess();
-        var options = join is null
-            ? ResolveOptions(config, server, data, environment)
-            : await JoinAsync(config, server, data, environment, join).ConfigureAwait(false);
-        RequireOwnAddress(options.Self);
-        return await ServerRunner.RunAsync(options with { DiscardDamaged = discardDamaged }).ConfigureAwait(false);
+        var hasJoinOption = !join.Servers.IsEmpty;
+        var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption) with
+        {
+            DiscardDamaged = discardDamaged,
+        };
+        if (!hasJoinOption && options.Join.IsEmpty)
+            return await ServerRunner.RunAsync(StartingRoster.Apply(options)).ConfigureAwait(false);
+
+        join = join with { Servers = hasJoinOption ? join.Servers : options.Join, OnProgress = Console.WriteLine };
+        var joining = new ClusterJoin(options, join) { IsFromSetting = !hasJoinOption };
+        if (await joining.TryAsync(CancellationToken.None).ConfigureAwait(false) == JoinResult.Joined)
+            return await ServerRunner.RunAsync(StartingRoster.Apply(joining.Options)).ConfigureAwait(false);
+        return CanWaitAtOwnPorts(joining)
+            ? await ServerRunner.RunAsync(joining.Options, joining).ConfigureAwait(false)
+            : await ServerRunner.RunAsync(await joining.RunAsync(CancellationToken.None).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Combines the command line, the environment and the configuration file into the options of one server.</summary>
+    /// <summary>Combines the command line, the environment and the configuration file into one server's options.</summary>
     /// <exception cref="ConfigurationProblemException">One of them is invalid, or they do not select a server.</exception>
-    public static KeyValueStoreOptions ResolveOptions(
-        string? config, int? server, string? data, IReadOnlyDictionary<string, string> environment)
+    public static KeyValueStoreOptions SelectServer(
+        string? config, int? server, string? data, IReadOnlyDictionary<string, string> environment, bool hasJoinOption = false)
     {
         var id = server ?? ReadServerVariable(environment);
-        bool HasRoster(KeyValueStoreOptions all) => id is { } known && StartingRoster.MayExistIn(all.Select(known, data).DataDirectory);
+        bool Joins(KeyValueStoreOptions all) => hasJoinOption || !all.Join.IsEmpty;
+        bool NeedsNoServers(KeyValueStoreOptions all) =>
+            Joins(all) || (id is { } known && StartingRoster.MayExistIn(all.Select(known, data).DataDirectory));
 
-        var options = ProgramSettings.Read(config, environment, HasRoster) ?? (id is null
+        var configured = ProgramSettings.Read(config, environment, NeedsNoServers);
+        var options = configured ?? (id is null
             ? ProgramSettings.Read(ConfigurationText.From(LocalConfiguration, "environment"), environment)
             : ProgramSettings.Read(ConfigurationText.None, environment, static _ => true));
+        if (id is null && (hasJoinOption || (Joins(options) && configured is not { Servers.Length: 1 })))
+            throw new ConfigurationProblemException($"--join requires this server's id: pass --server, or set {ServerVariable}");
 
         // An id without a list of servers is a forgotten --config. A new, empty store would hide that mistake.
-        return options.Servers.IsEmpty && !HasRoster(options)
+        return options.Servers.IsEmpty && !NeedsNoServers(options)
             ? throw new ConfigurationProblemException(
                 $"A server id requires a list of servers: pass --config, or set {ProgramSettings.ServersVariable}. A new server of a "
                 + "running cluster needs --join")
-            : options.For(id ?? OnlyServerOf(options), data);
+            : options.Select(id ?? OnlyServerOf(options), data);
     }
 
-    private static Task<KeyValueStoreOptions> JoinAsync(
-        string? config, int? server, string? data, IReadOnlyDictionary<string, string> environment, JoinOptions join)
+    /// <summary>
+    /// With <c>--join</c>, a server whose entry in its configuration is out of date still waits, and takes the address that the cluster
+    /// has for it. With the setting it fails instead, because its name may not resolve yet, and <c>init</c> must be able to reach it.
+    /// </summary>
+    private static bool CanWaitAtOwnPorts(ClusterJoin joining)
     {
-        var id = server ?? ReadServerVariable(environment)
-            ?? throw new ConfigurationProblemException($"--join requires this server's id: pass --server, or set {ServerVariable}");
-        var source = config is null ? ConfigurationText.None : ConfigurationText.Read(config);
-        var options = ProgramSettings.Read(source, environment, static _ => true);
-        return options.JoinAsync(id, join with { OnProgress = Console.WriteLine }, data);
+        if (!joining.CanStartUnjoined)
+            return false;
+        if (!joining.IsFromSetting && FindOwnEntryProblem(joining.Options) is { } problem)
+        {
+            Console.WriteLine($"Until it has joined, this server opens no ports, and `akkakv init` cannot reach it: {problem}");
+            return false;
+        }
+
+        return true;
+    }
+
+    private static string? FindOwnEntryProblem(KeyValueStoreOptions options)
+    {
+        try
+        {
+            new ClusterPortGuard(options.Validate()).Enforce();
+            return ClusterCommand.FindPortProblem([options.Self]);
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            return problem.Message;
+        }
     }
 
     private static int? ReadServerVariable(IReadOnlyDictionary<string, string> environment) =>
@@ -71,19 +106,4 @@ internal static class ServeCommand
         : throw new ConfigurationProblemException(
             $"Select a server with --server or {ServerVariable}; akkakv.servers lists "
             + string.Join(", ", options.Servers.Select(static server => server.Id)));
-
-    /// <summary>A name may not resolve yet during boot. Supervisors retry after a runtime failure, but not after exit code 2.</summary>
-    /// <exception cref="IOException">The server's own host name does not resolve.</exception>
-    private static void RequireOwnAddress(ServerEndpoint self)
-    {
-        try
-        {
-            foreach (var port in self.Ports)
-                self.ResolveEndpoint(port);
-        }
-        catch (ConfigurationProblemException problem)
-        {
-            throw new IOException(problem.Message, problem);
-        }
-    }
 }

@@ -57,7 +57,8 @@ internal static class ServerCommandLine
             Console.Error.WriteLine(damaged.Message);
             return ExitCode.DamagedData;
         }
-        catch (Exception e) when (e is ServerLostException or IOException or UnauthorizedAccessException or StorageFailureException)
+        catch (Exception e) when (e is ServerLostException or IOException or UnauthorizedAccessException or StorageFailureException
+            or KeyValueStoreException)
         {
             Console.Error.WriteLine(e.Message);
             return ExitCode.RuntimeFailure;
@@ -73,9 +74,9 @@ internal static class ServerCommandLine
         + "Without a subcommand, akkakv is a console like redis-cli, for example: akkakv GET color. For its options, run akkakv -h.\n"
         + "Exit codes: 0 success, 1 runtime failure, 2 invalid arguments or configuration, 3 damaged data.")
     {
-        CreateCluster(), CreateServe(), StatusCommandLine.Create(), CreateRestart(), BackupCommandLine.Create(), CreateRestore(),
-        CreateImport(), CreateExport(), DoctorCommandLine.Create(), VerifyCommandLine.Create(), CreateBench(),
-        MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
+        CreateCluster(), CreateServe(), InitCommandLine.Create(), StatusCommandLine.Create(), CreateRestart(),
+        BackupCommandLine.Create(), CreateRestore(), CreateImport(), CreateExport(), DoctorCommandLine.Create(), VerifyCommandLine.Create(),
+        CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()

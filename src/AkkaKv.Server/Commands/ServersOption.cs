@@ -61,9 +61,14 @@ internal sealed class ServersOption
     }
 
     /// <summary>Returns the servers with their TLS settings and credentials. Explicit options override the parts of a URI.</summary>
-    public ImmutableArray<ServerAddress> Read(ParseResult parsed)
+    public ImmutableArray<ServerAddress> Read(ParseResult parsed) => Read(parsed, parsed.GetValue(_servers));
+
+    /// <summary>Returns the TLS settings and credentials, for addresses that do not come from the command line.</summary>
+    public ServerAddress ReadLogin(ParseResult parsed) => Read(parsed, ServerAddress.Local)[0];
+
+    private ImmutableArray<ServerAddress> Read(ParseResult parsed, ImmutableArray<ServerAddress> servers)
     {
-        var (servers, user, password) = (parsed.GetValue(_servers), parsed.GetValue(_user), parsed.GetValue(_password));
+        var (user, password) = (parsed.GetValue(_user), parsed.GetValue(_password));
         var uri = parsed.GetValue(_uri);
         if (uri is not null)
         {

@@ -9,7 +9,7 @@ internal static class SubcommandArguments
     private static readonly string[] Subcommands =
     [
         "cluster", "serve", "status", "member", "shard", "restart", "backup", "restore", "recover", "import", "export", "doctor", "verify",
-        "bench",
+        "bench", "init",
     ];
 
     private static readonly string[] ServerCommands = ["cluster", "restore", "member", "shard"];

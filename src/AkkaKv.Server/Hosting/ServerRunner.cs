@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
 using AkkaKv.Server.Commands;
@@ -22,16 +23,22 @@ internal sealed class ServerRunner
 
     private static readonly TimeSpan ReadinessPollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly KeyValueStore _store;
     private readonly RecentEvents _events;
     private readonly ILoggerFactory _loggers;
+    private readonly ILogger _log;
+    private volatile ReplicaView? _view;
 
-    private ServerRunner(KeyValueStore store, RecentEvents events, ILoggerFactory loggers) =>
-        (_store, _events, _loggers) = (store, events, loggers);
+    private ServerRunner(RecentEvents events, ILoggerFactory loggers) =>
+        (_events, _loggers, _log) = (events, loggers, loggers.CreateLogger("AkkaKv.Server"));
 
     /// <summary>Runs until a signal requests shutdown, or the server is removed from the cluster.</summary>
+    /// <param name="options">The options with which the server starts.</param>
+    /// <param name="joining">
+    /// For a server that has not joined yet, its search for the cluster. The server runs as configured meanwhile, so that <c>init</c> and
+    /// health checks reach it, and starts anew with the roster that it finds.
+    /// </param>
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(KeyValueStoreOptions options)
+    public static async Task<int> RunAsync(KeyValueStoreOptions options, ClusterJoin? joining = null)
     {
         using var stop = new CancellationTokenSource();
         void OnSignal(PosixSignalContext context)
@@ -47,72 +54,122 @@ internal sealed class ServerRunner
         using var events = new RecentEvents();
         using var loggers = LoggerFactory.Create(log => ServerLog.Configure(log, events));
         using var traces = TraceExporter.Start(options);
-        using var store = new KeyValueStore(options, FailFast);
+        var runner = new ServerRunner(events, loggers);
         if (Environment.GetEnvironmentVariable(ChildServer.SupervisedVariable) is not null)
         {
             StopWithParent(stop);
-            new Thread(() => NotifyParentWhenReady(store)) { IsBackground = true, Name = "readiness" }.Start();
+            new Thread(runner.NotifyParentWhenReady) { IsBackground = true, Name = "readiness" }.Start();
         }
 
-        return await new ServerRunner(store, events, loggers).RunAsync(stop.Token).ConfigureAwait(false);
+        return await runner.RunAsync(options, joining, stop.Token).ConfigureAwait(false);
     }
 
-    private async Task<int> RunAsync(CancellationToken stop)
+    private async Task<int> RunAsync(KeyValueStoreOptions options, ClusterJoin? joining, CancellationToken stop)
     {
-        var log = _loggers.CreateLogger("AkkaKv.Server");
-        var options = _store.Options;
-        log.LogInformation("Server {Id} is starting with data directory {Directory}", options.ServerId, options.DataDirectory);
+        RequireOwnAddress(options.Self);
+        _log.LogInformation("Server {Id} is starting with data directory {Directory}", options.ServerId, options.DataDirectory);
         if (options.Source.Variables is [_, ..] variables)
-            log.LogInformation("Settings from the environment: {Variables}", string.Join(", ", variables));
-        ProcessLimits.Current.Log(options, log);
+            _log.LogInformation("Settings from the environment: {Variables}", string.Join(", ", variables));
+        ProcessLimits.Current.Log(options, _log);
         // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         GcPauseLimiter.Start();
-        _store.BetweenEntries = new HeapCompactor(new ManagedHeap(), new BootClock()).Step;
         try
         {
-            _store.Open();
-            using var trimmer = new IdleMemoryTrimmer(_store);
-            await using var http = await HttpEndpoints.StartAsync(_store, _events, _loggers).ConfigureAwait(false);
-            await RunActorsAsync(log, stop).ConfigureAwait(false);
-            log.LogInformation("Server {Id} has stopped", options.ServerId);
+            if (await RunStoreAsync(options, joining, stop).ConfigureAwait(false))
+            {
+                options = await joining!.RunAsync(stop).ConfigureAwait(false);
+                RequireOwnAddress(options.Self);
+                await RunStoreAsync(options, joining: null, stop).ConfigureAwait(false);
+            }
+
+            _log.LogInformation("Server {Id} has stopped", options.ServerId);
+            return ExitCode.Success;
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
             return ExitCode.Success;
         }
         catch (StoreRefusedException refused)
         {
-            log.LogCritical("{Problem}", refused.Message);
+            _log.LogCritical("{Problem}", refused.Message);
             return ExitCode.BadConfiguration;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            log.LogCritical("{Problem}", e.Message);
+            _log.LogCritical("{Problem}", e.Message);
             return ExitCode.RuntimeFailure;
         }
     }
 
-    /// <summary>Runs the actors until cancellation or removal. Their shutdown does not wait for the leave of the cluster.</summary>
-    /// <exception cref="IOException">The cluster port is in use.</exception>
-    private async Task RunActorsAsync(ILogger log, CancellationToken stop)
+    /// <returns>True if the server has stopped in order to join.</returns>
+    private async Task<bool> RunStoreAsync(KeyValueStoreOptions options, ClusterJoin? joining, CancellationToken stop)
     {
-        _store.PortGuard.Enforce();
-        ClusterActors.RequireClusterPort(_store.Options);
-        var systems = new ActorSystemFactory(_store, _loggers);
-        var local = systems.CreateLocal();
-        var actors = ServerActors.Start(_store, local);
-        using var leave = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        var membership = new ClusterMembership(
-            systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), log)
+        using var store = new KeyValueStore(options, FailFast);
+        _view = store.View;
+        store.BetweenEntries = new HeapCompactor(new ManagedHeap(), new BootClock()).Step;
+        store.Open();
+        using var trimmer = new IdleMemoryTrimmer(store);
+        await using var http = await HttpEndpoints.StartAsync(store, _events, _loggers).ConfigureAwait(false);
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        var found = joining?.WaitForRosterAsync(store, ended.Token) ?? Task.Delay(Timeout.Infinite, ended.Token);
+        try
         {
-            WhenOutdated = (system, cancellation) => ClusterActors.WhenRoleIsOutdatedAsync(_store, system, cancellation),
-        }.RunAsync(leave.Token);
+            await RunActorsAsync(store, isUnjoined: joining is not null, found).ConfigureAwait(false);
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+        }
+
+        if (found.IsFaulted) await found.ConfigureAwait(false);
+        return found.IsCompletedSuccessfully;
+    }
+
+    /// <summary>Runs the actors until a task ends or the server is removed. Their shutdown does not wait for the cluster leave.</summary>
+    /// <exception cref="IOException">The cluster port is in use.</exception>
+    private async Task RunActorsAsync(KeyValueStore store, bool isUnjoined, Task until)
+    {
+        store.PortGuard.Enforce();
+        ClusterActors.RequireClusterPort(store.Options);
+        var systems = new ActorSystemFactory(store, _loggers);
+        var local = systems.CreateLocal();
+        var actors = ServerActors.Start(store, local);
+        using var leave = new CancellationTokenSource();
+        var membership = RunMembershipAsync();
         await actors.RequireGatewayAsync().ConfigureAwait(false);
 
-        Task ended = Task.WhenAny(local.WhenTerminated, _store.WhenRemoved);
-        await ended.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(local.WhenTerminated, store.WhenRemoved, until).ConfigureAwait(false);
         await leave.CancelAsync().ConfigureAwait(false);
         await CoordinatedShutdown.Get(local).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
-        await _store.WhenClosed.ConfigureAwait(false);
+        await store.WhenClosed.ConfigureAwait(false);
         await membership.WaitAsync(LeaveTimeout, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A server that may be a stranger to its peers stays out of their Akka.NET cluster.
+        async Task RunMembershipAsync()
+        {
+            while (isUnjoined && store.View.Status.Stage is not (StoreStage.Initializing or StoreStage.Initialized))
+                await Task.Delay(ReadinessPollInterval, leave.Token).ConfigureAwait(false);
+            await new ClusterMembership(systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), _log)
+            {
+                WhenOutdated = (system, cancellation) => ClusterActors.WhenRoleIsOutdatedAsync(store, system, cancellation),
+            }.RunAsync(leave.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A name may not resolve yet during boot. Supervisors retry after a runtime failure, but not after exit code 2.</summary>
+    /// <exception cref="IOException">The server's own host name does not resolve.</exception>
+    private static void RequireOwnAddress(ServerEndpoint self)
+    {
+        try
+        {
+            foreach (var port in self.Ports)
+                self.ResolveEndpoint(port);
+        }
+        catch (ConfigurationProblemException problem)
+        {
+            throw new IOException(problem.Message, problem);
+        }
     }
 
     /// <summary>Exits at once (rule R13). The state in memory can no longer be trusted, not even for a graceful shutdown.</summary>
@@ -134,9 +191,9 @@ internal sealed class ServerRunner
         Environment.Exit(code);
     }
 
-    private static void NotifyParentWhenReady(KeyValueStore store)
+    private void NotifyParentWhenReady()
     {
-        while (!store.View.Status.Ready)
+        while (_view?.Status.Ready != true)
             Thread.Sleep(ReadinessPollInterval);
         Console.WriteLine(ChildServer.ReadyLine);
     }

@@ -26,18 +26,24 @@ internal sealed class StreamServer : IDisposable
     /// <param name="endpoints">See <see cref="CreateEndpoints"/>.</param>
     /// <param name="certificate">The certificate for mutual TLS, or null.</param>
     /// <param name="links">Takes over the connections from other shards, or null.</param>
-    public StreamServer(int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null, IncomingLinks? links = null)
+    /// <param name="claims">Makes and receives claims, or null.</param>
+    public StreamServer(
+        int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null, IncomingLinks? links = null,
+        StreamClaims? claims = null)
     {
         Id = new ReplicaId((byte)slot);
         _loop = new StreamLoop(this);
         _turns = new MailboxRunQueue(_loop, Log);
         _outgoing =
-            [.. endpoints.Select((endpoint, to) => new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log))];
+        [
+            .. endpoints.Select((endpoint, to) =>
+                new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log) { Claims = claims }),
+        ];
         Incoming = new IncomingStreams(
             _loop, Id, LoopbackPeers.Of(endpoints.Length, streamPort: to => endpoints[to].Port),
             (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
             certificate, Log)
-        { Links = links };
+        { Links = links, Claims = claims };
         Do(Incoming.Listen);
     }
 

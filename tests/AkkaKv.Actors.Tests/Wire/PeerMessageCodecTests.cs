@@ -44,7 +44,7 @@ public sealed class PeerMessageCodecTests
 
         // Without their last fields, some messages are what older builds send.
         var optional = HeartbeatCodecTests.OptionalBytes(Peer(kind).Message);
-        optional += kind switch { nameof(Message.Inspected) => EpochBytes, nameof(Message.Inspect) => sizeof(long), _ => 0 };
+        optional += kind switch { nameof(Message.Inspected) => EpochBytes + 1, nameof(Message.Inspect) => sizeof(long), _ => 0 };
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
     }
@@ -53,11 +53,12 @@ public sealed class PeerMessageCodecTests
     public void Inspection_reply_carries_the_promise_unless_an_older_build_sent_it()
     {
         var older = (Message.Inspected)Peer(nameof(Message.Inspected)).Message;
-        var newer = older with { Standing = older.Standing with { Promised = new Epoch(9, 1, 8) } };
+        var newer = older with { Standing = older.Standing with { Promised = new Epoch(9, 1, 8) }, DeclinesBootstrap = true };
         var bytes = PeerMessageCodec.Encode(new PeerMessage(Sender, Part.Replica, newer)).ToArray();
 
         Assert.Equal(newer, PeerMessageCodec.Decode(bytes, Sender)!.Message);
-        Assert.Equal(older, PeerMessageCodec.Decode(bytes.AsMemory(..^EpochBytes), Sender)!.Message);
+        Assert.Equal(newer with { DeclinesBootstrap = false }, PeerMessageCodec.Decode(bytes.AsMemory(..^1), Sender)!.Message);
+        Assert.Equal(older, PeerMessageCodec.Decode(bytes.AsMemory(..^(EpochBytes + 1)), Sender)!.Message);
     }
 
     [Theory]

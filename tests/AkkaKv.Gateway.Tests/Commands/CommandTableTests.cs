@@ -32,6 +32,7 @@ public sealed class CommandTableTests
         ["shard|state: (unknown)"] = "the subcommands discover a deployment with it",
         ["member: (unknown)"] = "the servers are a consensus group",
         ["member|roster: (unknown)"] = "the servers are a consensus group",
+        ["member|init: (unknown)"] = "the servers are a consensus group",
         ["member|list: (unknown)"] = "the servers are a consensus group",
         ["member|change: (unknown)"] = "the servers are a consensus group",
         ["stage: (unknown)"] = "restores and imports use it",

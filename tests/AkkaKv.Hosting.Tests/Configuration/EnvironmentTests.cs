@@ -138,6 +138,21 @@ public sealed class EnvironmentTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("join = [\"kv1:6379\", \"[::1]:7002\"]")]
+    [InlineData("join = \"kv1:6379,[::1]:7002\"")]
+    [InlineData("join = [\"other:1\"]", "AKKAKV_JOIN=kv1:6379, [::1]:7002")]
+    public void Addresses_to_join_are_a_list_or_separated_by_commas(string setting, params string[] variables) =>
+        Assert.Equal(["kv1 6379", "::1 7002"], Load(Sample.With(setting), variables).Join.Select(server => $"{server.Host} {server.Port}"));
+
+    [Theory]
+    [InlineData("join = [kv1]", "invalid address 'kv1'")]
+    [InlineData("join = [\"kv1:70000\"]", "invalid address")]
+    [InlineData("join = [\"redis://kv1:6379\"]", "invalid address")]
+    [InlineData("join = [{ host = kv1 }]", "must be a list of strings")]
+    [InlineData("bootstrap-delay = 1h", "must be between")]
+    public void Invalid_bootstrap_setting_is_named(string setting, string error) => Assert.Contains(error, ErrorOf(Sample.With(setting)));
+
     private static KeyValueStoreOptions Load(string text, params string[] variables) => SettingsReader.Load(
         ConfigurationText.From(text, "test"),
         variables.Select(variable => variable.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]));

@@ -21,6 +21,7 @@ internal sealed class ChangingCluster : IAsyncDisposable
     {
         Servers = [],
         DataDirectory = _folder,
+        BootstrapDelay = TimeSpan.Zero,
         MaxValueSize = 64 * 1024,
         LogSegmentSize = 8 * 1024 * 1024,
         ClientThreads = 1,

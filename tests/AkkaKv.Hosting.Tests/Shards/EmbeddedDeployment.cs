@@ -46,6 +46,16 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
         await EachAsync(shard => StateOf(shard).Directory.Assignable.Count() == shards);
     }
 
+    /// <summary>Restarts a shard's server on an empty directory.</summary>
+    public async Task EmptyAsync(int shard, TimeSpan bootstrapDelay)
+    {
+        var options = this[shard].Options;
+        await StopAsync(_hosts[shard]);
+        Directory.Delete(options.DataDirectory, recursive: true);
+        _hosts[shard] = ApplicationFixture.Build(options with { BootstrapDelay = bootstrapDelay }, null);
+        await _hosts[shard].StartAsync();
+    }
+
     /// <summary>Changes the plan, and waits until all shards know that it has been executed.</summary>
     public async Task PlanAsync(params CommandArgument[] arguments)
     {
@@ -71,13 +81,15 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_hosts.Select(static async host =>
-        {
-            var store = host.Services.GetRequiredService<KeyValueStore>();
-            await host.StopAsync();
-            await store.WhenClosed;
-            host.Dispose();
-        }));
+        await Task.WhenAll(_hosts.Select(StopAsync));
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private static async Task StopAsync(IHost host)
+    {
+        var store = host.Services.GetRequiredService<KeyValueStore>();
+        await host.StopAsync();
+        await store.WhenClosed;
+        host.Dispose();
     }
 }

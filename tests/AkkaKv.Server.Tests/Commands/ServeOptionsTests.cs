@@ -43,6 +43,6 @@ public sealed class ServeOptionsTests
     public void Heap_limit_provides_the_default_of_max_memory(string setting, long heapBytes, long maxMemory) => Assert.Equal(
         maxMemory, new ProcessLimits(heapBytes, HasServerGc: true).ApplyTo(SettingsReader.Parse(Sample.With(setting), "test")).MaxMemory);
 
-    private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.ResolveOptions(
+    private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.SelectServer(
         null, server, null, variables.Select(variable => variable.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]));
 }

@@ -20,6 +20,7 @@ internal static class MutantCatalog
     [
         .. StandbyMutants.All,
         .. RosterMutants.All,
+        .. BootstrapMutants.All,
         WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
         WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders),
         WithRules("3 evidence not later than the anchor", new MutantRules { Evidence = static (by, sent) => sent <= by }, DelayFaults,

@@ -76,7 +76,7 @@ internal static class MembershipScenarios
     }
 
     /// <summary>Requests a change at server 1, and starts the new servers once the change has begun.</summary>
-    private static void Change(ScenarioDriver driver, int[] voters, int[]? readReplicas = null)
+    public static void Change(ScenarioDriver driver, int[] voters, int[]? readReplicas = null)
     {
         driver.Run(200); // The leader learns that the feature level is committed.
         var (server, version) = (driver.Servers[0], driver.Cluster.Roster.Version);
@@ -87,7 +87,7 @@ internal static class MembershipScenarios
         driver.Cluster.Administrator.StartNewMembers();
     }
 
-    private static void AwaitReady(ScenarioDriver driver) =>
+    public static void AwaitReady(ScenarioDriver driver) =>
         driver.RunUntil(() => driver.Cluster.Members.All(static server => server.Replica!.Status.Ready), "all servers are ready");
 
     /// <summary>Returns a filter that separates some servers from the others.</summary>

@@ -52,6 +52,9 @@ internal sealed record Plan
     /// <summary>If servers come and go, the number that the cluster begins with; null if all are members from start to end.</summary>
     public int? Founders { get; init; }
 
+    /// <summary>The guard against a second store (R15); null if empty servers bootstrap at once, and store no origin.</summary>
+    public BootstrapMode? Bootstrap { get; init; }
+
     public required Faults Faults { get; init; }
 
     /// <summary>The number of events in the phase with faults.</summary>

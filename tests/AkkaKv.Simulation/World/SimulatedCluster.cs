@@ -328,6 +328,8 @@ internal sealed class SimulatedCluster
         Roster = Servers[id.Slot].Membership.Hint,
         Slots = Plan.Servers,
         Configuration = 1,
+        Bootstrap = Plan.Bootstrap ?? BootstrapMode.Automatic,
+        BootstrapDelay = Plan.Bootstrap is null ? TimeSpan.Zero : TimeSpan.FromSeconds(1),
         CountReceived = Plan.CountReceived,
         Reads = Plan.ReadMode,
         LogTailBytes = Plan.EffectiveLogTailBytes,

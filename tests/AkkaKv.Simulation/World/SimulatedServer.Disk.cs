@@ -147,6 +147,12 @@ internal sealed partial class SimulatedServer
         Durable = Memory.Copy();
         Generation++;
         var nonce = (long)(_random.NextBits() >> 1) | 1;
+        if (_cluster.Plan.Bootstrap is { } mode)
+        {
+            var origin = OriginFile.Prepare(Disk, recovered.StoreId, recovered.Mode, mayBootstrapItself: mode == BootstrapMode.Automatic);
+            recovered = recovered with { Origin = origin };
+        }
+
         Replica = new Replica(_cluster.SettingsOf(Id), recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");

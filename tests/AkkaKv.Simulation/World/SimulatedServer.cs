@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Storage;
 
 namespace AkkaKv.Simulation.World;
 
@@ -339,6 +340,7 @@ internal sealed partial class SimulatedServer
             _cluster.Corruption.OnNotice(this, notice);
             _cluster.Availability?.OnNotice(this, notice);
             if (notice is Notice.RosterChanged changed) Membership.OnChanged(changed);
+            if (notice is Notice.OriginChanged origin) OriginFile.Write(Disk, _store!.Identity.StoreId, origin.Origin);
             if (notice is Notice.Removed) StopWhenRunning(Generation);
         }
 

@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Bootstraps a new cluster (R15). When two inspections of all configured servers find the same uninitialized stores, all are nominated for
-/// one cluster. When every nomination is durable, the leader's own store becomes the first voter, and the others follow.
+/// Bootstraps a new cluster (R15). When two inspections of all configured servers find the same uninitialized stores, which all consent,
+/// they are nominated for one cluster. When every nomination is durable, the leader's own store becomes the first voter. Others follow.
 /// <para>
 /// The second inspection is needed because the first replies arrive at different times. Between them another leader may have bootstrapped
 /// the cluster, and a store that voted there may have been lost. The other stores then report as voters the second time.
@@ -95,7 +95,9 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
             return;
         }
 
-        if (!HaveAllReplied) return;
+
+        // Nobody is nominated unless all consent, because a nominated store would later vote in the existing cluster without being seeded.
+        if (!HaveAllReplied || Replies.Any(static inspected => inspected.DeclinesBootstrap)) return;
         StoreId[] stores = [.. Replies.Select(static inspected => inspected.Store)];
         Unconfirmed = stores.AsSpan().SequenceEqual(seen) ? null : stores;
         if (Unconfirmed is not null) return;

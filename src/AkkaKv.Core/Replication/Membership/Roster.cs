@@ -78,6 +78,10 @@ internal sealed record Roster
     /// <summary>Returns true if a server has no place in the cluster any more, and must shut down (M10).</summary>
     public bool Excludes(RosterMember server) => Find(server.Slot)?.Id != server.Id || Dismissed.Contains(server.Slot);
 
+    /// <summary>Returns true if a server with this id is known to have been a member, and none is now.</summary>
+    public bool HasRemoved(int id) =>
+        Members.Concat(Former).Where(server => server.Id == id).ToList() is [_, ..] servers && servers.TrueForAll(Excludes);
+
     /// <summary>Returns the joint roster, in which the target voters decide together with the present ones.</summary>
     public Roster EnterJoint() => this with { Version = Version + 1, Quorum = Quorum with { New = TargetVoters } };
 

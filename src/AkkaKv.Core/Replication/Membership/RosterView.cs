@@ -38,6 +38,9 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
 
     public void OnAnnounced(Message.AnnounceRoster announced)
     {
+        // The slot of an empty server that has not joined is only its place in its configuration. The cluster may list it in another.
+        var isSlotAssumed = acceptor.Mode == StoreMode.Blank && !Committed.IsLogged;
+        if (isSlotAssumed && announced.Roster.Excludes(_self) && !announced.Roster.HasRemoved(_self.Id)) return;
         if (acceptor.Mode == StoreMode.Blank || announced.Cluster == acceptor.Cluster) Update(announced.Roster, Newest);
     }
 }

@@ -93,6 +93,8 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         if (standing.Fitness == Fitness.Leaving) return StandbyAction.Wait;
         if (own.Mode != StoreMode.Voter)
         {
+            if (settings.Bootstrap == BootstrapMode.Joining && own.DeclinesBootstrap && !_roster.IsLogged && own.Cluster == ClusterId.None)
+                return StandbyAction.Wait;
             if (IsSingleton && rules.MayBootstrap(_roster)) return StandbyAction.Bootstrap;
             InspectOthers(); // The replies tell a server that has lost its disk, or is still to be filled, whether it is a member.
             return StandbyAction.Wait;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Commands.Members;
 
@@ -52,16 +51,8 @@ internal static class MemberCommandLine
         {
             using var channel = new RemoteMemberChannel(servers.Read(parsed));
             var members = new MemberCommand(channel, waits: noWait is null || !parsed.GetValue(noWait), Console.Out);
-            try
-            {
-                await run(members, parsed).ConfigureAwait(false);
-                return ExitCode.Success;
-            }
-            catch (KeyValueStoreException failure)
-            {
-                Console.Error.WriteLine(failure.Message);
-                return ExitCode.RuntimeFailure;
-            }
+            await run(members, parsed).ConfigureAwait(false);
+            return ExitCode.Success;
         });
         return servers.AddTo(command);
     }

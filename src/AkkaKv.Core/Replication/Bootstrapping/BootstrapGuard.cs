@@ -1,0 +1,143 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Keeps a server that has lost its data from founding a second store (R15). An empty directory cannot know its past, so the guard goes by
+/// the <see cref="Claim"/>s of other stores, and by what the operator has allowed. A bootstrap needs the consent of every configured
+/// server, so one guard is enough to prevent it.
+/// </summary>
+/// <param name="origin">What the host has stored.</param>
+internal sealed class BootstrapGuard(
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, Acceptor acceptor, RosterView rosters, StoreOrigin origin)
+{
+    /// <summary>How long one request of <c>init</c> permits a bootstrap. The subcommand repeats it for as long as it runs.</summary>
+    public static readonly TimeSpan PermitDuration = TimeSpan.FromSeconds(3);
+
+    /// <summary>A store that a leader has contacted this recently is being refilled, and needs no operator.</summary>
+    private static readonly TimeSpan RefillTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>The minimum interval between notices of claims that change nothing. A claimant repeats itself every second.</summary>
+    private static readonly TimeSpan NoticeInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Instant _listensUntil = (settings.ListeningSince ?? clock.Now) + settings.BootstrapDelay;
+
+    /// <summary>The claim on an empty store. It does not expire, because its claimant may merely have become unreachable.</summary>
+    private Claim? _claim;
+
+    private Instant _permittedUntil = Instant.LongAgo;
+    private Instant _forcedUntil = Instant.LongAgo;
+    private Instant _refilledUntil = Instant.LongAgo;
+    private Instant _nextNoticeAt = Instant.LongAgo;
+    private string? _reportedReason;
+
+    public bool HasYielded => origin.YieldedTo is not null;
+
+    /// <summary>Whether this server now agrees to the bootstrap of a new cluster.</summary>
+    public bool Consents
+    {
+        get
+        {
+            var now = clock.Now;
+            var isAllowed = rules.BootstrapsWithoutInit(settings.Bootstrap) || rules.IsPermitted(now, _permittedUntil);
+            return now < _forcedUntil || (isAllowed && rules.HasListened(now, _listensUntil) && !rules.PreventsBootstrap(_claim));
+        }
+    }
+
+    public StoreStage Stage => HasYielded ? StoreStage.Yielded
+        : acceptor.Mode == StoreMode.Voter || rosters.Committed.IsLogged ? StoreStage.Initialized
+        : _claim is not null && _forcedUntil <= clock.Now ? StoreStage.Claimed
+        : clock.Now < _permittedUntil ? StoreStage.Initializing
+        : StoreStage.Empty;
+
+    /// <summary>Why the server will not serve until an operator acts, and what to run; null if it needs no operator.</summary>
+    public string? Reason => Stage switch
+    {
+        StoreStage.Yielded => BootstrapReasons.Yielded(origin.YieldedTo!),
+        _ when clock.Now < _refilledUntil => null,
+        StoreStage.Claimed => BootstrapReasons.Claimed(_claim!),
+        StoreStage.Empty => BootstrapReasons.Empty(settings.Bootstrap),
+        _ => null,
+    };
+
+    /// <returns>True if the store has just yielded.</returns>
+    public bool OnClaim(Claim claim)
+    {
+        if (acceptor.Mode != StoreMode.Voter)
+        {
+            // The claim that gives the most exact advice is retained.
+            if (_claim is null || Rank(claim) < Rank(_claim)) _claim = claim;
+            return false;
+        }
+
+        if (HasYielded || claim.Cluster == acceptor.Cluster || claim.Kind == ClaimKind.Join) return false;
+        if (rules.Yields(origin, claim))
+        {
+            SetOrigin(origin with { YieldedTo = claim });
+            return true;
+        }
+
+        // A claimant that names no cluster may be a member that this server has not heard of yet.
+        if (clock.Now < _nextNoticeAt || (claim.Cluster == ClusterId.None && origin.IsConfirmed)) return false;
+        _nextNoticeAt = clock.Now + NoticeInterval;
+        ready.Notices.Add(new Notice.ClaimIgnored(claim));
+        return false;
+    }
+
+    /// <summary>Processes an operator's <c>init</c>. Returns the reason for a refusal; null if there is none.</summary>
+    public string? Init(bool isForced)
+    {
+        if (Stage is StoreStage.Initialized or StoreStage.Yielded)
+        {
+            if (isForced) Confirm();
+            return Reason;
+        }
+
+        if (_claim is not null && !isForced) return BootstrapReasons.Claimed(_claim);
+        _permittedUntil = clock.Now + PermitDuration;
+        if (isForced) _forcedUntil = _permittedUntil;
+        return null;
+    }
+
+    /// <summary>Records that the store has been nominated for a new cluster.</summary>
+    public void OnNominated()
+    {
+        if (clock.Now < _permittedUntil) Confirm();
+    }
+
+    /// <summary>Records that the leader of an existing cluster has reached this store.</summary>
+    public void OnLeader()
+    {
+        if (acceptor.Mode != StoreMode.Voter) _refilledUntil = clock.Now + RefillTimeout;
+    }
+
+    /// <summary>Records that the store is no accident, so that it never yields.</summary>
+    public void Confirm()
+    {
+        if (!origin.IsConfirmed) SetOrigin(StoreOrigin.Confirmed);
+    }
+
+    /// <summary>Confirms a store that an operator has changed, and reports a new <see cref="Reason"/>.</summary>
+    /// <param name="isShard">Whether the store has been added to a deployment.</param>
+    public void Observe(bool isShard)
+    {
+        if (!HasYielded && (isShard || rosters.Committed.IsLogged)) Confirm();
+
+        // While the server listens, its leader may yet reach it.
+        if (!HasYielded && clock.Now < _listensUntil) return;
+        if (Reason is not { } reason || reason == _reportedReason) return;
+        _reportedReason = reason;
+        ready.Notices.Add(new Notice.OperatorNeeded(reason));
+    }
+
+    private static int Rank(Claim claim) => claim.Kind switch
+    {
+        ClaimKind.Join => 0,
+        ClaimKind.Member => claim.Cluster != ClusterId.None ? 1 : 2,
+        _ => 3,
+    };
+
+    private void SetOrigin(StoreOrigin changed)
+    {
+        (origin, _reportedReason) = (changed, null);
+        ready.Notices.Add(new Notice.OriginChanged(changed));
+    }
+}

@@ -1,0 +1,28 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>Tells an operator why a <see cref="BootstrapGuard"/> keeps its server from serving, and what to run.</summary>
+internal static class BootstrapReasons
+{
+    private const string Force = "run `akkakv init --force`";
+
+    /// <summary>Returns null if the server bootstraps without an operator.</summary>
+    public static string? Empty(BootstrapMode mode) => mode switch
+    {
+        BootstrapMode.OnInit =>
+            "this server has no data, and bootstrap is off. For a new cluster, run `akkakv init`. An existing cluster refills the "
+            + "server; if that cluster's servers have ever changed, restart this one with --join HOST:PORT, or set join",
+        BootstrapMode.Joining =>
+            "this server has no data, and waits for a cluster at the addresses that it is to join. For a new cluster, run `akkakv init`",
+        _ => null,
+    };
+
+    public static string Claimed(Claim claim) => claim.Kind == ClaimKind.Join
+        ? $"this server has no data, and waits to be added: {claim}. Run `akkakv member add`"
+        : $"this server has no data, and does not bootstrap a new cluster because {claim}. To refill it from that cluster, restart it "
+            + $"with {claim.JoinArguments}, or set join. To create a separate, empty cluster, {Force}";
+
+    public static string Yielded(Claim claim) =>
+        $"this server has stopped serving: it bootstrapped a new cluster on an empty directory, but {claim}. Its data is kept. "
+        + $"To return it to that cluster, stop it, move its data directory aside, and start it with {claim.JoinArguments}. "
+        + $"To serve its own data again, {Force}";
+}

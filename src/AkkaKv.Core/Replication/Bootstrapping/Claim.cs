@@ -1,0 +1,38 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>How a store relates to the server that it claims. The numbers are sent between servers, and stored.</summary>
+internal enum ClaimKind : byte
+{
+    /// <summary>The store's roster lists the server's address.</summary>
+    Member = 1,
+
+    /// <summary>The store is a shard, and its directory lists the server's address for another shard.</summary>
+    Shard = 2,
+
+    /// <summary>The store answers at an address that the server was told to join.</summary>
+    Join = 3,
+}
+
+/// <summary>Authenticated evidence that a server's address belongs to a store that exists already (R15).</summary>
+/// <param name="Kind">What the evidence is.</param>
+/// <param name="Claimant">The client address of the server that has shown it, or only its host if that is all that is known.</param>
+/// <param name="Cluster">The cluster that is expected at the address; none if the claimant does not say.</param>
+/// <param name="IsProven">
+/// Whether that cluster has really had a server at the address. If not, the address may be an operator's typing error.
+/// </param>
+internal sealed record Claim(ClaimKind Kind, string Claimant, ClusterId Cluster, bool IsProven)
+{
+    /// <summary>The arguments of <c>akkakv serve</c> that make the server a member of the expected cluster.</summary>
+    public string JoinArguments => Kind == ClaimKind.Member && Cluster != ClusterId.None ? $"--join {Claimant}" : "--join HOST:PORT";
+
+    public override string ToString()
+    {
+        var cluster = Cluster == ClusterId.None ? "an existing cluster" : $"cluster {Cluster}";
+        return Kind switch
+        {
+            ClaimKind.Member => $"the server at {Claimant} lists it as a member of {cluster}",
+            ClaimKind.Shard => $"the shard at {Claimant} lists it as a server of another shard ({cluster})",
+            _ => $"{cluster} exists at {Claimant}",
+        };
+    }
+}

@@ -1,0 +1,82 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using AkkaKv.Polling;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>Sends single commands to the client ports of servers, each on a connection of its own.</summary>
+/// <param name="login">The user, the password and the TLS handshake.</param>
+internal sealed class ServerClient(JoinOptions login)
+{
+    private const int ReplyBytesMax = 128 * 1024;
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the TLS handshake of a client that has a server's certificate and CA.</summary>
+    public static Func<Stream, string, CancellationToken, Task<Stream>> SecureWith(ServerCertificate certificate) =>
+        async (connection, host, cancellation) =>
+        {
+            var stream = new SslStream(connection);
+            await stream.AuthenticateAsClientAsync(certificate.CreateClientOptions(host), cancellation).ConfigureAwait(false);
+            return stream;
+        };
+
+    public static string NameOf(DnsEndPoint server) => ServerEndpoint.Format(server.Host, server.Port);
+
+    /// <exception cref="IOException">The server is unreachable or not ready. A later attempt may succeed.</exception>
+    /// <exception cref="KeyValueStoreException">The server refuses the login or the command.</exception>
+    public async Task<RespValue> ExecuteAsync(DnsEndPoint server, string[] command, CancellationToken cancellation)
+    {
+        var name = NameOf(server);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(Timeout);
+        try
+        {
+            using var client = new TcpClient();
+            await client.ConnectAsync(ServerEndpoint.Dialable(server.Host), server.Port, timeout.Token).ConfigureAwait(false);
+            await using var stream = login.Secure is { } secure
+                ? await secure(client.GetStream(), server.Host, timeout.Token).ConfigureAwait(false)
+                : client.GetStream();
+            if (login.Password is { Length: > 0 } password)
+                await ExchangeAsync(stream, name, ["AUTH", login.User, password], timeout.Token).ConfigureAwait(false);
+            return await ExchangeAsync(stream, name, command, timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new IOException($"{name}: no reply within {Timeout.TotalSeconds} s");
+        }
+        catch (Exception e) when (e is IOException or SocketException or AuthenticationException)
+        {
+            throw new IOException($"{name}: {e.Message}", e);
+        }
+    }
+
+    private static async Task<RespValue> ExchangeAsync(Stream stream, string server, string[] command, CancellationToken cancellation)
+    {
+        var request = new ArrayBufferWriter<byte>();
+        RequestWriter.Write(request, command);
+        await stream.WriteAsync(request.WrittenMemory, cancellation).ConfigureAwait(false);
+        var reply = await ReadAsync(stream, cancellation).ConfigureAwait(false);
+        return !reply.IsError ? reply
+            : KeyValueStoreException.FromError(reply.Text).IsTransient ? throw new IOException(reply.Text)
+            : throw new KeyValueStoreException($"{server} replied to {command[0]} with '{reply.Text}'");
+    }
+
+    private static async Task<RespValue> ReadAsync(Stream stream, CancellationToken cancellation)
+    {
+        var (reader, buffer, length) = (new ReplyReader(), new byte[ReplyBytesMax], 0);
+        while (await stream.ReadAsync(buffer.AsMemory(length), cancellation).ConfigureAwait(false) is var read and > 0)
+        {
+            length += read;
+            var status = reader.Read(buffer.AsSpan(0, length), out var reply, out _);
+            if (status == OperationStatus.Done) return reply!;
+            if (status == OperationStatus.InvalidData || length == buffer.Length) break;
+        }
+
+        throw new IOException("no valid reply (check that this is a client port, and whether it needs TLS)");
+    }
+}

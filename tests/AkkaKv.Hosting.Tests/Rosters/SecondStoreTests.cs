@@ -1,0 +1,126 @@
+using System.Net;
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Hosting.Tests.Shards;
+using AkkaKv.TestSupport;
+using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
+
+namespace AkkaKv.Hosting.Tests.Rosters;
+
+/// <summary>A server that has lost its data does not found a second store.</summary>
+public sealed class SecondStoreTests
+{
+    private static readonly byte[] Value = [1, 2, 3];
+
+    /// <summary>So long that only a claim or an operator ends the wait, however slow the machine is.</summary>
+    private static readonly TimeSpan LongDelay = TimeSpan.FromMinutes(10);
+
+    [Fact]
+    public async Task Emptied_first_server_is_claimed_over_TLS_and_yields_if_the_claim_is_late()
+    {
+        using var certificates = new CertificateFolder();
+        var (certificate, key) = certificates.Write("server");
+        await using var cluster = new ChangingCluster();
+        var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, CaFile = certificates.AuthorityFile, Clients = true };
+        var settings = cluster.Settings with { Servers = [cluster.First], Tls = tls, StartupTimeout = TimeSpan.Zero };
+        var second = NewEndpoint(2);
+        await cluster.StartAsync(settings.For(1));
+        await cluster.RequestAsync(1, Voter(cluster.First), Voter(second));
+        await cluster.StartAsync(await settings.JoinAsync(2, Through(cluster.First)));
+        await cluster.SettledAsync(1, 2);
+        Assert.False(File.Exists(Path.Combine(cluster.DirectoryOf(1), "unconfirmed")));
+
+        await cluster.StopAsync(1);
+        Directory.Delete(cluster.DirectoryOf(1), recursive: true);
+        await cluster.StartAsync((settings with { BootstrapDelay = LongDelay }).For(1));
+        await Eventually(() => cluster[1].View.Status.OperatorReason?.Contains($"--join 127.0.0.1:{second.ClientPort}") == true);
+        Assert.Matches("^LOADING .* does not bootstrap .*init --force", await ErrorAsync(() => cluster[1].PutAsync("key", Value)));
+        Assert.Contains("does not bootstrap", await ErrorAsync(() => cluster[1].InitAsync()));
+        Assert.False(cluster[1].Servers.Roster.IsLogged);
+
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(settings.For(1));
+        await cluster.SettledAsync(1);
+        await cluster[1].PutAsync("second", Value);
+        await cluster.StartAsync(settings.For(2));
+        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Yielded);
+        Assert.Contains("has stopped serving", await ErrorAsync(() => cluster[1].GetAsync("second")));
+
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(settings.For(1));
+        Assert.Contains("has stopped serving", await ErrorAsync(() => cluster[1].InitAsync()));
+        Assert.False(await cluster[1].InitAsync(new InitOptions { Force = true }));
+        await cluster.SettledAsync(1);
+        Assert.Equal(Value, await cluster[1].GetAsync("second"));
+        Assert.False(File.Exists(Path.Combine(cluster.DirectoryOf(1), "unconfirmed")));
+    }
+
+    [Fact]
+    public async Task Idle_shard_claims_the_emptied_server_of_another()
+    {
+        await using var deployment = new EmbeddedDeployment();
+        await deployment.StartAsync(2);
+        var lost = deployment[1].View.Status.ClusterId;
+        await deployment.PlanAsync("REBALANCE");
+
+        await deployment.EmptyAsync(1, LongDelay);
+        await Eventually(() => deployment[1].View.Status.OperatorReason?.Contains($"another shard (cluster {lost})") == true);
+        await deployment.EmptyAsync(1, TimeSpan.Zero);
+        await Eventually(() => deployment[1].View.Status.Stage is StoreStage.Claimed or StoreStage.Yielded);
+    }
+
+    [Fact]
+    public async Task Init_names_the_missing_server_and_creates_the_cluster_once()
+    {
+        await using var cluster = new ChangingCluster();
+        ServerEndpoint[] servers = [cluster.First, NewEndpoint(2), NewEndpoint(3)];
+        var settings = cluster.Settings with
+        {
+            Servers = [.. servers],
+            Bootstrap = false,
+            Join = [.. servers.Select(static server => new DnsEndPoint(server.Host, server.ClientPort))],
+            Requirepass = "secret",
+        };
+        await cluster.StartAsync(await settings.ForAsync(1));
+        await cluster.StartAsync(await settings.ForAsync(2));
+        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Empty);
+
+        var missing = await ErrorAsync(() => cluster[1].InitAsync(new InitOptions { Timeout = TimeSpan.Zero }));
+        Assert.Matches($"no cluster was created.* missing: .*127.0.0.1:{servers[2].ClientPort}", missing);
+        Assert.Contains("WRONGPASS", await ErrorAsync(() => cluster[1].InitAsync(new InitOptions { Password = "wrong" })));
+
+        var created = cluster[2].InitAsync();
+        await cluster.StartAsync(await settings.ForAsync(3));
+        Assert.True(await created);
+        await cluster[3].PutAsync("key", Value);
+        Assert.False(await cluster[1].InitAsync());
+
+        await cluster.StopAsync(3);
+        Directory.Delete(cluster.DirectoryOf(3), recursive: true);
+        await cluster.StartAsync(await settings.ForAsync(3));
+        Assert.Equal(Value, await cluster[3].GetAsync("key"));
+    }
+
+    [Fact]
+    public async Task Start_without_join_does_not_spoil_the_empty_directory()
+    {
+        await using var cluster = new ChangingCluster();
+        var second = NewEndpoint(2);
+        await cluster.StartAsync((cluster.Settings with { Servers = [cluster.First] }).For(1));
+        await cluster.RequestAsync(1, Voter(cluster.First), Voter(second));
+
+        // Alone in its own configuration, the server assumes the slot that the cluster has given to server 1.
+        var alone = cluster.Settings with { Servers = [second], BootstrapDelay = LongDelay };
+        await cluster.StartAsync(alone.For(2));
+        await Eventually(() => cluster[2].View.Status.Stage == StoreStage.Claimed);
+        await cluster.StopAsync(2);
+
+        await cluster.StartAsync(await alone.JoinAsync(2, Through(cluster.First)));
+        await cluster.SettledAsync(1, 2);
+        Assert.Equal(StoreMode.Voter, cluster[2].View.Status.Mode);
+    }
+
+    private static async Task<string> ErrorAsync(Func<Task> action) => (await Assert.ThrowsAsync<KeyValueStoreException>(action)).Message;
+}

@@ -1,0 +1,45 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Simulation.Mutants;
+
+/// <summary>The guards against a second store (R15), each broken on its own.</summary>
+internal static class BootstrapMutants
+{
+    public static IEnumerable<Mutant> All =>
+    [
+        With("an empty server bootstraps without listening", new Rules { SkipsListening = true }),
+        With("an empty server bootstraps despite a claim", new Rules { IgnoresClaims = true }),
+        With("bootstrap = off is ignored", new Rules { NeedsNoInit = true }),
+        With("the permission of init lingers", new Rules { StaysPermitted = true }),
+        With("a second store never yields", new Rules { Yielding = static (_, _) => false }),
+        With("a store yields to a typing error", new Rules { Yielding = static (origin, _) => !origin.IsConfirmed }),
+        With("a confirmed store yields", new Rules { Yielding = static (_, claim) => claim.IsProven }),
+    ];
+
+    private static Mutant With(string name, ProtocolRules rules) => new(name) { Rules = (_, _) => rules };
+
+    private sealed class Rules : ProtocolRules
+    {
+        public bool SkipsListening { get; init; }
+
+        public bool IgnoresClaims { get; init; }
+
+        public bool NeedsNoInit { get; init; }
+
+        public bool StaysPermitted { get; init; }
+
+        public Func<StoreOrigin, Claim, bool>? Yielding { get; init; }
+
+        public override bool HasListened(Instant now, Instant listensUntil) => SkipsListening || base.HasListened(now, listensUntil);
+
+        public override bool PreventsBootstrap(Claim? claim) => !IgnoresClaims && base.PreventsBootstrap(claim);
+
+        public override bool BootstrapsWithoutInit(BootstrapMode mode) => NeedsNoInit || base.BootstrapsWithoutInit(mode);
+
+        public override bool IsPermitted(Instant now, Instant permittedUntil) =>
+            (StaysPermitted && permittedUntil != Instant.LongAgo) || base.IsPermitted(now, permittedUntil);
+
+        public override bool Yields(StoreOrigin origin, Claim claim) => Yielding?.Invoke(origin, claim) ?? base.Yields(origin, claim);
+    }
+}

@@ -1,0 +1,105 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Simulation.Scenarios;
+
+/// <summary>Scenarios in which empty servers start at an address of a cluster that has grown from one server to three (R15).</summary>
+internal static class BootstrapScenarios
+{
+    /// <summary>One claimed server keeps three from bootstrapping, also after its claimant is gone, until an operator insists.</summary>
+    public static void ClaimedAtTheStart(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
+        second.IsReachable = false;
+        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        driver.Run(500);
+        second.IsReachable = true;
+        second.ExpectNoBootstrap();
+        second.IsReachable = false;
+        second.Init(0);
+        second.ExpectNoBootstrap();
+
+        second.IsReachable = true;
+        second.Init(0, isForced: true);
+        second.AwaitServing();
+        second.ExpectServing(true);
+    }
+
+    /// <summary>No claim arrives. An <c>init</c> that gave up on a missing server has no effect when that one consents later.</summary>
+    public static void UnreachableWithBootstrapOff(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 3, BootstrapMode.OnInit);
+        second.IsReachable = false;
+        second.Start(0);
+        second.Start(1);
+        second.Init(0);
+        second.Init(1);
+        second.ExpectNoBootstrap();
+        second.Start(2);
+        second.Init(2);
+        second.ExpectNoBootstrap();
+
+        for (var slot = 0; slot < 3; slot++) second.Init(slot);
+        second.AwaitServing();
+        second.IsReachable = true;
+        second.ExpectServing(true);
+    }
+
+    /// <summary>The claim arrives after the bootstrap. The store yields across restarts, until an operator confirms it.</summary>
+    public static void ClaimedAfterTheBootstrap(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 1, BootstrapMode.Automatic);
+        second.IsReachable = false;
+        second.Start(0);
+        second.AwaitServing();
+        second.Start(0);
+        second.AwaitServing();
+        second.IsReachable = true;
+        second.ExpectServing(false);
+        second.IsReachable = false;
+        second.Start(0);
+        second.Init(0);
+        second.ExpectServing(false);
+
+        second.IsReachable = true;
+        second.Init(0, isForced: true);
+        second.ExpectServing(true);
+        second.Start(0);
+        second.ExpectServing(true);
+    }
+
+    /// <summary>An operator gives the address of an unrelated store to a new member, or moves a voter there.</summary>
+    public static void TypingError(ScenarioDriver driver, bool movesVoter)
+    {
+        Grow(driver);
+        var second = new SecondStore(driver, address: movesVoter ? 2 : 3, servers: 1, BootstrapMode.Automatic) { IsReachable = false };
+        second.Start(0);
+        second.AwaitServing();
+
+        var (leader, version) = (driver.Servers[0], driver.Cluster.Roster.Version);
+        DesiredMember[] mistaken = movesVoter ? [new(3, "mistyped", true)] : [new(3, "", true), new(4, "mistyped", true)];
+        var change = new MembershipChange(version, [new(1, "", true), new(2, "", true), .. mistaken]);
+        leader.PostToReplica(() => leader.Replica!.ChangeMembers(new ChangeMembers(change, Assert.Null)));
+        driver.RunUntil(() => driver.Cluster.Roster.Version > version, "the address is listed");
+        driver.Run(100);
+        second.IsReachable = true;
+        second.ExpectServing(true);
+    }
+
+    private static SecondStore AtFirstServer(ScenarioDriver driver, int servers, BootstrapMode mode)
+    {
+        Grow(driver);
+        var second = new SecondStore(driver, address: 0, servers, mode);
+        driver.Lead(1);
+        return second;
+    }
+
+    private static void Grow(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        MembershipScenarios.Change(driver, voters: [1, 2, 3]);
+        driver.RunUntil(() => driver.Cluster.Roster.IsStable, "there are three voters", 15_000);
+        MembershipScenarios.AwaitReady(driver);
+        driver.Run(200);
+    }
+}
