@@ -1,4 +1,6 @@
 using System.IO.Compression;
+using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Compatibility.Tests;
 
@@ -7,6 +9,9 @@ internal sealed class Fixture(string root)
 {
     /// <summary>The release that had only strings, and no backups.</summary>
     public const string FirstRelease = "3d2f6b6";
+
+    /// <summary>Release 0.2.0.</summary>
+    public const string SecondVersion = "375347b";
 
     public string Root => root;
 
@@ -22,15 +27,51 @@ internal sealed class Fixture(string root)
 
     public string Results => Path.Combine(root, "results.txt");
 
+    public string SnapshotDirectory => Path.Combine(root, "snapshots");
+
+    /// <summary>The paths of the snapshots that were taken for a <see cref="Situation"/>.</summary>
+    public IEnumerable<string> Snapshots => Directory.GetFiles(SnapshotDirectory).Order();
+
     /// <summary>The names of the releases that have a fixture.</summary>
-    public static IEnumerable<string> Releases =>
-        Directory.GetFiles(Archives, "*.zip").Select(static path => Path.GetFileNameWithoutExtension(path)).Order();
+    public static IEnumerable<string> Releases => ReleasesIn("");
 
-    private static string Archives => Path.Combine(AppContext.BaseDirectory, "Fixtures");
+    public static IEnumerable<string> ReleasesWithMaintenance => ReleasesIn("Maintenance");
 
-    public static Fixture Extract(string release, string directory)
+    public static IEnumerable<string> ReleasesIn(string folder) =>
+        Directory.GetFiles(Archives(folder), "*.zip").Select(static path => Path.GetFileNameWithoutExtension(path)).Order();
+
+    /// <param name="folder">The subfolder of <c>Fixtures</c> that has the archive.</param>
+    public static Fixture Extract(string release, string directory, string folder = "")
     {
-        ZipFile.ExtractToDirectory(Path.Combine(Archives, $"{release}.zip"), directory);
+        ZipFile.ExtractToDirectory(Path.Combine(Archives(folder), $"{release}.zip"), directory);
         return new Fixture(directory);
     }
+
+    public static Fixture ExtractMaintenance(string release, string directory) => Extract(release, directory, "Maintenance");
+
+    /// <summary>Extracts the stores of a release that have <see cref="Snapshots"/>.</summary>
+    public static IReadOnlyList<Fixture> ExtractWithSnapshots(string release, string directory) =>
+    [
+        ExtractMaintenance(release, Path.Combine(directory, "maintenance")),
+        .. DeploymentFixture.Extract(release, Path.Combine(directory, "deployment")).Shards,
+    ];
+
+    /// <summary>Loads a backup, or one of the <see cref="Snapshots"/>.</summary>
+    public static KeyValueState Load(string snapshot)
+    {
+        var reader = new SnapshotReader();
+        reader.Append(File.ReadAllBytes(snapshot));
+        return reader.Complete();
+    }
+
+    /// <summary>Asserts that a server has the keys of this fixture, and its users and functions if it has any.</summary>
+    public void AssertIsContentOf(RespClient client)
+    {
+        Lines.AssertEqual(File.ReadAllLines(Keys), ContentDump.Keys(client), "Keys");
+        if (!File.Exists(Users)) return;
+        Lines.AssertEqual(File.ReadAllLines(Users), ContentDump.Users(client), "Users");
+        Lines.AssertEqual(File.ReadAllLines(Functions), ContentDump.Functions(client), "Functions");
+    }
+
+    private static string Archives(string folder) => Path.Combine(AppContext.BaseDirectory, "Fixtures", folder);
 }

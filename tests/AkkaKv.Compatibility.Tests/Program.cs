@@ -4,16 +4,15 @@ using AkkaKv.Compatibility.Tests.Upgrade;
 
 switch (args)
 {
-    case ["record", var build, var archive]:
-        FixtureRecorder.Record(new ServerBuild(build), archive);
-        return 0;
-    case ["record-deployment", var build, var archive]:
-        DeploymentRecorder.Record(new ServerBuild(build), archive);
+    case ["record", var build, var fixtures, var name]:
+        MaintenanceRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Maintenance", $"{name}.zip"));
+        DeploymentRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Deployments", $"{name}.zip"));
+        FixtureRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, $"{name}.zip"));
         return 0;
     case ["upgrade", var build]:
         RollingUpgrade.Run(new ServerBuild(build));
         return 0;
     default:
-        Console.Error.WriteLine("Usage: record|record-deployment BUILD-DIRECTORY FIXTURE.zip | upgrade BUILD-DIRECTORY");
+        Console.Error.WriteLine("Usage: record BUILD-DIRECTORY FIXTURES-DIRECTORY NAME | upgrade BUILD-DIRECTORY");
         return 2;
 }

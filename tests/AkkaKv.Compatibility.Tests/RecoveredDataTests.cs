@@ -15,18 +15,12 @@ public sealed class RecoveredDataTests : IDisposable
         var fixture = Fixture.Extract(release, _cluster.PathOf("fixture"));
         Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
 
-        ServerBuild.Current.Run(
-            "recover", "--data", _cluster.DataDirectory(1), "--config", _cluster.Configure(1, ServerBuild.Current), "--yes");
+        ServerBuild.Current.Run("recover", "--data", _cluster.DataDirectory(1), "--config", _cluster.Configure(1), "--yes");
         Assert.Equal(release == Fixture.FirstRelease, File.Exists(Path.Combine(_cluster.DataDirectory(1), "insecure-cluster")));
-        _cluster.Start(1, ServerBuild.Current);
-        _cluster.WaitUntilReady(1);
 
-        using var client = _cluster.Connect(1);
-        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
+        using var client = _cluster.StartAndConnect(ServerBuild.Current);
+        fixture.AssertIsContentOf(client);
         Assert.Equal(1, client.Require("INCR", "written-after-the-recovery").Integer);
-        if (release == Fixture.FirstRelease) return;
-        Lines.AssertEqual(File.ReadAllLines(fixture.Users), ContentDump.Users(client), "Users");
-        Lines.AssertEqual(File.ReadAllLines(fixture.Functions), ContentDump.Functions(client), "Functions");
     }
 
     public void Dispose() => _cluster.Dispose();

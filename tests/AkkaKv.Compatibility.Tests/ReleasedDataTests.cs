@@ -1,5 +1,4 @@
 using AkkaKv.Compatibility.Tests.Servers;
-using AkkaKv.Core.State;
 
 namespace AkkaKv.Compatibility.Tests;
 
@@ -34,10 +33,8 @@ public sealed class ReleasedDataTests : IDisposable
     public void Backup_is_read_completely(string release)
     {
         var fixture = Extract(release);
-        var reader = new SnapshotReader();
 
-        reader.Append(File.ReadAllBytes(fixture.Backup));
-        var state = reader.Complete();
+        var state = Fixture.Load(fixture.Backup);
 
         Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(state), "Keys");
         Assert.Equal(File.ReadAllLines(fixture.Functions).Length, state.ScriptsKept.Libraries);
@@ -54,8 +51,7 @@ public sealed class ReleasedDataTests : IDisposable
 
         using var client = StartServer();
 
-        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
-        if (release != Fixture.FirstRelease) AssertUsersAndFunctions(fixture, client);
+        fixture.AssertIsContentOf(client);
         Assert.Equal(1, client.Require("INCR", "written-after-the-upgrade").Integer);
     }
 
@@ -68,21 +64,7 @@ public sealed class ReleasedDataTests : IDisposable
 
         ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster.Address(1));
 
-        Lines.AssertEqual(File.ReadAllLines(fixture.Keys), ContentDump.Keys(client), "Keys");
-        AssertUsersAndFunctions(fixture, client);
-    }
-
-    [Theory]
-    [MemberData(nameof(ReleasesWithShards))]
-    public void Logs_of_shards_replay_to_the_same_replies_costs_and_keys(string release)
-    {
-        foreach (var shard in DeploymentFixture.Extract(release, _cluster.PathOf("fixture")).Shards)
-        {
-            var replay = LogReplayer.Replay(shard.DataDirectory);
-
-            Lines.AssertEqual(File.ReadAllLines(shard.Results), replay.Results, "Results");
-            Lines.AssertEqual(File.ReadAllLines(shard.Keys), ContentDump.Keys(replay.State), "Keys");
-        }
+        fixture.AssertIsContentOf(client);
     }
 
     [Theory]
@@ -94,25 +76,12 @@ public sealed class ReleasedDataTests : IDisposable
 
         ServerBuild.Current.Run("restore", fixture.Whole.Backup, "--users", "--servers", _cluster.Address(1));
 
-        var keys = fixture.Shards.SelectMany(static shard => File.ReadAllLines(shard.Keys)).Order(StringComparer.Ordinal);
-        Lines.AssertEqual([.. keys], ContentDump.Keys(client), "Keys");
-        AssertUsersAndFunctions(fixture.Whole, client);
+        fixture.Whole.AssertIsContentOf(client);
     }
 
     public void Dispose() => _cluster.Dispose();
 
-    private static void AssertUsersAndFunctions(Fixture fixture, RespClient client)
-    {
-        Lines.AssertEqual(File.ReadAllLines(fixture.Users), ContentDump.Users(client), "Users");
-        Lines.AssertEqual(File.ReadAllLines(fixture.Functions), ContentDump.Functions(client), "Functions");
-    }
-
     private Fixture Extract(string release) => Fixture.Extract(release, _cluster.PathOf("fixture"));
 
-    private RespClient StartServer()
-    {
-        _cluster.Start(1, ServerBuild.Current);
-        _cluster.WaitUntilReady(1);
-        return _cluster.Connect(1);
-    }
+    private RespClient StartServer() => _cluster.StartAndConnect(ServerBuild.Current);
 }

@@ -37,22 +37,21 @@ internal static partial class Corpus
     /// Runs each command directly and in a transaction, each time followed by a SPOP in the same request, and then from probe.lua with
     /// damaged arguments. Each line has its own keys, so its effect is part of the final state.
     /// </summary>
-    public static void RunCommands(RespClient client, bool stringsOnly)
+    public static void RunCommands(RespClient client)
     {
         var commands = Parse(Read("commands.txt"));
-        var probe = stringsOnly ? "" : client.Require("SCRIPT", "LOAD", Read("probe.lua")).Text;
+        var probe = client.Require("SCRIPT", "LOAD", Read("probe.lua")).Text;
         string[] draw = ["SPOP", RecordingWorkload.Pool];
         foreach (var (number, command) in commands.Index())
         {
             string[] Numbered(string[] line) => [.. line.Select(argument => argument is ['@', .. var key] ? $"{key}:{number}" : argument)];
             var setup = Samples.Where(sample => sample.Intersect(command).Any(static argument => argument is ['@', ..])).ToList();
             client.Pipeline([.. setup.Select(Numbered), Numbered(command), draw]);
-            if (stringsOnly) continue;
             client.Pipeline([["MULTI"], Numbered(command), draw, ["EXEC"]]);
             client.Require("EVALSHA", probe, "0", JsonSerializer.Serialize(setup), JsonSerializer.Serialize(command));
         }
 
-        if (!stringsOnly) RequireEveryCommand(client, commands);
+        RequireEveryCommand(client, commands);
     }
 
     /// <summary>Runs each script so that its outcome is stored in a list, and again so that an error reaches the client.</summary>

@@ -1,52 +1,68 @@
-using System.IO.Compression;
 using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Shards;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
-/// <summary>Grows a store of a release into two shards, moves slots in both directions, and archives the files.</summary>
+/// <summary>Grows a release's store into three shards, moves slots in both directions, removes a shard, and archives the files.</summary>
 internal static class DeploymentRecorder
 {
     private const string Settings = "redis-cluster = on, snapshot-after = 1GiB";
 
     public static void Record(ServerBuild release, string archive)
     {
-        using MixedBuildCluster first = new(1), second = new(1);
-        MixedBuildCluster[] shards = [first, second];
+        using MixedBuildCluster first = new(1), second = new(1), third = new(1);
         var fixture = new DeploymentFixture(first.PathOf("fixture"));
-        using (var client = FixtureRecorder.Start(first, release, "snapshot-after = 1GiB"))
-            RecordingWorkload.Fill(client, "before");
+        var usersFile = first.PathOf("users.acl");
+        File.WriteAllText(usersFile, "user default on nopass ~* &* +@all\nuser configured on nopass ~own:* +get\n");
+
+        // Without cluster mode, shard 0 has keys in several databases and commands on several slots in its log.
+        var users = $"users-file = \"{usersFile}\"";
+        using (var client = first.StartAndConnect(release, $"snapshot-after = 1GiB, {users}"))
+            RecordingWorkload.FillKeys(client, "before");
         first.Stop(1);
 
-        using (RespClient zero = FixtureRecorder.Start(first, release, Settings), one = FixtureRecorder.Start(second, release, Settings))
+        var settings = $"{Settings}, {users}";
+        using (RespClient zero = first.StartAndConnect(release, settings), one = second.StartAndConnect(release, settings),
+            two = third.StartAndConnect(release, settings))
         {
+            // Shard 0 logs the users of its configuration only while no command has changed them.
             Run("shard", "add", second.Address(1));
+            RecordingWorkload.Define(zero, "before");
+
+            // The first moves are aborted, because their target has no memory.
+            one.Require("CONFIG", "SET", "maxmemory", "1");
+            Run("shard", "rebalance", "--no-wait");
+            first[1].WaitUntil(() => ShardReport.Parse(zero.Require("SHARD", "STATE")).State!.IsStuck, "a move is aborted");
+            one.Require("CONFIG", "SET", "maxmemory", "0");
             Run("shard", "rebalance");
             ChangeDefinitions(one);
             AccessBothShards(zero);
             AccessBothShards(one);
+
+            // In a transaction, only this shard loads the script. It then sends it to shard 0.
+            var unshared = one.Pipeline([["MULTI"], ["SCRIPT", "LOAD", "return 'unshared'"], ["EXEC"]])[^1].Items[0].Text;
+            first[1].WaitUntil(() => zero.Require("SCRIPT", "EXISTS", unshared).Items[0].Integer == 1, "shard 0 has the script");
+            Run("shard", "add", third.Address(1));
+            Run("shard", "move", "9000-9999", "2");
+            Run("shard", "remove", "2");
             Run("shard", "move", "12000-16383", "0");
 
-            foreach (var (shard, client) in fixture.Shards.Zip([zero, one]))
+            foreach (var (shard, client) in fixture.Shards.Zip([zero, one, two]))
             {
                 Directory.CreateDirectory(shard.Root);
                 File.WriteAllLines(shard.Keys, ContentDump.Keys(client));
             }
 
-            File.WriteAllLines(fixture.Whole.Users, ContentDump.Users(one));
-            File.WriteAllLines(fixture.Whole.Functions, ContentDump.Functions(one));
+            FixtureRecorder.Describe(fixture.Whole, one);
+            File.WriteAllLines(
+                fixture.Whole.Keys, fixture.Shards.SelectMany(static shard => File.ReadAllLines(shard.Keys)).Order(StringComparer.Ordinal));
             Run("backup", fixture.Whole.Backup);
         }
 
-        foreach (var (shard, cluster) in fixture.Shards.Zip(shards))
-        {
-            cluster.Kill(1);
-            Directory.Move(cluster.DataDirectory(1), shard.DataDirectory);
-            File.WriteAllLines(shard.Results, new ReleaseLoadContext(release).Replay(shard.DataDirectory));
-            File.Delete(Path.Combine(shard.DataDirectory, "reserve"));
-        }
-
-        ZipFile.CreateFromDirectory(fixture.Whole.Root, archive, CompressionLevel.SmallestSize, includeBaseDirectory: false);
+        foreach (var (shard, cluster) in fixture.Shards.Zip([first, second, third]))
+            FixtureRecorder.TakeData(cluster, release, shard, takesSnapshots: true);
+        FixtureRecorder.Archive(fixture.Whole, archive);
 
         void Run(params string[] arguments) => release.Run([.. arguments, "--servers", first.Address(1)]);
     }

@@ -13,58 +13,65 @@ internal static class FixtureRecorder
         using var cluster = new MixedBuildCluster(1);
         var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
 
-        if (!release.IsStringsOnly)
-        {
-            using (var client = Start(cluster, release, "max-memory = 2MiB, max-memory-policy = volatile-random"))
-                RecordingWorkload.ExhaustMemory(client);
-            cluster.Stop(1);
-        }
+        using (var client = cluster.StartAndConnect(release, "max-memory = 2MiB, max-memory-policy = volatile-random"))
+            RecordingWorkload.ExhaustMemory(client);
 
-        using (var client = Start(cluster, release, "snapshot-after = 64KiB"))
+        cluster.Stop(1);
+        using (var client = cluster.StartAndConnect(release, "snapshot-after = 64KiB"))
         {
             RecordingWorkload.Flush(client);
-            RecordingWorkload.Fill(client, "snapshot", release.IsStringsOnly);
+            RecordingWorkload.Fill(client, "snapshot");
             ForceSnapshot(cluster, client);
         }
 
         cluster.Stop(1);
-        using (var client = Start(cluster, release, "snapshot-after = 1GiB"))
+        using (var client = cluster.StartAndConnect(release, "snapshot-after = 1GiB"))
         {
-            RecordingWorkload.Fill(client, "log", release.IsStringsOnly);
+            RecordingWorkload.Fill(client, "log");
             RecordingWorkload.ExhaustBudgets(client);
-            Corpus.RunCommands(client, release.IsStringsOnly);
-            if (!release.IsStringsOnly)
-            {
-                Corpus.RunScripts(client);
-                using var restricted = cluster.Connect(1);
-                RecordingWorkload.RunAsRestrictedUser(restricted);
-                File.WriteAllLines(fixture.Users, ContentDump.Users(client));
-                File.WriteAllLines(fixture.Functions, ContentDump.Functions(client));
-                release.Run("backup", fixture.Backup, "--servers", cluster.Address(1));
-            }
-
-            File.WriteAllLines(fixture.Keys, ContentDump.Keys(client));
+            Corpus.RunCommands(client);
+            Corpus.RunScripts(client);
+            using var restricted = cluster.Connect(1);
+            RecordingWorkload.RunAsRestrictedUser(restricted);
+            Describe(fixture, client);
+            release.Run("backup", fixture.Backup, "--servers", cluster.Address(1));
         }
 
+        TakeData(cluster, release, fixture, takesSnapshots: false);
+        Archive(fixture, archive);
+    }
+
+    /// <summary>Writes the content that a server reports.</summary>
+    public static void Describe(Fixture fixture, RespClient client)
+    {
+        File.WriteAllLines(fixture.Keys, ContentDump.Keys(client));
+        File.WriteAllLines(fixture.Users, ContentDump.Users(client));
+        File.WriteAllLines(fixture.Functions, ContentDump.Functions(client));
+    }
+
+    /// <summary>Kills server 1, moves its data into the fixture, and lets the release replay it.</summary>
+    /// <param name="takesSnapshots">See <see cref="LogReplayer.Record"/>.</param>
+    public static void TakeData(MixedBuildCluster cluster, ServerBuild release, Fixture fixture, bool takesSnapshots)
+    {
         cluster.Kill(1);
         Directory.Move(cluster.DataDirectory(1), fixture.DataDirectory);
-        if (!release.IsStringsOnly) File.WriteAllLines(fixture.Results, new ReleaseLoadContext(release).Replay(fixture.DataDirectory));
+        new ReleaseLoadContext(release).Record(fixture, takesSnapshots);
 
         // The reserve is only preallocated space, which a server creates again.
         File.Delete(Path.Combine(fixture.DataDirectory, "reserve"));
+    }
+
+    /// <summary>Writes the archive, in place of an earlier one.</summary>
+    public static void Archive(Fixture fixture, string archive)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(archive)!);
+        File.Delete(archive);
         ZipFile.CreateFromDirectory(fixture.Root, archive, CompressionLevel.SmallestSize, includeBaseDirectory: false);
         Console.WriteLine($"{archive}: {File.ReadAllLines(fixture.Keys).Length} keys, {new FileInfo(archive).Length / 1024} KiB");
     }
 
-    public static RespClient Start(MixedBuildCluster cluster, ServerBuild release, string settings)
-    {
-        cluster.Start(1, release, settings);
-        cluster.WaitUntilReady(1);
-        return cluster.Connect(1);
-    }
-
     /// <summary>Writes until a snapshot holds all earlier data. The first new one may have been started too early for that.</summary>
-    private static void ForceSnapshot(MixedBuildCluster cluster, RespClient client)
+    public static void ForceSnapshot(MixedBuildCluster cluster, RespClient client)
     {
         string[] Snapshots() => Directory.GetFiles(cluster.DataDirectory(1), "snapshot-*.kv");
         for (var round = 0; round < 2; round++)

@@ -35,32 +35,41 @@ internal static class RecordingWorkload
         SCRIPT FLUSH
         """));
 
-    /// <summary>Writes every type at a small size and at one that needs several pages, with users, functions and expiry.</summary>
-    public static void Fill(RespClient client, string prefix, bool stringsOnly = false)
+    /// <summary>Writes keys, users, functions and scripts.</summary>
+    public static void Fill(RespClient client, string prefix)
+    {
+        FillKeys(client, prefix);
+        Define(client, prefix);
+    }
+
+    /// <summary>Creates users, a script and a library, and calls a function.</summary>
+    public static void Define(RespClient client, string prefix)
+    {
+        client.Require("ACL", "SETUSER", $"{prefix}-user", "on", ">secret", "~own:*", "%R~shared:*", "&news", "+@all", "-incr");
+        client.Require("ACL", "SETUSER", $"{prefix}-selector", "off", "(+get ~a*)", "+config|get");
+        client.Require("SCRIPT", "LOAD", $"return '{prefix}'");
+        client.Require("FUNCTION", "LOAD", $$"""
+            #!lua name={{prefix}}
+            redis.register_function('{{prefix}}_draw', function(keys) return redis.call('RPUSH', keys[1], math.random(1e9)) end)
+            redis.register_function{function_name='{{prefix}}_read', callback=function() return 1 end, flags={'no-writes'} }
+            """);
+        client.Require("FCALL", $"{prefix}_draw", "1", "drawn");
+    }
+
+    /// <summary>Writes every type at a small size and at one that needs several pages, with expiry.</summary>
+    public static void FillKeys(RespClient client, string prefix)
     {
         client.Require("MSET", $"{prefix}:empty", "", $"{prefix}:{AllBytes}", AllBytes, $"{prefix}:long", new string('v', 100_000));
         client.Require("SET", $"{prefix}:expiring", "v", "PXAT", FarFuture);
         client.Require("SET", $"{prefix}:expired", "v", "PX", "50");
         client.Pipeline([.. Enumerable.Range(0, 100).Select(i => new[] { "INCRBY", $"{prefix}:counter:{i % 40}", $"{i}" })]);
-        if (!stringsOnly)
+        foreach (var (database, size) in new[] { (15, 3), (1, 40), (0, 1200) })
         {
-            foreach (var (database, size) in new[] { (15, 3), (1, 40), (0, 1200) })
-            {
-                client.Require("SELECT", $"{database}");
-                FillCollections(client, prefix, size);
-            }
-
-            client.Require(["SADD", Pool, .. Enumerable.Range(0, 2000).Select(static i => $"{i}")]);
-            client.Require("ACL", "SETUSER", $"{prefix}-user", "on", ">secret", "~own:*", "%R~shared:*", "&news", "+@all", "-incr");
-            client.Require("ACL", "SETUSER", $"{prefix}-selector", "off", "(+get ~a*)", "+config|get");
-            client.Require("SCRIPT", "LOAD", $"return '{prefix}'");
-            client.Require("FUNCTION", "LOAD", $$"""
-                #!lua name={{prefix}}
-                redis.register_function('{{prefix}}_draw', function(keys) return redis.call('RPUSH', keys[1], math.random(1e9)) end)
-                redis.register_function{function_name='{{prefix}}_read', callback=function() return 1 end, flags={'no-writes'} }
-                """);
-            client.Require("FCALL", $"{prefix}_draw", "1", "drawn");
+            client.Require("SELECT", $"{database}");
+            FillCollections(client, prefix, size);
         }
+
+        client.Require(["SADD", Pool, .. Enumerable.Range(0, 2000).Select(static i => $"{i}")]);
 
         // Lets the short expiries pass, so that the log holds the entries that remove them.
         Thread.Sleep(1500);
@@ -76,7 +85,7 @@ internal static class RecordingWorkload
             ["SETRANGE", "heavy", "1000000", $"{i}"], ["DEL", "heavy"], ["INCR", "log:long"], ["SPOP", Pool], ["APPEND", "order", $"{i},"],
         })];
         client.Pipeline(heavy);
-        if (client.Send("MULTI").IsError) return;
+        client.Require("MULTI");
         client.Pipeline([.. heavy, ["EXEC"], ["SPOP", Pool]]);
         foreach (var limit in new[] { "LONG", "SHORT" })
         {

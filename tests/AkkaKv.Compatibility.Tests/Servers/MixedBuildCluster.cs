@@ -1,19 +1,17 @@
-using System.Globalization;
 using System.Net.Sockets;
 using AkkaKv.TestSupport;
 
 namespace AkkaKv.Compatibility.Tests.Servers;
 
 /// <summary>Real servers on the loopback interface, numbered from 1. Each may run a different build.</summary>
-internal sealed class MixedBuildCluster(int size) : IDisposable
+/// <param name="configured">The number of servers that the configuration lists; the others can join. Default: all.</param>
+internal sealed class MixedBuildCluster(int size, int? configured = null) : IDisposable
 {
     private const int PortsPerServer = 4;
 
     private readonly string _root = Directory.CreateTempSubdirectory("akkakv-compatibility-").FullName;
     private readonly Dictionary<int, ServerProcess> _running = [];
-    private readonly int[] _ports = Environment.GetEnvironmentVariable("AKKAKV_FIRST_PORT") is { } first
-        ? [.. Enumerable.Range(int.Parse(first, CultureInfo.InvariantCulture), size * PortsPerServer)]
-        : FreePorts.Take(size * PortsPerServer);
+    private readonly int[] _ports = FreePorts.Take(size * PortsPerServer);
 
     public IEnumerable<int> Ids => Enumerable.Range(1, size);
 
@@ -29,14 +27,33 @@ internal sealed class MixedBuildCluster(int size) : IDisposable
 
     /// <param name="settings">Additional HOCON for the section <c>akkakv</c>.</param>
     public void Start(int id, ServerBuild build, string settings = "") =>
-        _running.Add(id, build.Start("--config", Configure(id, build, settings), "--server", $"{id}", "--data", DataDirectory(id)));
+        _running.Add(id, build.Start("--config", Configure(id, settings), "--server", $"{id}", "--data", DataDirectory(id)));
+
+    /// <summary>Starts server 1, and connects to it once it is ready.</summary>
+    public RespClient StartAndConnect(ServerBuild build, string settings = "")
+    {
+        Start(1, build, settings);
+        WaitUntilReady(1);
+        return Connect(1);
+    }
+
+    /// <summary>Starts a server that the configuration does not list. It waits until it is added at server 1.</summary>
+    public void Join(int id, ServerBuild build, string settings) => _running.Add(id, build.Start(
+        "serve", "--config", Configure(id, settings), "--server", $"{id}", "--data", DataDirectory(id), "--join", Address(1)));
+
+    /// <summary>The options that give a server's address to <c>member</c> and <c>recover</c>.</summary>
+    public string[] AddressOptions(int id) =>
+    [
+        "--host", "127.0.0.1", "--cluster-port", $"{Port(id, 0)}", "--client-port", $"{Port(id, 1)}", "--http-port", $"{Port(id, 2)}",
+        "--stream-port", $"{Port(id, 3)}",
+    ];
 
     /// <summary>Writes a server's configuration file, and returns its path.</summary>
-    public string Configure(int id, ServerBuild build, string settings = "")
+    public string Configure(int id, string settings = "")
     {
-        var servers = Ids.Select(server =>
+        var servers = Ids.Take(configured ?? size).Select(server =>
             $"{{ id = {server}, host = \"127.0.0.1\", cluster-port = {Port(server, 0)}, client-port = {Port(server, 1)}, "
-            + $"http-port = {Port(server, 2)}{(build.IsStringsOnly ? "" : $", stream-port = {Port(server, 3)}")} }}");
+            + $"http-port = {Port(server, 2)}, stream-port = {Port(server, 3)} }}");
         var config = PathOf($"server-{id}.conf");
         File.WriteAllText(config, $$"""
             akkakv {

@@ -9,9 +9,6 @@ internal sealed class ServerBuild(string directory)
 
     public string Directory { get; } = Path.GetFullPath(directory);
 
-    /// <summary>True for release 3d2f6b6, which has only strings in one database, no stream port and no subcommands.</summary>
-    public bool IsStringsOnly => !File.Exists(Path.Combine(Directory, "AkkaKv.Lua.dll"));
-
     public ServerProcess Start(params string[] arguments) =>
         new(new ProcessStartInfo("dotnet", [Path.Combine(Directory, "AkkaKv.Server.dll"), .. arguments]));
 

@@ -1,7 +1,6 @@
 using AkkaKv.Compatibility.Tests.Recording;
 using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
-using AkkaKv.Core.State;
 
 namespace AkkaKv.Compatibility.Tests.Upgrade;
 
@@ -79,7 +78,7 @@ internal sealed class RollingUpgrade : IDisposable
         using (var client = _cluster.Connect(id))
         {
             RecordingWorkload.ExhaustBudgets(client);
-            Corpus.RunCommands(client, stringsOnly: false);
+            Corpus.RunCommands(client);
             Corpus.RunScripts(client);
         }
 
@@ -115,9 +114,7 @@ internal sealed class RollingUpgrade : IDisposable
         var backup = _cluster.PathOf("backup");
         File.Delete(backup);
         ServerBuild.Current.Run("backup", backup, "--servers", _cluster.Address(1));
-        var reader = new SnapshotReader(loadsItems: false);
-        reader.Append(File.ReadAllBytes(backup));
-        return reader.Complete().Level;
+        return Fixture.Load(backup).Level;
     }
 
     private int Leader()

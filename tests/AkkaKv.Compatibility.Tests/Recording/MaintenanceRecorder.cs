@@ -1,0 +1,116 @@
+using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core.Staging;
+
+namespace AkkaKv.Compatibility.Tests.Recording;
+
+/// <summary>Takes a store of a release through staging, uploads, changes of its settings and of its servers, and archives it.</summary>
+internal static class MaintenanceRecorder
+{
+    private const string Users = "user default on nopass ~* &* +@all\nuser staged on nopass %R~staged:* &news -@all +get";
+
+    public static void Record(ServerBuild release, string archive)
+    {
+        using var cluster = new MixedBuildCluster(3, configured: 1);
+        var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
+        var (source, usersFile) = (cluster.PathOf("source"), cluster.PathOf("users.acl"));
+        File.WriteAllText(usersFile, "user default on nopass ~* &* +@all\nuser configured on nopass ~own:* &news +@all\n");
+        var users = $"users-file = \"{usersFile}\"";
+
+        using (var client = cluster.StartAndConnect(release, $"snapshot-after = 64KiB, {users}"))
+        {
+            // A new store serves clients shortly before it has raised its feature level.
+            cluster[1].WaitUntil(() => !client.Send("STAGE", "END", "1").IsError, "the feature level is raised");
+            RunScriptInContext(cluster);
+            ChangeSettings(client);
+            ChangeServers(cluster, release, users);
+            RecordingWorkload.Fill(client, "staged");
+            Run("backup", source);
+
+            // The server's own snapshot holds this area, and the log continues it.
+            new StagedData(client, id: 1, source).SendUpToTheMiddleOfACollection();
+            FixtureRecorder.ForceSnapshot(cluster, client);
+        }
+
+        cluster.Stop(1);
+        using (var client = cluster.StartAndConnect(release, $"snapshot-after = 1GiB, {users}"))
+        {
+            CommitWithHold(client, source);
+            client.Require("ACL", "LOAD");
+            new StagedData(client, id: 2, source).Commit("USERS", Users);
+            Upload(client);
+            AbandonArea(client);
+
+            // The backup and the end of the log hold this area, which neither `restore` nor `recover` may make visible.
+            client.Require("DEL", "staged:list");
+            new StagedData(client, id: 4, source).SendUpToTheMiddleOfACollection();
+            FixtureRecorder.Describe(fixture, client);
+            Run("backup", fixture.Backup);
+        }
+
+        FixtureRecorder.TakeData(cluster, release, fixture, takesSnapshots: true);
+        FixtureRecorder.Archive(fixture, archive);
+
+        void Run(params string[] arguments) => release.Run([.. arguments, "--servers", cluster.Address(1)]);
+    }
+
+    private static void ChangeSettings(RespClient client) => Corpus.Parse("""
+        CONFIG SET maxmemory 1gb maxmemory-policy volatile-ttl
+        CONFIG SET hash-max-ziplist-entries 1 list-max-listpack-size -1
+        HSET settings a 1 b 2
+        EVAL "return redis.call('SET', KEYS[2], redis.call('OBJECT', 'ENCODING', KEYS[1]))" 2 settings encoding
+        """).ForEach(command => client.Require(command));
+
+    /// <summary>Ends with server 1 as the only voter, so that it can go on alone.</summary>
+    private static void ChangeServers(MixedBuildCluster cluster, ServerBuild release, string settings)
+    {
+        Member(["add", "2", .. cluster.AddressOptions(2), "--no-wait"]);
+        cluster.Join(2, release, settings);
+        Member(["add", "2", .. cluster.AddressOptions(2)]);
+        cluster.Join(3, release, settings);
+        Member(["add", "3", .. cluster.AddressOptions(3), "--read-replica"]);
+        Member(["remove", "2"]);
+        cluster.Kill(2);
+        cluster.Stop(3);
+
+        void Member(string[] arguments) => release.Run(["member", .. arguments, "--servers", cluster.Address(1)]);
+    }
+
+    /// <summary>Finishes area 1. The key that expires meanwhile stays readable until the hold ends.</summary>
+    private static void CommitWithHold(RespClient client, string source)
+    {
+        new StagedData(client, id: 1, source).Commit("HOLD");
+        client.Require("SET", "held", "1", "PX", "1");
+        Thread.Sleep(100);
+        client.Require("STAGE", "RENEW", "1");
+        Assert.Equal(2, client.Require("INCR", "held").Integer);
+        client.Require("STAGE", "END", "1");
+        Assert.Equal(1, client.Require("INCR", "held").Integer);
+    }
+
+    /// <summary>Logs a script with the permissions of a user from the configuration, and with the subscribers of its channel.</summary>
+    private static void RunScriptInContext(MixedBuildCluster cluster)
+    {
+        using RespClient subscriber = cluster.Connect(1), client = cluster.Connect(1);
+        subscriber.Require("SUBSCRIBE", "news");
+        client.Require("AUTH", "configured", "any");
+        client.Require("EVAL", "return {redis.call('PUBLISH', ARGV[1], 1), redis.pcall('SET', 'other', 1)}", "0", "news");
+    }
+
+    /// <summary>Sends a command and a transaction that are too long for one entry.</summary>
+    private static void Upload(RespClient client)
+    {
+        string[] values = [.. "abc".Select(static letter => new string(letter, 600_000))];
+        client.Require(["RPUSH", "uploaded", .. values]);
+        client.Pipeline([["MULTI"], .. values.Select(static value => new[] { "SET", "uploaded:last", value })]);
+        client.Require("EXEC");
+        client.Require("LTRIM", "uploaded", "1", "1");
+    }
+
+    /// <summary>Leaves an area to its timeout, at which the idle leader logs an entry.</summary>
+    private static void AbandonArea(RespClient client)
+    {
+        client.Require("STAGE", "BEGIN", "3", "REPLACE");
+        Thread.Sleep(TimeSpan.FromMilliseconds(StagingState.TimeoutMilliseconds) + TimeSpan.FromSeconds(3));
+        Assert.True(client.Send("STAGE", "RENEW", "3").IsError);
+    }
+}
