@@ -11,6 +11,30 @@ public sealed class CheckerTests
         AssertVerdict(Verdict.Ok, Set("a", 0, 1), Get("a", 2, 3));
 
     [Fact]
+    public void Key_that_exceeds_the_budget_is_reported_as_undecided()
+    {
+        RecordedOperation[] hard = [.. Enumerable.Range(0, 8).Select(static i => Set($"{i}", 0, 9)), Get("never written", 10, 11)];
+        var report = new HistoryReport();
+
+        report.Check([.. hard, Set("a", 0, 1) with { Key = "easy" }], configurationsMax: 10);
+
+        Assert.Empty(report.Violations);
+        Assert.Equal(["k"], report.UndecidedKeys);
+        Assert.StartsWith("1 of 2 keys are undecided", Assert.Single(report.Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void History_without_an_acknowledged_write_proves_nothing()
+    {
+        var report = new HistoryReport();
+
+        report.Check([Get(null, 0, 1), Set("a", 2, RecordedOperation.Never)]);
+
+        Assert.Empty(report.Violations);
+        Assert.StartsWith("No write", Assert.Single(report.Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Stale_read_after_a_write_is_illegal() =>
         AssertVerdict(Verdict.Illegal, Set("a", 0, 1), Set("b", 2, 3), Get("a", 4, 5));
 

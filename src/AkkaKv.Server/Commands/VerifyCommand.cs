@@ -47,36 +47,50 @@ internal static class VerifyCommand
         output.WriteLine(
             $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
-        var violations = slots is null
+        var report = slots is null
             ? await CheckStoreAsync(servers, workload).ConfigureAwait(false)
-            : await CheckClusterAsync(slots, workload, name).ConfigureAwait(false);
-        foreach (var violation in violations)
-            output.WriteLine(violation);
-        output.WriteLine(violations.Count == 0
-            ? "Linearizable: for every key a sequential order explains all replies, and no acknowledged write is missing."
-            : "NOT linearizable, or the check was incomplete: see above.");
-        return violations.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
+            : await CheckClusterAsync(slots, workload, name, output).ConfigureAwait(false);
+        return Conclude(report, output);
+    }
+
+    /// <summary>Prints the result, and returns the exit code.</summary>
+    public static int Conclude(HistoryReport report, TextWriter output)
+    {
+        foreach (var problem in report.Problems)
+            output.WriteLine(problem);
+        output.WriteLine(report switch
+        {
+            { Violations.Count: > 0 } => "NOT linearizable: see above.",
+            { Gaps.Count: > 0 } => "Inconclusive: no violation was found, but the check was incomplete. See above.",
+            { UndecidedKeys.Count: > 0 } => "Inconclusive: no violation was found in the other keys. Run it again with fewer --clients.",
+            _ => "Linearizable: for every key a sequential order explains all replies, and no acknowledged write is missing.",
+        });
+        return report.Problems.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
     }
 
     /// <summary>Checks the history, and deletes its keys.</summary>
-    private static async Task<IReadOnlyList<string>> CheckStoreAsync(ImmutableArray<ServerAddress> servers, RegisterWorkload workload)
+    private static async Task<HistoryReport> CheckStoreAsync(ImmutableArray<ServerAddress> servers, RegisterWorkload workload)
     {
         servers = await FollowRosterAsync(servers).ConfigureAwait(false);
-        var violations = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
+        var report = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
         using var connection = Terminal.Connect(servers);
         foreach (var batch in KeysOf(workload).Chunk(KeysPerDelete))
             connection.Execute(["DEL", .. batch]);
-        return violations;
+        return report;
     }
 
     /// <summary>Checks the history in all shards, and deletes its keys.</summary>
-    private static async Task<IReadOnlyList<string>> CheckClusterAsync(SlotTable slots, RegisterWorkload workload, string keyPrefix)
+    private static async Task<HistoryReport> CheckClusterAsync(SlotTable slots, RegisterWorkload workload, string keyPrefix, TextWriter output)
     {
-        var violations = await HistoryCheck.CheckAsync(slots, workload).ConfigureAwait(false);
+        var report = await HistoryCheck.CheckAsync(slots, workload).ConfigureAwait(false);
 
         // After a violation the keys are evidence, and a shard that is down could not delete them anyway.
-        if (violations.Count > 0)
-            return [.. violations, $"The keys {keyPrefix}* were not deleted."];
+        if (report.Violations.Count + report.Gaps.Count > 0)
+        {
+            output.WriteLine($"The keys {keyPrefix}* were not deleted.");
+            return report;
+        }
+
         var shares = KeysOf(workload).GroupBy(SlotTable.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
         await Task.WhenAll(shares.Select(async share =>
         {
@@ -84,7 +98,7 @@ internal static class VerifyCommand
             foreach (var batch in share.SelectMany(static slot => slot.Chunk(KeysPerDelete)))
                 await HistoryCheck.RetryAsync(client, ["DEL", .. batch]).ConfigureAwait(false);
         })).ConfigureAwait(false);
-        return violations;
+        return report;
     }
 
     private static IEnumerable<string> KeysOf(RegisterWorkload workload) =>

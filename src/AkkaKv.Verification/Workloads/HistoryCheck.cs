@@ -20,53 +20,44 @@ internal static class HistoryCheck
     /// <param name="isOnlyWriter">
     /// Whether the workload was the only writer, in which case the servers must agree on the number of keys.
     /// </param>
-    /// <returns>A description of each violation; empty if there is none.</returns>
-    public static async Task<IReadOnlyList<string>> CheckAsync(
+    public static async Task<HistoryReport> CheckAsync(
         IReadOnlyList<ClientEndpoint> servers, RegisterWorkload workload, bool isOnlyWriter = true)
     {
-        var violations = new List<string>();
+        var report = new HistoryReport();
         var sizes = new List<string>();
         foreach (var server in servers)
         {
             using var client = new KvClient(server, CommandTimeout);
-            await AddFinalReadsAsync(client, server.Id, workload, violations);
-            await FindLostWritesAsync(client, server.Id, workload.Acknowledged.Chunk(KeysPerBatch), violations);
+            await AddFinalReadsAsync(client, server.Id, workload, report);
+            await FindLostWritesAsync(client, server.Id, workload.Acknowledged.Chunk(KeysPerBatch), report);
             sizes.Add((await RetryAsync(client, "DBSIZE")).Outcome.ToString());
         }
 
         if (isOnlyWriter && sizes.Distinct().Count() > 1)
-            violations.Add($"The servers report different key counts: {string.Join(", ", sizes)}.");
-        return [.. violations, .. FindIllegalHistories(workload)];
+            report.Violations.Add($"The servers report different key counts: {string.Join(", ", sizes)}.");
+        report.Check([.. workload.Histories.SelectMany(static history => history.Operations)]);
+        return report;
     }
 
     /// <summary>Runs the check on a store in cluster mode. "Server 2" in a violation is the second server of the key's shard.</summary>
     /// <param name="slots">The slots, which may be outdated.</param>
     /// <param name="workload">The workload, which must have stopped.</param>
-    /// <returns>A description of each violation; empty if there is none.</returns>
-    public static async Task<IReadOnlyList<string>> CheckAsync(SlotTable slots, RegisterWorkload workload)
+    public static async Task<HistoryReport> CheckAsync(SlotTable slots, RegisterWorkload workload)
     {
-        var violations = new List<string>();
+        var report = new HistoryReport();
         var batches = workload.Acknowledged.GroupBy(static pair => SlotTable.SlotOf(pair.Key)).SelectMany(slot => slot.Chunk(KeysPerBatch));
         for (var rank = 0; rank < slots.Width; rank++)
         {
             using var client = new ClusterClient(slots, rank, CommandTimeout);
-            await AddFinalReadsAsync(client, rank + 1, workload, violations);
-            await FindLostWritesAsync(client, rank + 1, batches, violations);
+            await AddFinalReadsAsync(client, rank + 1, workload, report);
+            await FindLostWritesAsync(client, rank + 1, batches, report);
         }
 
-        return [.. violations, .. FindIllegalHistories(workload)];
+        report.Check([.. workload.Histories.SelectMany(static history => history.Operations)]);
+        return report;
     }
 
-    private static IEnumerable<string> FindIllegalHistories(RegisterWorkload workload)
-    {
-        foreach (var (key, verdict, operations) in Checker.CheckKeys(workload.Histories.SelectMany(history => history.Operations)))
-        {
-            if (verdict == Verdict.Illegal)
-                yield return $"{key}: {Counterexample.Describe(operations)}";
-        }
-    }
-
-    private static async Task AddFinalReadsAsync(ICommandClient client, int server, RegisterWorkload workload, List<string> violations)
+    private static async Task AddFinalReadsAsync(ICommandClient client, int server, RegisterWorkload workload, HistoryReport report)
     {
         foreach (var key in workload.Histories)
         {
@@ -74,7 +65,7 @@ internal static class HistoryCheck
             var (outcome, invoked) = await RetryAsync(client, key.Type.Command(read));
             if (!outcome.IsDone)
             {
-                violations.Add($"The final read of {key.Name} failed at server {server}: {outcome}");
+                report.Gaps.Add($"The final read of {key.Name} failed at server {server}: {outcome}");
                 continue;
             }
 
@@ -84,7 +75,7 @@ internal static class HistoryCheck
     }
 
     private static async Task FindLostWritesAsync(
-        ICommandClient client, int server, IEnumerable<KeyValuePair<string, string>[]> batches, List<string> violations)
+        ICommandClient client, int server, IEnumerable<KeyValuePair<string, string>[]> batches, HistoryReport report)
     {
         foreach (var chunk in batches)
         {
@@ -92,14 +83,14 @@ internal static class HistoryCheck
             if (!outcome.IsDone)
             {
                 // Each of the remaining batches, of which there may be thousands, could take as long to fail.
-                violations.Add($"The final MGET failed at server {server}: {outcome}");
+                report.Gaps.Add($"The final MGET failed at server {server}: {outcome}");
                 return;
             }
 
             foreach (var ((key, value), found) in chunk.Zip(outcome.Reply!.Items))
             {
                 if (found.IsNull || found.Text != value)
-                    violations.Add($"Lost write: {key} = {value} was acknowledged; server {server} has {found}.");
+                    report.Violations.Add($"Lost write: {key} = {value} was acknowledged; server {server} has {found}.");
             }
         }
     }

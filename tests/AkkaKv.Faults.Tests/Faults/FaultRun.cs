@@ -52,7 +52,8 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         var injected = 0;
         while (Violations.Count == 0 && Stopwatch.GetElapsedTime(start) < duration && injected < faultsMax)
         {
-            var name = $"round{_rounds++}";
+            // Runs that share a cluster have different seeds, and must not meet each other's keys.
+            var name = $"seed{seed}-round{_rounds++}";
             await using var workload = new RegisterWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
             await using var locks = new LockWorkload(KvClient.ForEach(cluster.Endpoints()), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);
@@ -134,7 +135,7 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         {
             await cluster.HealAsync();
             await Task.Delay(LockWorkload.Lifetime); // Let unreleased locks expire before the key counts are compared.
-            Violations.AddRange(await HistoryCheck.CheckAsync(cluster.Endpoints(), workload));
+            Violations.AddRange((await HistoryCheck.CheckAsync(cluster.Endpoints(), workload)).Problems);
         }
         catch (TimeoutException e)
         {

@@ -74,7 +74,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
         await workload.StopAsync();
         await AuditCountersAsync();
-        Assert.Empty(await HistoryCheck.CheckAsync(EndpointsOf(_voters), workload));
+        Assert.Empty((await HistoryCheck.CheckAsync(EndpointsOf(_voters), workload)).Problems);
         _log($"{workload.Done} operations are linearizable");
     }
 

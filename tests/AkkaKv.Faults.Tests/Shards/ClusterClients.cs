@@ -77,7 +77,7 @@ internal sealed class ClusterClients : IAsyncDisposable
                 + $"longest pause {counter.LongestPause.TotalMilliseconds:0} ms");
         }
 
-        ShardJourney.AssertNone(await HistoryCheck.CheckAsync(_slots, _registers));
+        ShardJourney.AssertNone((await HistoryCheck.CheckAsync(_slots, _registers)).Problems);
         Assert.NotEmpty(_locks.Holds);
         ShardJourney.AssertNone(LockHold.Check(_locks.Holds));
         using var client = new ClusterClient(_slots, rank: 0, ShardJourney.Timeout);

@@ -113,7 +113,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         first.EnableClusterMode();
         await RestartInTurnAsync(first, "in cluster mode");
         await workload.StopAsync();
-        AssertNone(await HistoryCheck.CheckAsync(first.ReadSlots(), workload));
+        AssertNone((await HistoryCheck.CheckAsync(first.ReadSlots(), workload)).Problems);
         Log($"{workload.Done} operations during the restarts are linearizable");
     }
 
