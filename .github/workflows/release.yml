@@ -12,8 +12,35 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  upgrade:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The earlier releases are built from the history.
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: .ci/upgrade
+
+  differential:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: redis
+          create-args: --channel conda-forge redis-server=8.8.0
+      - run: .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
+
   packages:
-    needs: ci
+    needs: [ci, upgrade, differential]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -27,7 +54,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: ci
+    needs: [ci, upgrade, differential]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

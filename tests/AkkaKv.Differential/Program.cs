@@ -42,6 +42,9 @@ int Run(ParseResult options)
         .Except(generator.Names).Except(KnownDifferences.UnsharedCommands).Order(StringComparer.Ordinal).ToList();
     if (uncovered.Count > 0) Console.WriteLine($"No template in commands.txt: {string.Join(", ", uncovered)}");
 
+    var misdeclared = CommandDeclarations.Compare(redis, akkaKv);
+    misdeclared.ForEach(Console.WriteLine);
+
     var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(redis, "write"));
     var report = new Report();
     var commands = 0;
@@ -64,5 +67,5 @@ int Run(ParseResult options)
 
     Console.WriteLine($"{commands} commands generated");
     report.Print(Console.Out);
-    return report.HasFailed || uncovered.Count > 0 ? 1 : 0;
+    return report.HasFailed || uncovered.Count + misdeclared.Count > 0 ? 1 : 0;
 }

@@ -1,0 +1,86 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Commands;
+
+namespace AkkaKv.Differential;
+
+/// <summary>Compares how the two servers declare the commands that both have. Cluster clients, proxies and ACLs rely on that.</summary>
+internal static class CommandDeclarations
+{
+    /// <summary>The COMMAND flags that both servers have. The others concern modes that only one of them supports.</summary>
+    private static readonly string[] SharedFlags =
+        ["write", "readonly", "denyoom", "admin", "pubsub", "noscript", "loading", "stale", "fast", "no_auth", "blocking", "movablekeys"];
+
+    /// <summary>Returns the differences that declarations.txt does not list, and the listed ones that no longer exist.</summary>
+    public static List<string> Compare(Connection redis, Connection akkaKv)
+    {
+        var (expected, actual) = (Read(redis, PermissionsInKeySpecs), Read(akkaKv, PermissionsInTable));
+        var found = actual.SelectMany(command => expected.TryGetValue(command.Key, out var theirs)
+            ? command.Value.Zip(theirs).Where(static pair => pair.First != pair.Second)
+                .Select(pair => $"{command.Key}: {pair.First} (Redis: {pair.Second})")
+            : command.Key.Split('|') is [var container, _] && !expected.ContainsKey(container) ? []
+            : [$"{command.Key}: not in Redis"]).ToList();
+        Console.WriteLine($"{actual.Count} declarations of commands compared");
+
+        using var list = new StreamReader(typeof(CommandDeclarations).Assembly.GetManifestResourceStream("declarations.txt")!);
+        var known = list.ReadToEnd().Split('\n').Where(static line => line is not ("" or ['#', ..])).ToList();
+        return
+        [
+            .. found.Except(known).Order(StringComparer.Ordinal).Select(static line => $"Not in declarations.txt: {line}"),
+            .. known.Except(found).Select(static line => $"No longer a difference, so remove it from declarations.txt: {line}"),
+        ];
+    }
+
+    /// <summary>Returns the properties of each command and subcommand other than HELP, in a fixed order.</summary>
+    private static Dictionary<string, string[]> Read(Connection server, Func<Reply, IEnumerable<KeyRights>> permissions)
+    {
+        var groups = new Dictionary<string, string>();
+        AddGroups(server.Send("COMMAND", "DOCS"), groups);
+        var commands = server.Send("COMMAND").Items!.SelectMany(static info => info[9].Items!.Prepend(info))
+            .Where(static info => !info[0].Text.EndsWith("|help", StringComparison.Ordinal));
+        return commands.ToDictionary(static info => info[0].Text, info => new[]
+        {
+            $"arity {info[1].Text}",
+            $"flags {Join(Texts(info[2]).Intersect(SharedFlags))}",
+            $"keys {info[3].Text} {info[4].Text} {info[5].Text}",
+            $"categories {Join(Texts(info[6]))}",
+            $"group {groups[info[0].Text]}",
+            $"permissions {Join(permissions(info).Distinct().Select(static rights => $"{rights}"))}",
+        });
+    }
+
+    /// <summary>Returns what a user must be allowed to do with each kind of key of a Redis command.</summary>
+    private static IEnumerable<KeyRights> PermissionsInKeySpecs(Reply info) =>
+        from spec in info[8].Items!
+        let flags = Texts(Fields(spec)["flags"]).ToList()
+        where !flags.Contains("not_key")
+        select (flags.Contains("access") ? KeyRights.Read : 0)
+            | (flags.Intersect(["insert", "update", "delete"]).Any() ? KeyRights.Write : 0);
+
+    /// <summary>AkkaKv's COMMAND has no key specifications, so its permissions come from the command table.</summary>
+    private static IEnumerable<KeyRights> PermissionsInTable(Reply info)
+    {
+        var command = CommandTable.AllWithSubcommands.FirstOrDefault(command => command.Name == info[0].Text)
+            ?? CommandTable.AllWithSubcommands.First(command => command.Name == info[0].Text.Split('|')[0]);
+        if (command.Keys.First == 0) yield break;
+        yield return command.PermissionsFor(true, false, command.Permissions);
+        yield return command.PermissionsFor(false, true, command.Permissions);
+        if (command.Keys.Destination > 0 || command.Keys.StoreFrom > 0) yield return KeyRights.Write;
+    }
+
+    private static void AddGroups(Reply docs, Dictionary<string, string> groups)
+    {
+        foreach (var command in docs.Items!.Chunk(2))
+        {
+            var fields = Fields(command[1]);
+            groups[command[0].Text] = fields["group"].Text;
+            if (fields.TryGetValue("subcommands", out var subcommands)) AddGroups(subcommands, groups);
+        }
+    }
+
+    private static Dictionary<string, Reply> Fields(Reply map) =>
+        map.Items!.Chunk(2).ToDictionary(static pair => pair[0].Text, static pair => pair[1]);
+
+    private static IEnumerable<string> Texts(Reply array) => array.Items!.Select(static item => item.Text);
+
+    private static string Join(IEnumerable<string> words) => string.Join(' ', words.Order(StringComparer.Ordinal).DefaultIfEmpty("none"));
+}
