@@ -28,3 +28,25 @@ jobs:
       - run: dotnet test --no-build
       - run: dotnet format whitespace --verify-no-changes --no-restore
       - run: .ci/packages
+
+  # Partitions, full disks and failing devices need root. The job above skips their tests; here a skip is a failure.
+  privileged:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    env:
+      CI: true
+      AKKAKV_TEST_NO_SKIPS: 1
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: sudo apt-get update && sudo apt-get install --yes iproute2 nftables e2fsprogs openssl
+      # Docker, which the runner has, makes the firewall drop what a bridge forwards.
+      - run: sudo iptables --policy FORWARD ACCEPT
+      - run: dotnet build
+      - name: Run the tests that have prerequisites, as root
+        run: |
+          for project in Storage Server Faults; do
+            sudo --preserve-env env "PATH=$PATH" dotnet test --no-build "tests/AkkaKv.$project.Tests"
+          done

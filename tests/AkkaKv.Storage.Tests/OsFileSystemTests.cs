@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
+using AkkaKv.TestSupport;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage.Tests;
@@ -140,11 +141,12 @@ public sealed class OsFileSystemTests : IDisposable
     /// On a loop device backed by an undersized tmpfs, the kernel accepts the write and fails the fdatasync. .NET's own flush ignores that
     /// error.
     /// </summary>
-    [LoopDeviceTheory]
+    [SkippableTheory]
     [InlineData(false, "fdatasync")]
     [InlineData(true, "fsync")]
     public void An_fdatasync_that_fails_is_reported(bool isPortable, string call)
     {
+        Prerequisite.Require(FailingDevice.UnavailableReason);
         using var device = new FailingDevice(_directory);
         var files = OpenFileSystem(device.MountPoint, isPortable);
         using var file = files.Create("file");
@@ -156,16 +158,6 @@ public sealed class OsFileSystemTests : IDisposable
         });
         Assert.Equal(call, failure.Operation);
         Assert.EndsWith("file", failure.File, StringComparison.Ordinal);
-    }
-}
-
-/// <summary>A theory that is skipped where loop devices cannot be mounted.</summary>
-internal sealed class LoopDeviceTheoryAttribute : TheoryAttribute
-{
-    public LoopDeviceTheoryAttribute()
-    {
-        if (!OperatingSystem.IsLinux() || Environment.UserName != "root") Skip = "needs root on Linux, to mount a loop device";
-        else if (!File.Exists("/dev/loop-control")) Skip = "this machine offers no loop devices";
     }
 }
 
@@ -194,6 +186,12 @@ internal sealed class FailingDevice : IDisposable
             throw;
         }
     }
+
+    /// <summary>The reason why this machine cannot mount such a device; null if it can.</summary>
+    public static string? UnavailableReason =>
+        !OperatingSystem.IsLinux() || Environment.UserName != "root" ? "mounting a loop device needs root on Linux"
+        : !File.Exists("/dev/loop-control") ? "this machine offers no loop devices"
+        : null;
 
     public string MountPoint { get; }
 

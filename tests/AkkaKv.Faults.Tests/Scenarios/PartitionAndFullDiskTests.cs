@@ -2,20 +2,18 @@ using System.Diagnostics;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
+using static AkkaKv.Faults.Tests.Faults.ClusterFault;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>
-/// Tests network partitions and full disks. These require root and the <c>ip</c> tool; without them the scenarios return early.
+/// Tests network partitions and full disks. These require root and the <c>ip</c> tool; without them the scenarios are skipped.
 /// </summary>
 public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
-    [Fact]
-    public Task Isolated_leader_is_replaced_and_returns_no_stale_value() => RunScenarioAsync(async () =>
+    [SkippableFact]
+    public Task Isolated_leader_is_replaced_and_returns_no_stale_value() => RunScenarioAsync(IsolateLeader, async () =>
     {
-        if (!IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
-            return;
-
         var leader = await Cluster.LeaderAsync();
         var others = Cluster.Others(leader).ToList();
         var key = NewKey();
@@ -38,12 +36,9 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     /// A server that reaches no peer must not form its own Akka.NET cluster. Replication and failover would work regardless, so only its
     /// log shows when it joins.
     /// </summary>
-    [Fact]
-    public Task Server_that_started_while_isolated_joins_the_majority_later() => RunScenarioAsync(async () =>
+    [SkippableFact]
+    public Task Server_that_started_while_isolated_joins_the_majority_later() => RunScenarioAsync(IsolateLeader, async () =>
     {
-        if (!IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
-            return;
-
         var isolated = Cluster.Servers[0];
         isolated.Kill();
         Cluster.Network!.Isolate(isolated.Id);
@@ -68,12 +63,9 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     /// Fills the disks of two servers, writes until writes are refused, and kills the third server, whether or not it leads. Only servers
     /// with full disks remain.
     /// </summary>
-    [Fact]
-    public Task Cluster_with_full_disks_elects_reads_deletes_and_reclaims_space() => RunScenarioAsync(async () =>
+    [SkippableFact]
+    public Task Cluster_with_full_disks_elects_reads_deletes_and_reclaims_space() => RunScenarioAsync(FillDisk, async () =>
     {
-        if (!IsAvailable(Cluster.HasSmallDisks, "small disks", Cluster.NoSmallDisksReason))
-            return;
-
         var key = NewKey();
         await SetAsync(Cluster.Servers[0], key, "before");
         using var first = SmallDisk.Fill(Cluster.Servers[1].DataDirectory);

@@ -61,18 +61,19 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
     });
 
     [Fact]
-    public Task History_is_linearizable_under_a_series_of_faults() => RunScenarioAsync(async () =>
-    {
-        List<ClusterFault> faults = [ClusterFault.KillLeader, ClusterFault.PauseLeader, ClusterFault.PauseFollower, ClusterFault.KillAll];
-        if (IsAvailable(Cluster.Network is not null, "network namespaces", Cluster.NoNetworkReason))
-        {
-            faults.Add(ClusterFault.IsolateFollower);
-        }
+    public Task History_is_linearizable_under_a_series_of_faults() => RunScenarioAsync(() =>
+        RunSeriesAsync(seed: 7, [ClusterFault.KillLeader, ClusterFault.PauseLeader, ClusterFault.PauseFollower, ClusterFault.KillAll]));
 
-        var run = new FaultRun(Cluster, seed: 7, clients: 4, Output.WriteLine);
+    [SkippableFact]
+    public Task History_is_linearizable_while_a_follower_is_isolated() =>
+        RunScenarioAsync(ClusterFault.IsolateFollower, () => RunSeriesAsync(seed: 9, [ClusterFault.IsolateFollower]));
+
+    private async Task RunSeriesAsync(ulong seed, List<ClusterFault> faults)
+    {
+        var run = new FaultRun(Cluster, seed, clients: 4, Output.WriteLine);
         await run.RunAsync(TimeSpan.FromMinutes(2), faults, faultsMax: faults.Count);
         Output.WriteLine(run.Report());
         Assert.Empty(run.Violations);
         Assert.True(run.Holds > 20, $"Only {run.Holds} locks were acquired, too few for a meaningful check.");
-    });
+    }
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
+using AkkaKv.TestSupport;
 using Xunit.Abstractions;
 
 [assembly: CollectionBehavior(DisableTestParallelization = true)]
@@ -59,12 +60,11 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
         }
     }
 
-    /// <summary>Returns whether a prerequisite is available on this machine, and prints the reason if it is not.</summary>
-    private protected bool IsAvailable(bool isPresent, string prerequisite, string reason)
+    /// <summary>Runs a scenario, or skips it if this machine cannot inject its fault.</summary>
+    private protected Task RunScenarioAsync(ClusterFault needed, Func<Task> scenario)
     {
-        if (!isPresent)
-            output.WriteLine($"Not run, because {prerequisite} are unavailable: {reason}");
-        return isPresent;
+        Prerequisite.Require(needed.UnavailableReason(Cluster));
+        return RunScenarioAsync(scenario);
     }
 
     private protected static KvClient Connect(ServerUnderTest server) => new(server.Host, server.ClientPort, ClientTimeout);
@@ -99,6 +99,6 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
         await workload.StopAsync();
         await Cluster.HealAsync();
         Assert.True(workload.Done > 0, "The workload completed no operations.");
-        Assert.Empty(await HistoryCheck.CheckAsync(Cluster.Endpoints(), workload));
+        Assert.Empty((await HistoryCheck.CheckAsync(Cluster.Endpoints(), workload)).Problems);
     }
 }

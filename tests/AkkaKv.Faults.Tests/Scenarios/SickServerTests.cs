@@ -15,27 +15,23 @@ public sealed class SickServerTests(ScenarioFixture fixture, ITestOutputHelper o
     /// <summary>The writes and reads that each healthy server must complete during the fault. They span several leases.</summary>
     private const int RequestsDuringFault = 60;
 
-    [Fact]
+    [SkippableFact]
     public Task Leader_whose_disk_hangs_does_not_stop_the_others() =>
         RunAsync(ClusterFault.HangLeaderDisk, static victim => victim.Disk.HasDelayedSync);
 
-    [Fact]
+    [SkippableFact]
     public Task Leader_whose_data_port_is_blocked_does_not_stop_the_others() =>
         RunAsync(ClusterFault.BlockLeaderPort, _ => Cluster.Filter!.HasDroppedPackets);
 
-    [Fact]
+    [SkippableFact]
     public Task Vanished_leader_does_not_stop_the_others() => RunAsync(ClusterFault.VanishLeader, static victim => !victim.IsRunning);
 
-    [Fact]
+    [SkippableFact]
     public Task Cluster_recovers_from_a_restart_of_its_leader_while_the_successors_disk_hangs() =>
         RunAsync(ClusterFault.HangSuccessorDisk, static victim => victim.Disk.HasDelayedSync);
 
-    private Task RunAsync(ClusterFault kind, Func<ServerUnderTest, bool> hasTakenEffect) => RunScenarioAsync(async () =>
+    private Task RunAsync(ClusterFault kind, Func<ServerUnderTest, bool> hasTakenEffect) => RunScenarioAsync(kind, async () =>
     {
-        var reason = kind.UnavailableReason(Cluster);
-        if (!IsAvailable(reason is null, $"faults of kind {kind}", reason ?? ""))
-            return;
-
         var leader = await Cluster.LeaderAsync();
         var victim = kind.Victim() == VictimRole.Successor ? await ChooseSuccessorAsync(leader) : leader;
         await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 3, seed: (int)kind);

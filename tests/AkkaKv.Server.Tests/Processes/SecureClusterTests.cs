@@ -1,4 +1,5 @@
-using System.Diagnostics;
+using System.Runtime.InteropServices;
+using System.Runtime.Versioning;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -11,14 +12,33 @@ public sealed class SecureClusterTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [UnsupportedOSPlatform("windows")]
+    public void Script_hides_only_the_keys(bool withGroup)
+    {
+        const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite, Group = Owner | UnixFileMode.GroupRead;
+        var folder = _folder.At("certificates");
+
+        CertificateScript.Run("--group", withGroup ? $"{GetGroupId()}" : "", folder, "kv1");
+
+        Assert.True(File.GetUnixFileMode(folder).HasFlag(UnixFileMode.OtherExecute));
+        Assert.Equal(
+            [
+                ("authority.key", Owner), ("authority.pem", Group | UnixFileMode.OtherRead),
+                ("kv1.key", withGroup ? Group : Owner), ("kv1.pem", Group | UnixFileMode.OtherRead),
+            ],
+            Directory.GetFileSystemEntries(folder).Order().Select(static file => (Path.GetFileName(file), File.GetUnixFileMode(file))));
+    }
+
     /// <param name="isPortable">True to use the portable I/O of macOS and Windows.</param>
-    [Theory]
+    [SkippableTheory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task TLS_cluster_replicates_and_survives_a_kill(bool isPortable)
     {
-        if (!TryCreateCertificates("127.0.0.1"))
-            return; // OpenSSL is not installed.
+        CertificateScript.Run(_folder.At("certificates"), "127.0.0.1");
         var (config, ports) = _folder.Configure(3);
         File.AppendAllText(config, $$"""
             akkakv.tls {
@@ -43,23 +63,6 @@ public sealed class SecureClusterTests : IDisposable
         Assert.DoesNotContain("trusted", cluster.Output, StringComparison.Ordinal);
     }
 
-    /// <summary>Creates certificates with the script that operators use.</summary>
-    private bool TryCreateCertificates(string host)
-    {
-        try
-        {
-            using var openssl = Process.Start("openssl", "version");
-            openssl.WaitForExit();
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            return false;
-        }
-
-        var file = Path.Combine(AppContext.BaseDirectory, "deploy", "certificates.sh");
-        using var script = Process.Start(file, [_folder.At("certificates"), host]);
-        script.WaitForExit();
-        Assert.Equal(0, script.ExitCode);
-        return true;
-    }
+    [DllImport("libc", EntryPoint = "getegid")]
+    private static extern uint GetGroupId();
 }
