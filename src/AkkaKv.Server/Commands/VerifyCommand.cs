@@ -80,7 +80,8 @@ internal static class VerifyCommand
     }
 
     /// <summary>Checks the history in all shards, and deletes its keys.</summary>
-    private static async Task<HistoryReport> CheckClusterAsync(SlotTable slots, RegisterWorkload workload, string keyPrefix, TextWriter output)
+    private static async Task<HistoryReport> CheckClusterAsync(
+        SlotTable slots, RegisterWorkload workload, string keyPrefix, TextWriter output)
     {
         var report = await HistoryCheck.CheckAsync(slots, workload).ConfigureAwait(false);
 

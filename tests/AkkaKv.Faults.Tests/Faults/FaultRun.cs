@@ -52,8 +52,7 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         var injected = 0;
         while (Violations.Count == 0 && Stopwatch.GetElapsedTime(start) < duration && injected < faultsMax)
         {
-            // Runs that share a cluster have different seeds, and must not meet each other's keys.
-            var name = $"seed{seed}-round{_rounds++}";
+            var name = $"round{_rounds++}";
             await using var workload = new RegisterWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
             await using var locks = new LockWorkload(KvClient.ForEach(cluster.Endpoints()), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);

@@ -1,5 +1,6 @@
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
+using AkkaKv.TestSupport;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;
@@ -60,17 +61,21 @@ public sealed class PauseTests(ScenarioFixture fixture, ITestOutputHelper output
         }
     });
 
-    [Fact]
-    public Task History_is_linearizable_under_a_series_of_faults() => RunScenarioAsync(() =>
-        RunSeriesAsync(seed: 7, [ClusterFault.KillLeader, ClusterFault.PauseLeader, ClusterFault.PauseFollower, ClusterFault.KillAll]));
-
+    /// <summary>Without partitions the other faults are still checked, but the test then counts as skipped.</summary>
     [SkippableFact]
-    public Task History_is_linearizable_while_a_follower_is_isolated() =>
-        RunScenarioAsync(ClusterFault.IsolateFollower, () => RunSeriesAsync(seed: 9, [ClusterFault.IsolateFollower]));
-
-    private async Task RunSeriesAsync(ulong seed, List<ClusterFault> faults)
+    public async Task History_is_linearizable_under_a_series_of_faults()
     {
-        var run = new FaultRun(Cluster, seed, clients: 4, Output.WriteLine);
+        await RunScenarioAsync(RunSeriesAsync);
+        Prerequisite.Require(ClusterFault.IsolateFollower.UnavailableReason(Cluster));
+    }
+
+    private async Task RunSeriesAsync()
+    {
+        List<ClusterFault> faults = [ClusterFault.KillLeader, ClusterFault.PauseLeader, ClusterFault.PauseFollower, ClusterFault.KillAll];
+        if (Cluster.Network is not null)
+            faults.Add(ClusterFault.IsolateFollower);
+
+        var run = new FaultRun(Cluster, seed: 7, clients: 4, Output.WriteLine);
         await run.RunAsync(TimeSpan.FromMinutes(2), faults, faultsMax: faults.Count);
         Output.WriteLine(run.Report());
         Assert.Empty(run.Violations);
