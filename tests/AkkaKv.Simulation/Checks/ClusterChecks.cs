@@ -24,8 +24,6 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     private readonly List<(Epoch Epoch, LogPosition Adopted)> _adoptions = [];
     private readonly Dictionary<Epoch, (LeaderInstance Leader, ReplicaId Server)> _leaders = [];
     private readonly LogMatching _logs = new();
-    private readonly Dictionary<Epoch, LogIndex> _timestampChecked = [];
-    private (long Least, long Most) _clockOffsets = (long.MaxValue, long.MinValue);
     private readonly LogPosition[] _applied = new LogPosition[cluster.Plan.Servers];
 
     /// <summary>The cumulative cost of the canonical log up to each entry.</summary>
@@ -39,8 +37,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>The result of applying the canonical log without any faults.</summary>
     public ReferenceState Reference { get; } = new(cluster.Plan.Budget, cluster.Mutant.Operations ?? Upgrades.Next);
 
-    /// <summary>Whether the wall clocks of all servers were set, which cluster time follows, so that I10 no longer applies.</summary>
-    public bool WereClocksSet { get; set; }
+    public TimestampChecks Timestamps { get; } = new(cluster);
 
     /// <summary>Verifies that the collection read most recently has not changed.</summary>
     public Action? RecheckLongRead { get; set; }
@@ -86,23 +83,6 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             throw new SafetyViolationException($"R12: {server.Id} has an uninitialized store and sends {message}");
     }
 
-    /// <summary>
-    /// Checks I10: timestamps advance with true time, regardless of wall clocks and leader changes. Late messages during a takeover may add
-    /// one second.
-    /// </summary>
-    private void CheckTimestamp(LogPosition entry, long timestamp)
-    {
-        if (cluster.Plan.Has(Faults.ClockRate) || WereClocksSet || entry.Index <= _timestampChecked.GetValueOrDefault(entry.Epoch)) return;
-        _timestampChecked[entry.Epoch] = entry.Index;
-        var offset = timestamp - SimulatedClock.TrueMilliseconds(cluster.Timeline);
-        _clockOffsets = (Math.Min(_clockOffsets.Least, offset), Math.Max(_clockOffsets.Most, offset));
-        if (_clockOffsets.Most - _clockOffsets.Least > 2_000)
-        {
-            throw new SafetyViolationException(
-                $"I10: the timestamp of {entry} is off by {offset} ms, others by {_clockOffsets.Least} to {_clockOffsets.Most}");
-        }
-    }
-
     /// <summary>Checks I4: the log that a new leader adopts contains everything that earlier leaders committed.</summary>
     public void OnNotice(Notice notice)
     {
@@ -123,7 +103,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             else if (known.Leader != leader) throw new SafetyViolationException($"I1: two leaders have the epoch {epoch}");
         }
 
-        if (leader.LastAppended is var (position, timestamp)) CheckTimestamp(position, timestamp);
+        if (leader.LastAppended is var (position, timestamp)) Timestamps.OnAppended(position, timestamp);
         var commit = new LogPosition(epoch, leader.CommitIndex);
         if (commit == server.LeaderCommitSeen || commit.Index == LogIndex.Zero) return;
         server.LeaderCommitSeen = commit;

@@ -49,7 +49,7 @@ internal sealed class DeploymentNemesis(SimulatedDeployment deployment, Prng ran
 
         foreach (var store in deployment.Stores)
         {
-            store.Cluster.Checks.WereClocksSet = true;
+            store.Cluster.Checks.Timestamps.OnClocksSet(offset);
             PowerOn(store);
             store.Cluster.Heal();
         }
