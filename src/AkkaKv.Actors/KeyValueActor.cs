@@ -66,8 +66,9 @@ internal sealed class KeyValueActor : ReplicationShell
         }
         catch (SocketException taken)
         {
-            var endpoint = Options.Peers[SelfId]!.Stream;
-            Fail(new IOException($"The stream port {endpoint.Host}:{endpoint.Port} cannot be used: {taken.Message}", taken));
+            var own = Options.Peers[SelfId]!;
+            var host = Options.BindHost ?? own.Host;
+            Fail(new IOException($"The stream port {host}:{own.StreamPort} cannot be used: {taken.Message}", taken));
             return;
         }
 

@@ -13,6 +13,12 @@ internal sealed record ReplicaOptions
     /// <summary>The addresses of all servers, which the replica keeps up to date.</summary>
     public required PeerAddresses Peers { get; init; }
 
+    /// <summary>The host that the stream port binds; null for this server's host in <see cref="Peers"/>.</summary>
+    public string? BindHost { get; init; }
+
+    /// <summary>The address with which this server runs, in the roster's form. It may have more than the roster does yet.</summary>
+    public string? OwnAddress { get; init; }
+
     /// <summary>Called on the replication thread with each newly committed roster.</summary>
     public Action<Roster>? OnRosterCommitted { get; init; }
 

@@ -52,7 +52,9 @@ internal static class ClusterActors
         }
         catch (SocketException e)
         {
-            throw new IOException($"The cluster port {self.FormatAddress(self.ClusterPort)} cannot be used: {e.Message}", e);
+            var address = ServerEndpoint.Format(self.BindHost ?? self.Host, self.ClusterPort);
+            var remedy = e.SocketErrorCode == SocketError.AddressNotAvailable ? ". Behind NAT or in a container, set bind-host" : "";
+            throw new IOException($"The cluster port {address} cannot be used: {e.Message}{remedy}", e);
         }
     }
 }

@@ -43,6 +43,7 @@ internal sealed class ServerActors
         store.Attach(_keyValue, _gateway);
         RegisterShutdownSteps();
         _ = StopAfterRemovalAsync(removed.Task);
+        _ = AddressPublisher.RunAsync(store, LogOf(system), system.WhenTerminated);
     }
 
     /// <summary>This server's <see cref="LeaderActor"/>.</summary>
@@ -50,7 +51,9 @@ internal sealed class ServerActors
 
     public static ServerActors Start(KeyValueStore store, ActorSystem system)
     {
-        string?[] warnings = [.. store.Options.Source.Warnings, store.Options.StaleServersWarning, store.PortGuard.Warning];
+        var options = store.Options;
+        string?[] warnings =
+            [.. options.Source.Warnings, options.StaleServersWarning, options.OwnAddress?.Conflict, store.PortGuard.Warning];
         foreach (var warning in warnings.OfType<string>())
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
@@ -74,6 +77,8 @@ internal sealed class ServerActors
         {
             Replication = options.Replication with { Roster = store.Servers.Roster, Times = store.WriteTimes },
             Peers = store.Peers,
+            BindHost = options.Self.BindHost,
+            OwnAddress = RosterAddress.Format(options.Self),
             OnRosterCommitted = store.OnRosterCommitted,
             Certificate = store.PeerCertificate,
             Store = store.OpenFor(system),

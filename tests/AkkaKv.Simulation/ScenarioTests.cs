@@ -45,6 +45,8 @@ public sealed class ScenarioTests
         ["a confirmed store yields"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: a claim"),
         ["a store yields to a typing error"] =
             (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), ChangingPlan(1), "R15: a claim"),
+        ["a server is seeded before it knows the roster"] =
+            (BootstrapScenarios.StartedBeforeItIsAdded, ChangingPlan(1) with { Bootstrap = BootstrapMode.Automatic }, "M9"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
@@ -139,6 +141,7 @@ public sealed class ScenarioTests
     [InlineData("a takeover counts by the leader's own roster")]
     [InlineData("leaving voters get leases in the joint epoch")]
     [InlineData("a joining server may bootstrap")]
+    [InlineData("a server is seeded before it knows the roster")]
     public void Broken_roster_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Theory]

@@ -21,12 +21,13 @@ internal static class NoticeLog
     public static void WriteSnapshotRejection(ILoggingAdapter log, Roster roster, ReplicaId peer, string reason) =>
         log.Warning("The snapshot from server {0} could not be installed: {1}", roster.IdOf(peer), reason);
 
-    public static void WriteRoster(ILoggingAdapter log, ReplicaId self, Roster before, Roster now)
+    /// <param name="running">See <see cref="ReplicaOptions.OwnAddress"/>.</param>
+    public static void WriteRoster(ILoggingAdapter log, ReplicaId self, Roster before, Roster now, string? running)
     {
         var roles = now.Members.GroupBy(member => now.RoleOf(member.Slot), static member => member.Id).OrderBy(static role => role.Key)
             .Select(static role => $"{Describe(role.Key)} {string.Join(", ", role.Order())}");
         log.Info("The servers have changed (roster {0}{1}): {2}", now.Version, now.IsJoint ? ", joint" : "", string.Join("; ", roles));
-        if (now.Find(self) is { } own && own.Address != before.Find(self)?.Address)
+        if (now.Find(self) is { } own && own.Address != before.Find(self)?.Address && own.Address != running)
             log.Warning("This server's address has changed to '{0}'. Restart it to use that address", own.Address);
     }
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Dispatch;
+using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Polling;
@@ -20,6 +21,7 @@ internal sealed class PeerDirectory : IDisposable
     private const long BroadcastBytesMax = 64 * 1024 * 1024;
 
     private readonly ActorSystem _system;
+    private readonly ILoggingAdapter _log;
     private readonly ReplicaId _self;
     private readonly PeerAddresses _addresses;
     private readonly PeerCertificate? _certificate;
@@ -42,11 +44,13 @@ internal sealed class PeerDirectory : IDisposable
     /// <param name="options">The servers' addresses and certificate.</param>
     public PeerDirectory(ActorSystem system, EventLoop loop, MailboxRunQueue runQueue, ReplicaOptions options)
     {
-        (_system, _runQueue) = (system, runQueue);
+        // The actor system's own logger counts as Akka.NET's, whose warnings the server program filters out.
+        (_system, _log, _runQueue) = (system, Logging.GetLogger(system, typeof(PeerDirectory)), runQueue);
         (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
         _claims = new StreamClaims(() => options.View.Status, _addresses, claim => _replicas[_self.Slot].Tell(claim, ActorRefs.NoSender));
-        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, system.Log)
+        _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, _log)
         {
+            BindHost = options.BindHost,
             Links = options.Links,
             Claims = _claims,
         };
@@ -112,7 +116,7 @@ internal sealed class PeerDirectory : IDisposable
     private void Add(PeerAddress address)
     {
         var (slot, provider) = (address.Slot.Slot, ((ExtendedActorSystem)_system).Provider);
-        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _system.Log)
+        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _log)
         {
             Claims = _claims,
         };

@@ -34,7 +34,7 @@ internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers
         options.Peers.Update(changed.Newest);
         peers.FollowAddresses();
         if (changed.Committed.Version <= _committed.Version) return;
-        NoticeLog.WriteRoster(log, options.Replication.Self, before: _committed, changed.Committed);
+        NoticeLog.WriteRoster(log, options.Replication.Self, before: _committed, changed.Committed, options.OwnAddress);
         _committed = changed.Committed;
         options.Store.Rosters.Write(_committed, log);
         options.OnRosterCommitted?.Invoke(_committed);

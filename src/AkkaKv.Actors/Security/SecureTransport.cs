@@ -36,7 +36,7 @@ internal sealed class SecureTransport : Transport
 
     /// <summary>Called by Akka.NET.</summary>
     /// <param name="system">An actor system with a <see cref="PeerCertificate"/> in its setup.</param>
-    /// <param name="config">The transport's section, with <c>hostname</c> and <c>port</c>.</param>
+    /// <param name="config">The transport's section, with <c>hostname</c>, <c>port</c> and optionally <c>public-hostname</c>.</param>
     public SecureTransport(ActorSystem system, Config config)
     {
         (System, Config) = (system, config);
@@ -44,7 +44,7 @@ internal sealed class SecureTransport : Transport
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size", null) ?? 128_000;
         _certificate = system.Settings.Setup.Get<PeerCertificate>().Value;
         _endpoint = new DnsEndPoint(config.GetString("hostname"), config.GetInt("port"));
-        _self = new Address(SchemeIdentifier, system.Name, _endpoint.Host, _endpoint.Port);
+        _self = new Address(SchemeIdentifier, system.Name, config.GetString("public-hostname", _endpoint.Host), _endpoint.Port);
         _log = Logging.GetLogger(system, GetType());
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using System.Runtime.Serialization;
 using Akka.Event;
@@ -70,13 +71,18 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     /// <summary>Receives the claims of refused connections; null to drop them.</summary>
     public StreamClaims? Claims { get; init; }
 
+    /// <summary>The host to bind; null for this server's host in the roster.</summary>
+    public string? BindHost { get; init; }
+
+    private DnsEndPoint Endpoint => new(BindHost ?? _addresses[_self]!.Host, _addresses[_self]!.StreamPort);
+
     /// <summary>Starts listening, unless already started.</summary>
     /// <exception cref="SocketException">The port cannot be bound.</exception>
     public void Listen()
     {
         if (_listener is not null)
             return;
-        _socket = StreamSocket.Listen(_addresses[_self]!.Stream);
+        _socket = StreamSocket.Listen(Endpoint);
         _listener = new PolledSocket(this, _socket, NativeSocket.In);
     }
 

@@ -82,6 +82,9 @@ internal class ProtocolRules
     /// <summary>R15: another cluster's claim stops a store only if that store may be an accident, and the claim cannot be one.</summary>
     public virtual bool Yields(StoreOrigin origin, Claim claim) => !origin.IsConfirmed && claim.IsProven && claim.Cluster != ClusterId.None;
 
+    /// <summary>M9: see <see cref="RosterView.LacksRoster"/>.</summary>
+    public virtual bool AcceptsSnapshot(bool lacksRoster) => !lacksRoster;
+
     // Leader rules.
 
     /// <summary>R3: the better log is the one whose last entry has the later epoch; with equal epochs, the longer one.</summary>

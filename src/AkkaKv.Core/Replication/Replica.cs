@@ -449,7 +449,7 @@ internal sealed class Replica : IReplicaView
     private void OnPrepare(Message.Prepare prepare)
     {
         if (_acceptor.RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
-        _guard.OnLeader();
+        OnLeader(prepare.Configuration);
         if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
         if (prepare.Epoch < _acceptor.Promised)
         {
@@ -467,6 +467,12 @@ internal sealed class Replica : IReplicaView
         EnterEpoch(prepare.Epoch);
         Hold(HeldKind.Promised, prepare.Epoch, default);
         Ready.Notices.Add(new Notice.EpochPromised(prepare.Epoch));
+    }
+
+    private void OnLeader(ulong configuration)
+    {
+        _rosters.OnLeader(configuration);
+        if (!_rosters.LacksRoster) _guard.OnLeader();
     }
 
     /// <summary>Promises an epoch, and discards all volatile state of the previous one (R1).</summary>
@@ -498,6 +504,7 @@ internal sealed class Replica : IReplicaView
         {
             Roster = _rosters.Newest,
             CommittedVersion = _rosters.Committed.Version,
+            LacksRoster = _rosters.LacksRoster,
         };
         var isLed = standing.LedFor > TimeSpan.Zero;
         ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed)
@@ -558,7 +565,7 @@ internal sealed class Replica : IReplicaView
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
         if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
-        _guard.OnLeader();
+        OnLeader(heartbeat.Configuration);
         _acceptor.ThrowIfStoreRolledBack(heartbeat, _log.Last);
         if (!_acceptor.Accepts(heartbeat)) return;
         var now = _clock.Now;
@@ -631,6 +638,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
     {
+        if (!_rules.AcceptsSnapshot(_rosters.LacksRoster)) return;
         if (_snapshots.OnChunk(from, chunk)) Verify(LogIndex.Max(chunk.Position.Index, Applied));
     }
 

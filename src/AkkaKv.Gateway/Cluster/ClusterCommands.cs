@@ -53,7 +53,7 @@ internal static class ClusterCommands
             CommandFlags.Stale, CountKeys),
         OperationTable.Get<KeysInSlot>(),
         new LocalCommand("cluster", "CLUSTER|INFO", "Returns the state and size of the cluster.", TopologyFlags,
-            static (context, _) => context.Replies.Verbatim(TopologyReplies.InfoOf(ClusterTopology.Of(context.Gateway)))),
+            static (context, _) => context.Replies.Verbatim(TopologyReplies.InfoOf(ClusterTopology.Of(context)))),
         new LocalCommand("cluster", "CLUSTER|KEYSLOT key", "Returns the hash slot of a key.", CommandFlags.Stale,
             static (context, arguments) => context.Replies.Integer(HashSlot.Of(arguments[2]))),
         new LocalCommand("cluster", "CLUSTER|MYID", "Returns the node id of this server.", CommandFlags.Stale, static (context, _) =>
@@ -79,7 +79,7 @@ internal static class ClusterCommands
     private static LocalCommand Describing(string line, string summary, TopologyHandler write) =>
         new("cluster", "CLUSTER|" + line, summary, TopologyFlags, (context, arguments) =>
         {
-            if (ClusterTopology.Of(context.Gateway) is { } topology)
+            if (ClusterTopology.Of(context) is { } topology)
                 write(context, arguments, topology);
             else
                 context.Replies.Error(CutOff);

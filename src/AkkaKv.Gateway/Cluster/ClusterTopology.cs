@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Cluster;
 
@@ -15,9 +16,15 @@ internal sealed record ClusterTopology(ImmutableArray<ClusterShard> Shards, Clus
     private const int IdBytes = 20;
 
     /// <summary>Returns the topology; null while the server does not know which servers of its own shard serve clients.</summary>
-    public static ClusterTopology? Of(GatewayContext gateway) => gateway.OwnListing is { } own
-        ? Of(gateway.View.State.Shard, own with { Version = gateway.View.Status.Commit.Value }, gateway.OwnServerId)
-        : null;
+    public static ClusterTopology? Of(CommandContext context)
+    {
+        var (gateway, reachedAt) = (context.Gateway, context.Client.LocalHost);
+        if (gateway.OwnListing is not { } own)
+            return null;
+        var servers = own.Servers.Select(server => server with { ClientHost = ServerListing.HostFor(server.ClientHost, reachedAt) });
+        var listing = own with { Version = gateway.View.Status.Commit.Value, Servers = [.. servers] };
+        return Of(gateway.View.State.Shard, listing, gateway.OwnServerId);
+    }
 
     /// <param name="state">The state of the shard; null for a store outside a deployment, which has all slots.</param>
     /// <param name="own">The current listing of the own shard, which may be more recent than the directory's.</param>

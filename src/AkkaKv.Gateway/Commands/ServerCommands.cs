@@ -63,7 +63,7 @@ internal static class ServerCommands
         {
             context.Replies.Array(5);
             context.Replies.Bulk("slave"u8);
-            context.Replies.Bulk(primary.ClientHost);
+            context.Replies.Bulk(ServerListing.HostFor(primary.ClientHost, context.Client.LocalHost));
             context.Replies.Integer(primary.ClientPort);
             context.Replies.Bulk("connected"u8);
             context.Replies.Integer(context.Gateway.View.Status.Commit.Value);

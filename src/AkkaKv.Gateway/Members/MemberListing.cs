@@ -39,6 +39,9 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     /// <summary>The id of the leader's server; 0 if none is known.</summary>
     public int Leader { get; init; }
 
+    /// <summary>The ids of the servers that were removed last; null if the listing server's release does not say.</summary>
+    public IReadOnlyList<int>? Former { get; init; }
+
     /// <summary>The id of the listing server; 0 if its release does not say.</summary>
     public int Server { get; init; }
 
@@ -73,6 +76,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             IsReady = status.Ready,
             IsJoint = roster.IsJoint,
             Leader = status.Leader is { } leader ? roster.IdOf(leader) : 0,
+            Former = [.. roster.Former.Select(static former => former.Id)],
             Server = roster.IdOf(status.Id),
             Stage = status.Stage,
             OperatorReason = status.OperatorReason,
@@ -97,6 +101,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             IsReady = Flag(reply, "ready"),
             IsJoint = Flag(reply, "joint"),
             Leader = (int)Field(reply, "leader").Integer,
+            Former = FindField(reply, "former")?.Items.Select(static id => (int)id.Integer).ToList(),
             Server = (int)(FindField(reply, "server")?.Integer ?? 0),
             Stage = Enum.TryParse<StoreStage>(FindField(reply, "store")?.Text, ignoreCase: true, out var stage) ? stage : null,
             OperatorReason = FindField(reply, "needs-operator")?.Text is { Length: > 0 } reason ? reason : null,
@@ -107,7 +112,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
 
     public void Write(ReplyWriter reply)
     {
-        reply.Map(9);
+        reply.Map(10);
         Text("cluster", Cluster);
         Number("version", Version);
         Number("ready", IsReady ? 1 : 0);
@@ -130,6 +135,10 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
         Number("server", Server);
         Text("store", $"{Stage}".ToLowerInvariant());
         Text("needs-operator", OperatorReason ?? "");
+        reply.Bulk("former");
+        reply.Array(Former?.Count ?? 0);
+        foreach (var id in Former ?? [])
+            reply.Integer(id);
 
         void Text(string name, string value)
         {

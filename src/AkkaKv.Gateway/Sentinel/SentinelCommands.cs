@@ -36,7 +36,7 @@ internal static class SentinelCommands
     ];
 
     private static SentinelInstances InstancesOf(CommandContext context) =>
-        new(context.Gateway.Settings, context.Gateway.Sentinel!.Refresh());
+        new(context.Gateway.Settings, context.Gateway.Sentinel!.Refresh(), context.Client.LocalHost);
 
     private static bool NamesService(CommandContext context, RequestArguments arguments) =>
         Ascii.Equals(arguments[2], context.Gateway.Settings.SentinelName);
@@ -93,8 +93,9 @@ internal static class SentinelCommands
         context.Replies.Bulk(context.Gateway.Settings.SentinelName);
     }
 
-    private static void Info(CommandContext context, RequestArguments arguments) =>
-        InfoCommand.WriteSections(context, arguments, [("Server", WriteServerSection), ("Sentinel", WriteSentinelSection)]);
+    private static void Info(CommandContext context, RequestArguments arguments) => InfoCommand.WriteSections(
+        context, arguments,
+        [("Server", WriteServerSection), ("Sentinel", (gateway, text) => WriteSentinelSection(gateway, InstancesOf(context), text))]);
 
     /// <summary>Omits what the client port reports about the machine, because the Sentinel port needs no password.</summary>
     private static void WriteServerSection(GatewayContext gateway, StringBuilder text)
@@ -107,9 +108,8 @@ internal static class SentinelCommands
         InfoCommand.Field(text, "uptime_in_seconds", (long)gateway.Uptime.TotalSeconds);
     }
 
-    private static void WriteSentinelSection(GatewayContext gateway, StringBuilder text)
+    private static void WriteSentinelSection(GatewayContext gateway, SentinelInstances instances, StringBuilder text)
     {
-        var instances = new SentinelInstances(gateway.Settings, gateway.Sentinel!.Refresh());
         InfoCommand.Field(text, "sentinel_masters", 1);
         InfoCommand.Field(text, "sentinel_tilt", 0);
         InfoCommand.Field(text, "master0", $"name={gateway.Settings.SentinelName},status={(instances.HasPrimary ? "ok" : "odown")},"

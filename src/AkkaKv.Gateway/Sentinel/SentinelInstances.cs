@@ -7,9 +7,10 @@ namespace AkkaKv.Gateway.Sentinel;
 /// Describes the servers as Sentinel's instances: the primary, its replicas and the other sentinels. The fields <c>name</c>, <c>ip</c>,
 /// <c>port</c>, <c>runid</c> and <c>flags</c> come first and in this order, because Predis reads them by position.
 /// </summary>
-internal sealed class SentinelInstances(GatewaySettings settings, SentinelView view)
+/// <param name="reachedAt">See <see cref="Sessions.ClientState.LocalHost"/>.</param>
+internal sealed class SentinelInstances(GatewaySettings settings, SentinelView view, string reachedAt)
 {
-    private readonly ImmutableArray<ServerListing> _servers = settings.Servers();
+    private readonly ImmutableArray<ServerListing> _servers = [.. settings.Servers().Select(server => server.SeenFrom(reachedAt))];
 
     /// <summary>True if this sentinel knows a server that serves clients.</summary>
     public bool HasPrimary => Find(view.Primary) is not null;

@@ -84,12 +84,19 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
         Channels.Publish(ChannelKind.Channel, channel, Encoding.UTF8.GetBytes(message));
 
     private string DescribeReplica(ReplicaId replica) =>
-        $"slave {SentinelInstances.NameOf(_listings[replica])} {AddressOf(replica)} "
+        $"slave {SentinelInstances.NameOf(ListingOf(replica))} {AddressOf(replica)} "
         + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
 
     private string AddressOf(ReplicaId server)
     {
-        var listing = _listings[server];
+        var listing = ListingOf(server);
         return $"{listing.AnnouncedHost} {listing.AnnouncedClientPort}";
     }
+
+    /// <summary>All subscribers get the same event, so the address at which one of them has connected replaces a wildcard.</summary>
+    private ServerListing ListingOf(ReplicaId server) => ServerListing.IsWildcard(_listings[server].AnnouncedHost)
+        && gateway.Clients.Select(static client => client.Value)
+            .FirstOrDefault(static client => client is { IsSentinel: true, Subscriptions.Total: > 0 }) is { } subscriber
+            ? _listings[server].SeenFrom(subscriber.LocalHost)
+            : _listings[server];
 }

@@ -37,6 +37,9 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public string LocalAddress { get; } = local?.ToString() ?? "?:0";
 
+    /// <summary>The IP address at which the client has reached this server; the loopback address for a client in this process.</summary>
+    public string LocalHost => $"{(IPEndPoint.TryParse(LocalAddress, out var endpoint) ? endpoint.Address : IPAddress.Loopback)}";
+
     /// <summary>True if the client has connected to the Sentinel port.</summary>
     public bool IsSentinel { get; } = gateway.IsSentinelPort(local);
 

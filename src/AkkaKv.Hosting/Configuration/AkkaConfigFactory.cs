@@ -48,11 +48,13 @@ internal static class AkkaConfigFactory
     {
         var self = options.Self;
         var transport = options.UsesPeerTls ? "secure" : "dot-netty.tcp";
+        var publicHost = self.BindHost is null ? "" : $"public-hostname = \"{self.Host}\"";
         return ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
             akka.remote {
               enabled-transports = ["akka.remote.{{transport}}"]
               {{transport}} {
-                hostname = "{{self.Host}}"
+                hostname = "{{self.BindHost ?? self.Host}}"
+                {{publicHost}}
                 port = {{self.ClusterPort}}
               }
             }

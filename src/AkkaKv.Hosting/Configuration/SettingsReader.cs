@@ -73,6 +73,7 @@ public static class SettingsReader
     private static KeyValueStoreOptions Build(SettingsSection section, Config user) => new()
     {
         Servers = ServerListReader.Read(section),
+        BindHost = section.ReadString("bind-host"),
         DataDirectory = section.ReadNonEmptyString("data-directory"),
         Bootstrap = section.ReadBoolean("bootstrap"),
         BootstrapDelay = section.ReadDuration("bootstrap-delay"),

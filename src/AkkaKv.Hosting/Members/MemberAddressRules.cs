@@ -24,19 +24,27 @@ internal static class MemberAddressRules
         }
 
         var moved = changed.Where(server => before.TryGetValue(server.Id, out var old) && old.ClusterAddress != server.ClusterAddress);
-        return changed.Select(server => FindConflict(server, !before.ContainsKey(server.Id), after.Values))
+        return changed.Select(server => FindConflict(server, before.GetValueOrDefault(server.Id), after.Values))
             .Append(FindLostMajority(listing, [.. moved.Select(static server => server.Id)]))
             .FirstOrDefault(static found => found is not null);
     }
 
-    private static string? FindConflict(ServerEndpoint server, bool isNew, IEnumerable<ServerEndpoint> all)
+    /// <summary>Tells an operator how to give a real host to a member that has a wildcard.</summary>
+    private static string WildcardRemedy(ServerEndpoint server) =>
+        $"Run `{RosterAddress.FormatMoveCommand(server.MovedTo("HOST"))}` with an address of that server that the others can connect to, "
+        + $"and restart it with bind-host = \"{server.Host}\"";
+
+    private static string? FindConflict(ServerEndpoint server, ServerEndpoint? before, IEnumerable<ServerEndpoint> all)
     {
-        if (ToAddress(server) is { } address && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)))
+        var isNew = before is null;
+        if (ServerEndpoint.IsWildcard(server.Host) && server.Host != before?.Host)
             return $"the host of server {server.Id} must be an address that the other servers can connect to, not {server.Host}";
         if (server.Ports.CountBy(static port => port).FirstOrDefault(static uses => uses.Value > 1) is { Value: > 1 } repeated)
             return $"server {server.Id} uses port {repeated.Key} twice";
         foreach (var other in all.Where(other => other.Id != server.Id))
         {
+            if (isNew && ServerEndpoint.IsWildcard(other.Host))
+                return $"server {server.Id} could not reach server {other.Id} at {other.Host}. {WildcardRemedy(other)}";
             if (IsSameHost(server, other) && server.Ports.Intersect(other.Ports).FirstOrDefault() is > 0 and var shared)
                 return $"{server.FormatAddress(shared)} is already used by server {other.Id}";
 

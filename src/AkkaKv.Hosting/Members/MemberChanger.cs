@@ -21,6 +21,18 @@ internal sealed class MemberChanger(IMemberChannel channel)
     /// <summary>How long to wait for a ready server, or for the leader to accept a request.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
 
+    /// <summary>Receives the reason once no server has been ready for <see cref="RefusalTimeout"/>. The wait then continues.</summary>
+    public Action<string>? OnNotReady { get; init; }
+
+    /// <summary>Explains why a server is not ready, and so cannot change the members.</summary>
+    public static string ExplainNotReady(MemberListing listing)
+    {
+        var voters = listing.Members.Where(static member => member.Votes).Select(static member => member.Id).ToList();
+        return listing.OperatorReason
+            ?? $"the cluster needs a majority, which is {Quorum.Size(voters.Count)} of the voters {string.Join(", ", voters)}. "
+                + "`akkakv status` shows which are down; if they are lost for good, see `akkakv recover`";
+    }
+
     /// <summary>Returns the listing once the roster leads to the goal.</summary>
     /// <exception cref="KeyValueStoreException">The change is refused, or its outcome is unknown.</exception>
     public async Task<MemberListing> BeginAsync(MemberGoal goal, CancellationToken cancellation)
@@ -78,25 +90,35 @@ internal sealed class MemberChanger(IMemberChannel channel)
     /// <exception cref="KeyValueStoreException">No server is ready, or the caller lacks permission.</exception>
     public async Task<MemberListing> ListAsync(MemberListing? previous, CancellationToken cancellation)
     {
-        for (var started = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation).ConfigureAwait(false))
+        var (started, hasReported) = (Stopwatch.GetTimestamp(), false);
+        while (true)
         {
-            var failure = "";
+            string cause;
             try
             {
                 var listing = await channel.ListAsync(cancellation).ConfigureAwait(false);
                 if (listing.Version > previous?.Version || (listing.IsReady && listing.Version >= (previous?.Version ?? 0)))
                     return listing;
+                cause = ExplainNotReady(listing);
             }
             catch (KeyValueStoreException transient) when (transient.IsTransient)
             {
-                failure = $" ({transient.Message})";
+                cause = transient.Message;
             }
 
             if (Stopwatch.GetElapsedTime(started) >= Timeout)
             {
                 throw KeyValueStoreException.FromError(
-                    $"{(previous is null ? "TRYAGAIN" : "UNCERTAIN")} no server has been ready for {Timeout.TotalSeconds:0} s{failure}");
+                    $"{(previous is null ? "TRYAGAIN" : "UNCERTAIN")} no server has been ready for {Timeout.TotalSeconds:0} s: {cause}");
             }
+
+            if (!hasReported && Stopwatch.GetElapsedTime(started) >= RefusalTimeout)
+            {
+                hasReported = true;
+                OnNotReady?.Invoke(cause);
+            }
+
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }
 

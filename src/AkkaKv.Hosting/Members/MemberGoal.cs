@@ -34,11 +34,17 @@ internal sealed class MemberGoal
     {
         var target = listing.Target;
         var desired = target.RemoveAll(member => member.Id == _old || member.Id == _new?.Id);
-        problem = null;
-        if (_new is not null)
+        problem = _old is { } id && listing.Find(id) is null && listing.Former?.Contains(id) == false
+            ? $"server {id} is not a member, and not one of those that were removed last. The members are "
+                + string.Join(", ", listing.Members.Select(static member => member.Id))
+            : null;
+        if (_new is not null && problem is null)
         {
             var (old, existing) = (Staying(_old), Staying(_new.Id));
-            var address = RosterAddress.Format(_new);
+
+            // A server that has joined adds the ports of its own configuration.
+            var isListed = !IsAddressChange && existing is not null && RosterAddress.Includes(existing.ToEndpoint(), _new);
+            var address = isListed ? existing!.Address : RosterAddress.Format(_new);
             if (_old is not null && (old ?? existing) is null)
                 problem = $"server {_old} is not a member";
             else if (IsAddressChange && old is { Role: RosterRole.Leaving })

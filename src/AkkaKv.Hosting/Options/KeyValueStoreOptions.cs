@@ -20,17 +20,30 @@ public sealed record KeyValueStoreOptions
 
     /// <summary>
     /// The servers with which the cluster begins: 1, 3, 5 or 7, in any order. Every server must have the same list. Once servers have been
-    /// added or removed, the list in the data directory replaces it.
+    /// added or removed, the list in the data directory replaces it. This server's entry then only supplies the HTTP, Sentinel and announce
+    /// settings which that list lacks.
     /// </summary>
     public required ImmutableArray<ServerEndpoint> Servers
     {
-        get => StoredRoster is { } roster ? [.. roster.Members.Select(RosterAddress.ToEndpoint)] : _servers;
+        get
+        {
+            var (own, bindHost) = (OwnAddress?.Combined, BindHost.Length == 0 ? null : BindHost);
+            var servers = StoredRoster is { } roster ? roster.Members.Select(RosterAddress.ToEndpoint) : _servers;
+            return [.. servers.Select(server => (server.Id == own?.Id ? own : server) with { BindHost = bindHost })];
+        }
+
         init => _servers =
             [.. value.OrderBy(server => server.Id).Select((server, slot) => server with { Slot = new ReplicaId((byte)slot) })];
     }
 
     /// <summary>The id of this server in <see cref="Servers"/>.</summary>
     public int ServerId { get; init; }
+
+    /// <summary>
+    /// The address that this server's ports bind, such as <c>0.0.0.0</c>; empty for its <see cref="ServerEndpoint.Host"/>. It is never told
+    /// to other servers or to clients.
+    /// </summary>
+    public string BindHost { get; init; } = "";
 
     /// <summary>
     /// The directory of this server's log and snapshots. In options read from a file it is the parent of all servers' directories, until
@@ -248,11 +261,16 @@ public sealed record KeyValueStoreOptions
     /// <summary>The roster in the data directory, which replaces the configured servers (see <see cref="StartingRoster"/>).</summary>
     internal Roster? StoredRoster { get; init; }
 
+    /// <summary>This server's address in <see cref="StoredRoster"/> and its configured entry; null unless it has both.</summary>
+    internal OwnAddress? OwnAddress => StoredRoster is { } roster
+        ? OwnAddress.Of([.. roster.Members.Select(RosterAddress.ToEndpoint)], _servers).FirstOrDefault(own => own.Listed.Id == ServerId)
+        : null;
+
     /// <summary>The warning to log if the configured servers differ from the actual ones; otherwise null.</summary>
     internal string? StaleServersWarning =>
         _servers.IsEmpty || _servers.Select(Describe).ToHashSet().SetEquals(Servers.Select(Describe))
             ? null
-            : "akkakv.servers differs from the cluster's current servers, and is ignored. 'akkakv member list' shows them";
+            : "akkakv.servers differs from the cluster's current servers, which take precedence. 'akkakv member list' shows them";
 
     /// <summary>What <see cref="SettingsReader"/> found out about these options.</summary>
     internal SettingsSource Source { get; init; } = SettingsSource.Code;

@@ -32,6 +32,8 @@ internal static class OptionsValidator
     {
         if (options.DataDirectory.Length == 0)
             throw ConfigurationProblemException.ForKey($"{Section}.data-directory", "must not be empty");
+        if (options.BindHost is [_, ..] bind && (Uri.CheckHostName(bind) == UriHostNameType.Unknown || bind[0] == '['))
+            throw ConfigurationProblemException.ForKey($"{Section}.bind-host", $"invalid host '{bind}' (example: 0.0.0.0)");
         RequireDurationInRange(options.Lease, TimeSpan.FromMilliseconds(60), TimeSpan.FromMinutes(1), "lease");
         RequireDurationInRange(options.HeartbeatInterval, TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10), "heartbeat-interval");
         RequireDurationInRange(options.RequestTimeout, TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "request-timeout");

@@ -13,18 +13,23 @@ internal static class RosterAddress
 {
     private const int HostLengthMax = 253;
 
-    public static string Format(ServerEndpoint server)
-    {
-        (string Key, object? Value)[] pairs =
-        [
-            ("host", server.Host), ("cluster-port", server.ClusterPort), ("stream-port", server.StreamPort),
-            ("client-port", server.ClientPort), ("http-host", server.HttpHost == server.Host ? null : server.HttpHost),
-            ("http-port", server.HttpPort), ("sentinel-port", server.SentinelPort), ("announce-host", server.AnnounceHost),
-            ("announce-client-port", server.AnnounceClientPort), ("announce-sentinel-port", server.AnnounceSentinelPort),
-        ];
-        var set = pairs.Where(static pair => pair.Value is not (null or 0));
-        return string.Join(' ', set.Select(static pair => $"{pair.Key}={pair.Value}"));
-    }
+    public static string Format(ServerEndpoint server) =>
+        string.Join(' ', PairsOf(server).Select(static pair => $"{pair.Key}={pair.Value}"));
+
+    /// <summary>Returns the keys in which two addresses differ.</summary>
+    public static string[] Differences(ServerEndpoint first, ServerEndpoint second) =>
+        [.. KeysOnlyIn(first, second).Union(KeysOnlyIn(second, first))];
+
+    /// <summary>Returns whether an address has all values of another one, and perhaps more.</summary>
+    public static bool Includes(ServerEndpoint server, ServerEndpoint other) => !KeysOnlyIn(other, server).Any();
+
+    /// <summary>Describes some keys of an address to an operator.</summary>
+    public static string Describe(ServerEndpoint server, IEnumerable<string> keys) => string.Join(
+        ", ", keys.Select(key => PairsOf(server).ToDictionary().TryGetValue(key, out var value) ? $"{key} = {value}" : $"no {key}"));
+
+    /// <summary>Returns the command that gives a member this address.</summary>
+    public static string FormatMoveCommand(ServerEndpoint server) => $"akkakv member replace {server.Id} {server.Id} "
+        + string.Join(' ', PairsOf(server).Select(static pair => $"--{pair.Key} {pair.Value}"));
 
     /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
     public static ServerEndpoint ToEndpoint(this RosterMember member) =>
@@ -55,6 +60,21 @@ internal static class RosterAddress
             return null;
         }
     }
+
+    private static IEnumerable<(string Key, string Value)> PairsOf(ServerEndpoint server)
+    {
+        (string Key, object? Value)[] pairs =
+        [
+            ("host", server.Host), ("cluster-port", server.ClusterPort), ("stream-port", server.StreamPort),
+            ("client-port", server.ClientPort), ("http-host", server.HttpHost == server.Host ? null : server.HttpHost),
+            ("http-port", server.HttpPort), ("sentinel-port", server.SentinelPort), ("announce-host", server.AnnounceHost),
+            ("announce-client-port", server.AnnounceClientPort), ("announce-sentinel-port", server.AnnounceSentinelPort),
+        ];
+        return pairs.Where(static pair => pair.Value is not (null or 0)).Select(static pair => (pair.Key, $"{pair.Value}"));
+    }
+
+    private static IEnumerable<string> KeysOnlyIn(ServerEndpoint server, ServerEndpoint other) =>
+        PairsOf(server).Except(PairsOf(other)).Select(static pair => pair.Key);
 
     private static ServerEndpoint Read(int id, string address)
     {

@@ -8,7 +8,7 @@ namespace AkkaKv.Hosting;
 
 /// <summary>One entry of <c>akkakv.servers</c>.</summary>
 /// <param name="Id">The server's unique id, 1 to 255, as shown in logs and on the status page.</param>
-/// <param name="Host">The address that the server binds and that others connect to.</param>
+/// <param name="Host">The address that others connect to, and that the server binds unless it has a bind host.</param>
 /// <param name="ClusterPort">The port for Akka.NET cluster membership and leader placement.</param>
 /// <param name="ClientPort">The port for Redis clients.</param>
 public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int ClientPort)
@@ -24,7 +24,7 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     public int HttpPort { get; init; }
 
     /// <summary>
-    /// The address that <see cref="HttpPort"/> binds. The default is <see cref="Host"/>; <c>127.0.0.1</c> allows local access only.
+    /// The address that <see cref="HttpPort"/> binds. The default is that of the other ports; <c>127.0.0.1</c> allows local access only.
     /// </summary>
     public string HttpHost { get; init; } = Host;
 
@@ -46,13 +46,16 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// </summary>
     public ReplicaId Slot { get; internal init; }
 
+    /// <summary>See <see cref="KeyValueStoreOptions.BindHost"/>; null to bind <see cref="Host"/>. It is not part of the roster.</summary>
+    internal string? BindHost { get; init; }
+
     /// <summary>All ports that the server listens on.</summary>
     public IEnumerable<int> Ports => [ClusterPort, StreamPort, ClientPort, .. new[] { HttpPort, SentinelPort }.Where(port => port != 0)];
 
     /// <summary>This server's addresses as the gateway reports them.</summary>
     internal ServerListing Listing => new(
-        Id, FormatAddress(ClientPort), AnnounceHost ?? Host, AnnounceClientPort == 0 ? ClientPort : AnnounceClientPort,
-        AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort)
+        Id, FormatAddress(ClientPort), AnnounceHost is null || IsWildcard(AnnounceHost) ? Host : AnnounceHost,
+        AnnounceClientPort == 0 ? ClientPort : AnnounceClientPort, AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort)
     {
         Slot = Slot,
         PeerHost = Host,
@@ -83,18 +86,19 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <exception cref="ConfigurationProblemException">The host cannot be resolved.</exception>
     public IPEndPoint ResolveEndpoint(int port)
     {
-        var host = port == HttpPort ? HttpHost : Host;
+        var host = port == HttpPort && HttpHost != Host ? HttpHost : BindHost ?? Host;
+        var key = host == BindHost ? "akkakv.bind-host" : "akkakv.servers";
         if (IPAddress.TryParse(host, out var address))
             return new IPEndPoint(address, port);
         try
         {
             return Dns.GetHostAddresses(host) is [var first, ..]
                 ? new IPEndPoint(first, port)
-                : throw ConfigurationProblemException.ForKey("akkakv.servers", $"host '{host}' has no IP address");
+                : throw ConfigurationProblemException.ForKey(key, $"host '{host}' has no IP address");
         }
         catch (SocketException e)
         {
-            throw new ConfigurationProblemException($"akkakv.servers: cannot resolve host '{host}': {e.Message}", e);
+            throw new ConfigurationProblemException($"{key}: cannot resolve host '{host}': {e.Message}", e);
         }
     }
 
@@ -102,9 +106,11 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IPEndPoint Listening(int port) => ResolveEndpoint(port);
 
-    /// <summary>Returns whether a host stands for all addresses of a machine. It can be bound, but means nothing to others.</summary>
-    internal static bool IsWildcard(string host) =>
-        IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+    /// <summary>Returns the same server on another host. An HTTP host of its own stays.</summary>
+    internal ServerEndpoint MovedTo(string host) => this with { Host = host, HttpHost = HttpHost == Host ? host : HttpHost };
+
+    /// <inheritdoc cref="ServerListing.IsWildcard"/>
+    internal static bool IsWildcard(string host) => ServerListing.IsWildcard(host);
 
     /// <summary>Returns the host, or the loopback address in place of a wildcard.</summary>
     internal static string Dialable(string host) =>

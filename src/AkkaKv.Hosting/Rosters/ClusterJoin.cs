@@ -86,8 +86,8 @@ internal sealed class ClusterJoin
     }
 
     /// <summary>
-    /// Looks for the cluster while the server runs unjoined. Completes when the server must be stopped to take a roster, and never if it
-    /// gets a store in another way.
+    /// Looks for the cluster while the server runs unjoined. Completes when the server must be restarted with a roster, which may give it
+    /// another slot and address. It never completes if the cluster has the configured servers.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The server cannot join; the message names the cause.</exception>
     public async Task WaitForRosterAsync(KeyValueStore store, CancellationToken cancellation)
@@ -95,12 +95,13 @@ internal sealed class ClusterJoin
         while (store.View.Status.Stage != StoreStage.Initialized)
         {
             var (admitting, other) = await AskAsync(hasJoined: false, cancellation).ConfigureAwait(false);
-            if (admitting?.Roster is not null && store.View.Status.Stage != StoreStage.Initialized) return;
+            if (admitting?.Roster is not null) return;
             if (admitting is null && other is not null) store.OnClaim(other);
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
 
-        await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
+        // A peer may have announced the roster first.
+        if (store.View.Status.Roster is not { IsLogged: true }) await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
     }
 
     private async Task<JoinResult> TryEnterAsync(Roster? stored, CancellationToken cancellation)

@@ -1,5 +1,8 @@
+using System.Collections.Immutable;
+using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Server.Commands.Members;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands;
@@ -16,7 +19,7 @@ internal sealed record ConfigurationChecks(KeyValueStoreOptions? Options, IReadO
     public bool IsInvalid => Options is null && Findings.Count > 0;
 
     /// <param name="file">The configuration file; null if the environment has the configuration, or there is none.</param>
-    /// <param name="data">A server's data directory, or null. If it holds a roster, the configured servers are not checked.</param>
+    /// <param name="data">A server's data directory, or null. If it holds a roster, the configured servers are compared with that.</param>
     public static ConfigurationChecks Run(string? file, string? data)
     {
         try
@@ -30,11 +33,49 @@ internal sealed record ConfigurationChecks(KeyValueStoreOptions? Options, IReadO
                 new(Severity.Good, $"{file ?? "the configuration in the environment"} is valid{count}"),
                 .. joining,
                 .. options.Source.Warnings.Select(static warning => new Finding(Severity.Warning, warning)),
+                .. hasRoster && RosterFile.Read(LocalFiles.In(data!)) is { } roster
+                    ? CheckEntries(options, [.. roster.Members.Select(RosterAddress.ToEndpoint)])
+                    : [],
             ]);
         }
         catch (ConfigurationProblemException problem)
         {
             return new(null, [new(Severity.Problem, problem.Message, "hocon/akkakv.conf explains every setting.")]);
+        }
+    }
+
+    /// <summary>Compares the configured servers with the roster of a running cluster, unless the findings include that already.</summary>
+    /// <param name="servers">The servers that have answered.</param>
+    public async Task<IEnumerable<Finding>> CheckRunningAsync(ImmutableArray<ServerAddress> servers)
+    {
+        if (Options is not { Servers.IsEmpty: false } || servers.IsEmpty)
+            return [];
+        using var channel = new RemoteMemberChannel(servers);
+        try
+        {
+            return await channel.ListAsync(CancellationToken.None).ConfigureAwait(false) is { Version: > 0 } listing
+                ? CheckEntries(Options, [.. listing.Members.Select(RosterAddress.ToEndpoint)]).Except(Findings)
+                : [];
+        }
+        catch (Exception e) when (e is KeyValueStoreException or ServerLostException or IOException)
+        {
+            return [new(Severity.Warning, $"akkakv.servers was not compared with the cluster's members: {e.Message}")];
+        }
+    }
+
+    private static IEnumerable<Finding> CheckEntries(KeyValueStoreOptions options, ServerEndpoint[] members)
+    {
+        foreach (var own in OwnAddress.Of(members, options.Servers))
+        {
+            if (own.Conflict is { } conflict)
+                yield return new(Severity.Warning, conflict);
+            if (RosterAddress.Differences(own.Combined, own.Listed) is [_, ..] keys)
+            {
+                yield return new(
+                    Severity.Warning,
+                    $"The cluster does not know yet that server {own.Listed.Id} has {RosterAddress.Describe(own.Combined, keys)}",
+                    "Restart that server with this configuration.");
+            }
         }
     }
 }

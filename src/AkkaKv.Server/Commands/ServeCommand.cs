@@ -22,13 +22,14 @@ internal static class ServeCommand
         """;
 
     /// <param name="join">The addresses of <c>--join</c>, if any, and the login for them or for the setting <c>join</c>.</param>
-    public static async Task<int> RunAsync(string? config, int? server, string? data, bool discardDamaged, JoinOptions join)
+    public static async Task<int> RunAsync(
+        string? config, int? server, string? data, bool discardDamaged, string? bindHost, JoinOptions join)
     {
         var hasJoinOption = !join.Servers.IsEmpty;
-        var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption) with
-        {
-            DiscardDamaged = discardDamaged,
-        };
+        var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption);
+        options = options with { DiscardDamaged = discardDamaged };
+        if (bindHost is not null)
+            options = (options with { BindHost = bindHost }).ValidateSettings();
         if (!hasJoinOption && options.Join.IsEmpty)
             return await ServerRunner.RunAsync(StartingRoster.Apply(options)).ConfigureAwait(false);
 

@@ -121,13 +121,19 @@ internal static class ServerCommandLine
         {
             Description = "Move damaged data aside, and resynchronize from the other servers.",
         };
+        var bindHost = new Option<string?>("--bind-host")
+        {
+            Description = "The address that the ports bind, such as 0.0.0.0. Default: the bind-host setting, or the server's host.",
+            HelpName = "HOST",
+        };
         var command = new Command("serve", "Runs one server in the foreground. Without a configuration, it runs alone on 127.0.0.1:7001.")
         {
-            config, server, data, discard,
+            config, server, data, discard, bindHost,
         };
         var join = new JoinOption();
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
-            parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard), join.Read(parsed)));
+            parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard), parsed.GetValue(bindHost),
+            join.Read(parsed)));
         return join.AddTo(command);
     }
 

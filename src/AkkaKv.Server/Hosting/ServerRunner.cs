@@ -78,6 +78,7 @@ internal sealed class ServerRunner
         {
             if (await RunStoreAsync(options, joining, stop).ConfigureAwait(false))
             {
+                _log.LogInformation("Server {Id} has found its cluster, and restarts as a member", options.ServerId);
                 options = await joining!.RunAsync(stop).ConfigureAwait(false);
                 RequireOwnAddress(options.Self);
                 await RunStoreAsync(options, joining: null, stop).ConfigureAwait(false);
@@ -148,7 +149,7 @@ internal sealed class ServerRunner
         // A server that may be a stranger to its peers stays out of their Akka.NET cluster.
         async Task RunMembershipAsync()
         {
-            while (isUnjoined && store.View.Status.Stage is not (StoreStage.Initializing or StoreStage.Initialized))
+            while (isUnjoined && !IsConfiguredMember(store.View.Status))
                 await Task.Delay(ReadinessPollInterval, leave.Token).ConfigureAwait(false);
             await new ClusterMembership(systems.CreateClustered, system => ClusterActors.StartInOwnCluster(system, actors.Leader), _log)
             {
@@ -156,6 +157,9 @@ internal sealed class ServerRunner
             }.RunAsync(leave.Token).ConfigureAwait(false);
         }
     }
+
+    private static bool IsConfiguredMember(ReplicaStatus status) =>
+        status is { Stage: StoreStage.Initializing or StoreStage.Initialized, Roster.IsLogged: false };
 
     /// <summary>A name may not resolve yet during boot. Supervisors retry after a runtime failure, but not after exit code 2.</summary>
     /// <exception cref="IOException">The server's own host name does not resolve.</exception>

@@ -96,8 +96,30 @@ public sealed class MemberChangerTests
 
         await AssertRefusedAsync(MemberGoal.Remove(2), "no working majority");
         await AssertRefusedAsync(MemberGoal.Replace(7, Server(8)), "server 7 is not a member");
+        await AssertRefusedAsync(MemberGoal.Replace(7, Server(2)), "server 7 is not a member");
+        await AssertRefusedAsync(MemberGoal.Remove(7), "The members are 1, 2, 3");
         await AssertRefusedAsync(MemberGoal.Add(Server(2) with { ClientPort = 1 }, isReadReplica: false), "at another address");
         Assert.Equal(0, _cluster.Roster.Version);
+    }
+
+    [Fact]
+    public async Task Missing_majority_is_reported_while_the_call_waits()
+    {
+        _cluster.Down.UnionWith([2, 3]);
+        var reasons = new List<string>();
+        var changer = new MemberChanger(_cluster)
+        {
+            RefusalTimeout = TimeSpan.Zero,
+            OnNotReady = reason =>
+            {
+                reasons.Add(reason);
+                _cluster.Down.Clear();
+            },
+        };
+
+        await changer.BeginAsync(MemberGoal.Remove(3), CancellationToken.None);
+
+        Assert.Contains("a majority, which is 2 of the voters 1, 2, 3", Assert.Single(reasons), StringComparison.Ordinal);
     }
 
     private async Task AssertRefusedAsync(MemberGoal goal, string reason) => Assert.Contains(

@@ -30,7 +30,8 @@ internal sealed class ScriptedCluster(int voters) : IMemberChannel
         }),
     ])
     {
-        IsReady = true,
+        IsReady = Roster.Quorum.IsMetBy(Working),
+        Former = [.. Roster.Former.Select(static former => former.Id)],
         IsJoint = Roster.IsJoint,
     };
 

@@ -122,5 +122,25 @@ public sealed class SecondStoreTests
         Assert.Equal(StoreMode.Voter, cluster[2].View.Status.Mode);
     }
 
+    [Fact]
+    public async Task Server_that_runs_before_it_is_added_is_not_removed_by_an_older_snapshot()
+    {
+        await using var cluster = new ChangingCluster();
+        var (second, third) = (NewEndpoint(2), NewEndpoint(3));
+        await cluster.StartAsync((cluster.Settings with { Servers = [cluster.First] }).For(1));
+        await cluster.RequestAsync(1, Voter(cluster.First), ReadReplica(second));
+        await cluster.StartAsync(await cluster.Settings.JoinAsync(2, Through(cluster.First)));
+        await cluster.SettledAsync(1, 2);
+
+        // The server's place in its configuration happens to be the slot that it gets.
+        var unjoined = cluster.Settings with { Servers = [cluster.First, second, third], Join = Through(cluster.First).Servers };
+        await cluster.StartAsync(unjoined.For(3));
+        await cluster.RequestAsync(1, Voter(cluster.First), ReadReplica(second), ReadReplica(third));
+
+        await cluster.SettledAsync(3);
+        Assert.False(cluster[3].WhenRemoved.IsCompleted);
+        Assert.NotNull(cluster[3].Servers.Roster.Find(cluster[3].Options.Self.Slot));
+    }
+
     private static async Task<string> ErrorAsync(Func<Task> action) => (await Assert.ThrowsAsync<KeyValueStoreException>(action)).Message;
 }

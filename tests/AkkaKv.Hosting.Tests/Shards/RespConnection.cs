@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Resp;
@@ -6,11 +7,16 @@ using AkkaKv.Resp;
 namespace AkkaKv.Hosting.Tests.Shards;
 
 /// <summary>A connection to the client port of an embedded server, for the commands that the .NET API lacks.</summary>
-internal sealed class RespConnection(KeyValueStore store) : IDisposable
+internal sealed class RespConnection(DnsEndPoint server) : IDisposable
 {
-    private readonly TcpClient _client = new(store.Options.Self.Host, store.Options.Self.ClientPort);
+    private readonly TcpClient _client = new(server.Host, server.Port);
     private readonly ReplyReader _reader = new();
     private byte[] _unread = [];
+
+    public RespConnection(KeyValueStore store)
+        : this(store.Options.Self.ClientAddress)
+    {
+    }
 
     public async Task SendAsync(params string[] lines) =>
         await _client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(string.Concat(lines.Select(static line => line + "\r\n"))));

@@ -63,6 +63,9 @@ public sealed class RecoverTests : IDisposable
         await using var oldTwo = Serve(config, 2);
         await ExpectAsync(oldOne, first, "SET key old", "+OK");
         await ExpectAsync(recovered, survivor, "SET new 1", "+OK");
+        await oldOne.EventuallyAsync(
+            () => Task.FromResult((oldOne.Output + oldTwo.Output).Contains("not to this server's cluster", StringComparison.Ordinal)),
+            "an old server logs that the recovered one belongs to another cluster");
         (string Command, string Reply)[] expected =
         [
             ("GET key", "1"), ("PEXPIRETIME key", ":4102444800000"), ("EXISTS lost held", ":0"), ($"EVALSHA {script} 0", ":7"),

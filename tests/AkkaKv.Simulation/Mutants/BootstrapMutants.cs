@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>The guards against a second store (R15), each broken on its own.</summary>
+/// <summary>The rules for empty servers (R15, M9), each broken on its own.</summary>
 internal static class BootstrapMutants
 {
     public static IEnumerable<Mutant> All =>
@@ -15,6 +15,7 @@ internal static class BootstrapMutants
         With("a second store never yields", new Rules { Yielding = static (_, _) => false }),
         With("a store yields to a typing error", new Rules { Yielding = static (origin, _) => !origin.IsConfirmed }),
         With("a confirmed store yields", new Rules { Yielding = static (_, claim) => claim.IsProven }),
+        With("a server is seeded before it knows the roster", new Rules { AcceptsAnySnapshot = true }),
     ];
 
     private static Mutant With(string name, ProtocolRules rules) => new(name) { Rules = (_, _) => rules };
@@ -29,6 +30,8 @@ internal static class BootstrapMutants
 
         public bool StaysPermitted { get; init; }
 
+        public bool AcceptsAnySnapshot { get; init; }
+
         public Func<StoreOrigin, Claim, bool>? Yielding { get; init; }
 
         public override bool HasListened(Instant now, Instant listensUntil) => SkipsListening || base.HasListened(now, listensUntil);
@@ -39,6 +42,8 @@ internal static class BootstrapMutants
 
         public override bool IsPermitted(Instant now, Instant permittedUntil) =>
             (StaysPermitted && permittedUntil != Instant.LongAgo) || base.IsPermitted(now, permittedUntil);
+
+        public override bool AcceptsSnapshot(bool lacksRoster) => AcceptsAnySnapshot || base.AcceptsSnapshot(lacksRoster);
 
         public override bool Yields(StoreOrigin origin, Claim claim) => Yielding?.Invoke(origin, claim) ?? base.Yields(origin, claim);
     }

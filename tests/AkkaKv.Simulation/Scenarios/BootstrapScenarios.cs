@@ -1,9 +1,10 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Scenarios;
 
-/// <summary>Scenarios in which empty servers start at an address of a cluster that has grown from one server to three (R15).</summary>
+/// <summary>Scenarios in which empty servers start at an address of a cluster that has grown from one server (R15, M9).</summary>
 internal static class BootstrapScenarios
 {
     /// <summary>One claimed server keeps three from bootstrapping, also after its claimant is gone, until an operator insists.</summary>
@@ -84,6 +85,23 @@ internal static class BootstrapScenarios
         driver.Run(100);
         second.IsReachable = true;
         second.ExpectServing(true);
+    }
+
+    /// <summary>Server 3 runs with only its configuration when it is added. The leader's snapshot is from before that.</summary>
+    public static void StartedBeforeItIsAdded(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        MembershipScenarios.Change(driver, voters: [1], readReplicas: [2]);
+        MembershipScenarios.AwaitReady(driver);
+        var third = driver.Servers[2];
+        third.Join(Roster.Configured(3));
+        MembershipScenarios.Change(driver, voters: [1], readReplicas: [2, 3]);
+        driver.Run(8_000);
+        if (third.Replica?.Status.Roster?.Find(third.Id) is null)
+            throw new SafetyViolationException("M9: a member believes it was removed");
+
+        third.StartLeader();
+        driver.RunUntil(() => third.Replica!.Status.Ready, "server 3 learns the roster and is seeded", 30_000);
     }
 
     private static SecondStore AtFirstServer(ScenarioDriver driver, int servers, BootstrapMode mode)

@@ -328,6 +328,7 @@ internal sealed class SimulatedCluster
         Roster = Servers[id.Slot].Membership.Hint,
         Slots = Plan.Servers,
         Configuration = 1,
+        SharedSettings = Plan.Bootstrap is null ? null : 2,
         Bootstrap = Plan.Bootstrap ?? BootstrapMode.Automatic,
         BootstrapDelay = Plan.Bootstrap is null ? TimeSpan.Zero : TimeSpan.FromSeconds(1),
         CountReceived = Plan.CountReceived,

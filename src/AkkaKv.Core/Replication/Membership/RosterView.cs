@@ -8,12 +8,25 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
 {
     private readonly RosterMember _self = settings.Roster.Find(settings.Self)!;
     private bool _isRemoved;
+    private bool _hasMetLoggedRoster;
 
     /// <summary>The newest roster that is known to be committed.</summary>
     public Roster Committed { get; private set; } = settings.Roster;
 
     /// <summary>The roster of the newest barrier in the log, committed or not, unless <see cref="Committed"/> is newer.</summary>
     public Roster Newest { get; private set; } = settings.Roster;
+
+    /// <summary>
+    /// Whether this empty server has only its configuration, although its leader has a logged roster (M9). It must not be seeded before it
+    /// knows that roster: the snapshot may be older than its addition, and would make it believe that it was removed.
+    /// </summary>
+    public bool LacksRoster => _hasMetLoggedRoster && IsSlotAssumed;
+
+    /// <summary>The slot of an empty server that has not joined is only its place in its configuration.</summary>
+    private bool IsSlotAssumed => acceptor.Mode == StoreMode.Blank && !Committed.IsLogged;
+
+    /// <summary>Takes in the hash with which a leader has identified its configuration (R17).</summary>
+    public void OnLeader(ulong configuration) => _hasMetLoggedRoster = configuration != settings.Configuration;
 
     /// <summary>Takes in the rosters of the applied state and of the log. Either is null until the first change.</summary>
     public void Update(Roster? applied, Roster? logged)
@@ -38,9 +51,8 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
 
     public void OnAnnounced(Message.AnnounceRoster announced)
     {
-        // The slot of an empty server that has not joined is only its place in its configuration. The cluster may list it in another.
-        var isSlotAssumed = acceptor.Mode == StoreMode.Blank && !Committed.IsLogged;
-        if (isSlotAssumed && announced.Roster.Excludes(_self) && !announced.Roster.HasRemoved(_self.Id)) return;
+        // The cluster may list this server in another slot, or not yet.
+        if (IsSlotAssumed && announced.Roster.Excludes(_self) && !announced.Roster.HasRemoved(_self.Id)) return;
         if (acceptor.Mode == StoreMode.Blank || announced.Cluster == acceptor.Cluster) Update(announced.Roster, Newest);
     }
 }

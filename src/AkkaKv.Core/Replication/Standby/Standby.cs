@@ -93,10 +93,13 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         if (standing.Fitness == Fitness.Leaving) return StandbyAction.Wait;
         if (own.Mode != StoreMode.Voter)
         {
-            if (settings.Bootstrap == BootstrapMode.Joining && own.DeclinesBootstrap && !_roster.IsLogged && own.Cluster == ClusterId.None)
-                return StandbyAction.Wait;
+            // A leader that has reached the replica has confirmed its slot.
+            var mayBeStranger = !_roster.IsLogged && own.Cluster == ClusterId.None && !standing.LacksRoster;
+            if (settings.Bootstrap == BootstrapMode.Joining && own.DeclinesBootstrap && mayBeStranger) return StandbyAction.Wait;
             if (IsSingleton && rules.MayBootstrap(_roster)) return StandbyAction.Bootstrap;
-            InspectOthers(); // The replies tell a server that has lost its disk, or is still to be filled, whether it is a member.
+
+            // The replies tell a server that has lost its disk, or is still to be filled, whether it is a member.
+            InspectOthers(standing.LacksRoster ? settings.SharedSettings : null);
             return StandbyAction.Wait;
         }
 
@@ -136,9 +139,13 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         InspectOthers();
     }
 
-    private void InspectOthers()
+    /// <param name="configuration">The hash to send, if it is not that of the known roster.</param>
+    private void InspectOthers(ulong? configuration = null)
     {
-        var inspect = new Message.Inspect(id, Cluster, settings.ConfigurationOf(_roster)) { RosterVersion = _committedVersion };
+        var inspect = new Message.Inspect(id, Cluster, configuration ?? settings.ConfigurationOf(_roster))
+        {
+            RosterVersion = _committedVersion,
+        };
         foreach (var member in _roster.Slots.Without(settings.Self)) ready.ToReplica(member, inspect);
     }
 }

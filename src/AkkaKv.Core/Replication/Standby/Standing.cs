@@ -12,6 +12,9 @@ internal readonly record struct Standing(Epoch Promised, TimeSpan LedFor, Fitnes
 
     /// <summary>The version of the newest roster that the replica knows to be committed.</summary>
     public long CommittedVersion { get; init; }
+
+    /// <summary>See <see cref="RosterView.LacksRoster"/>.</summary>
+    public bool LacksRoster { get; init; }
 }
 
 /// <summary>How suitable a server is to run the leader.</summary>

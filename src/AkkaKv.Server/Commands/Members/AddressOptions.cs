@@ -11,13 +11,13 @@ internal sealed class AddressOptions
     /// <summary>The first <see cref="RequiredCount"/> options are required.</summary>
     private readonly Option<string?>[] _options =
     [
-        Declare("--host", "The address that the server binds and that the others connect to."),
+        Declare("--host", "The address that the others connect to. The server binds it, unless it has a bind-host."),
         Declare("--cluster-port", "The port for cluster membership."),
         Declare("--client-port", "The port for Redis clients."),
         Declare("--stream-port", "The port for replication. Default: the cluster port plus 100."),
-        Declare("--http-port", "The port for the status page, health checks and metrics. Default: none."),
-        Declare("--http-host", "The address that the HTTP port binds. Default: --host."),
-        Declare("--sentinel-port", "The port for the Sentinel protocol. Default: none."),
+        Declare("--http-port", "The port for the status page, health checks and metrics. Default: from the server's file."),
+        Declare("--http-host", "The address that the HTTP port binds. Default: that of the other ports."),
+        Declare("--sentinel-port", "The port for the Sentinel protocol. Default: from the server's file."),
         Declare("--announce-host", "The host that Sentinel clients are sent to. Default: --host."),
         Declare("--announce-client-port", "The client port that Sentinel clients are sent to."),
         Declare("--announce-sentinel-port", "The Sentinel port that Sentinel clients are sent to."),

@@ -14,7 +14,11 @@ internal sealed class MemberCommand(IMemberChannel channel, bool waits, TextWrit
     /// <summary>The shortest time between two lines of progress. The lag of a new server changes with every poll.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly MemberChanger _changer = new(channel);
+    private readonly MemberChanger _changer = new(channel)
+    {
+        OnNotReady = cause => output.WriteLine($"No server is ready: {cause.TrimEnd('.')}. Waiting for up to a minute."),
+    };
+
     private long _reportedAt;
     private string? _reported;
 
@@ -22,8 +26,9 @@ internal sealed class MemberCommand(IMemberChannel channel, bool waits, TextWrit
     {
         var listing = await channel.ListAsync(CancellationToken.None).ConfigureAwait(false);
         output.Write(MemberText.FormatTable(listing));
-        if (!listing.IsReady)
-            output.WriteLine("\nNo server that was asked is ready, so this list may be out of date.");
+        var cause = listing.IsReady ? null : MemberChanger.ExplainNotReady(listing);
+        if (cause is not null)
+            output.WriteLine($"\nNo server that was asked is ready, so this list may be out of date: {cause}.");
         else if (MemberText.DescribeProgress(listing, added: null) is { } progress)
             output.WriteLine($"\nA change is in progress. {progress}");
     }
@@ -47,9 +52,11 @@ internal sealed class MemberCommand(IMemberChannel channel, bool waits, TextWrit
 
     private async Task MoveAsync(ServerEndpoint server)
     {
+        var before = await _changer.ListAsync(null, CancellationToken.None).ConfigureAwait(false);
         var listing = await _changer.BeginAsync(MemberGoal.Replace(server.Id, server), CancellationToken.None).ConfigureAwait(false);
         output.WriteLine($"Server {server.Id} has the new address. Restart it on {server.Host} with its data directory:");
         output.WriteLine($"  {MemberText.FormatJoinCommand(listing, server.Id)}");
+        WarnOfMissingPorts(before, listing, server.Id);
     }
 
     private async Task ChangeAsync(MemberGoal goal, int? added, string result)
@@ -64,6 +71,7 @@ internal sealed class MemberCommand(IMemberChannel channel, bool waits, TextWrit
             output.WriteLine($"  {MemberText.FormatJoinCommand(listing, id)}");
         }
 
+        WarnOfMissingPorts(before, listing, added);
         if (waits || goal.IsReached(listing, channel.OnlyServer))
         {
             _reportedAt = Stopwatch.GetTimestamp();
@@ -78,6 +86,12 @@ internal sealed class MemberCommand(IMemberChannel channel, bool waits, TextWrit
 
         if (MemberChecks.CheckVoterCount(listing.Members.Count(static listed => listed.WillVote)) is { } warning)
             output.WriteLine($"Warning: {warning.Message}. {warning.Advice}");
+    }
+
+    private void WarnOfMissingPorts(MemberListing before, MemberListing listing, int? id)
+    {
+        if (id is not null && listing.Find(id.Value) is { } member && MemberText.DescribeMissingPorts(before, member) is { } warning)
+            output.WriteLine($"Warning: {warning}");
     }
 
     private void Report(MemberListing listing, int? added)

@@ -46,6 +46,22 @@ internal static class MemberText
         return $"akkakv serve --join {contact.FormatAddress(contact.ClientPort)} --server {id} --data DIR [--config FILE]";
     }
 
+    /// <summary>Says which of the Sentinel and HTTP ports a member lacks although others had them; null if it lacks none.</summary>
+    /// <param name="before">The roster before the change, which includes a server that the member replaces.</param>
+    /// <param name="member">The new or moved member.</param>
+    public static string? DescribeMissingPorts(MemberListing before, ListedMember member)
+    {
+        var (server, others) = (member.ToEndpoint(), before.Members.Select(static other => other.ToEndpoint()).ToList());
+        (string Name, string Key, Func<ServerEndpoint, int> PortOf)[] kinds =
+            [("Sentinel", "sentinel-port", static any => any.SentinelPort), ("HTTP", "http-port", static any => any.HttpPort)];
+        var missing = kinds.Where(kind => kind.PortOf(server) == 0 && others.Exists(other => kind.PortOf(other) != 0)).ToList();
+        return missing.Count == 0
+            ? null
+            : $"server {server.Id} has no {string.Join(" and no ", missing.Select(static kind => kind.Name))} port, unlike the servers so "
+                + "far. It takes them from its own entry in akkakv.servers when it starts. If it has none, run this and restart it:\n"
+                + $"  {RosterAddress.FormatMoveCommand(server)} {string.Join(' ', missing.Select(static kind => $"--{kind.Key} PORT"))}";
+    }
+
     private static string DescribeJoining(ListedMember member) => member.Condition switch
     {
         null or PeerCondition.Unreachable => $"Waiting for server {member.Id} to start.",

@@ -89,6 +89,7 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
     {
         _cluster = listing.Cluster;
         var listed = listing.Members.Select(static member => member.ToEndpoint())
+            .Where(static server => !ServerEndpoint.IsWildcard(server.Host))
             .Select(server => named[0] with { Host = server.Host, Port = server.ClientPort });
         _servers.AddRange([.. listed.Except(_servers)]);
     }

@@ -26,6 +26,7 @@ internal static class AdmissionRules
     /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
     public static string? FindProblem(StoreFacts first, StoreFacts added) =>
         FindUnavailable(first) ?? FindUnavailable(added) ?? FindSame(first, added) ?? FindMismatch(first, added)
+        ?? FindWildcard(first) ?? FindWildcard(added)
         ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added.Server) : FindUnfit(first, added));
 
     private static string? FindUnavailable(StoreFacts store) => store.Report switch
@@ -48,6 +49,13 @@ internal static class AdmissionRules
         .Select(setting => $"{setting.Name} is {setting.First} at {first.Server}, but {setting.Added} at {added.Server}. "
             + "Start the new store with the same security settings as the existing one.")
         .FirstOrDefault();
+
+    private static string? FindWildcard(StoreFacts store) =>
+        store.Report.Listing!.Servers.FirstOrDefault(static server => ServerEndpoint.IsWildcard(server.PeerHost)) is { } server
+            ? $"Server {server.Id} of the store at {store.Server} has the host {server.PeerHost}, which other shards and their clients "
+                + $"cannot connect to. Give it a real one with `akkakv member replace {server.Id} {server.Id} --host HOST` and the ports "
+                + $"that `akkakv member list --servers {store.Server}` shows, and restart it with bind-host = \"{server.PeerHost}\"."
+            : null;
 
     private static string? FindForeign(ShardDirectory? directory, ShardState state, ServerAddress server) =>
         state.Directory.Deployment != directory?.Deployment

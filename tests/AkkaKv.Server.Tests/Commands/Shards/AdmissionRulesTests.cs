@@ -70,6 +70,16 @@ public sealed class AdmissionRulesTests
         Assert.Equal(isRefused ? $"{name} is a at shard0:7001, but b at shard1:7001" : null, problem?.Split('.')[0]);
     }
 
+    [Fact]
+    public void Store_with_a_wildcard_host_is_refused_on_either_side()
+    {
+        static ShardReport OnWildcard(ShardReport report) =>
+            report with { Listing = report.Listing! with { Servers = [report.Listing.Primary with { PeerHost = "0.0.0.0" }] } };
+
+        AssertRefused("shard0:7001 has the host 0.0.0.0", Check(OnWildcard(Existing), Fresh));
+        AssertRefused("shard1:7001 has the host 0.0.0.0", Check(Existing, OnWildcard(Fresh)));
+    }
+
     private static StoreFacts Facts(ShardReport report) =>
         new(new(report.Listing!.Primary.ClientHost, report.Listing.Primary.ClientPort), report, new Dictionary<string, string>());
 

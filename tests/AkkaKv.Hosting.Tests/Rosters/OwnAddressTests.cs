@@ -1,0 +1,108 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using AkkaKv.Core.Replication;
+using AkkaKv.Hosting.Tests.Shards;
+using AkkaKv.TestSupport;
+using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
+
+namespace AkkaKv.Hosting.Tests.Rosters;
+
+/// <summary>The addresses that a server binds, brings from its configuration, and announces.</summary>
+public sealed class OwnAddressTests
+{
+    private const string Ports = "cluster-port=4050 stream-port=4150 client-port=6379";
+
+    [Theory]
+    [InlineData("kv1", "", "http-port=8080 sentinel-port=26379", "http-port=8080 sentinel-port=26379", null)]
+    [InlineData("kv1", "http-port=1", "http-host=::1 http-port=1 announce-host=a", "http-host=::1 http-port=1 announce-host=a", null)]
+    [InlineData("0.0.0.0", "", "http-port=8080 announce-client-port=7", "http-port=8080 announce-client-port=7", null)]
+    [InlineData("kv1", "sentinel-port=1", "sentinel-port=2", "sentinel-port=1", "has sentinel-port = 2 .* has sentinel-port = 1")]
+    [InlineData("kv1", "http-port=8080", "", "http-port=8080", "has no http-port for server 1")]
+    [InlineData("kv1", "", "sentinel-port=6380", "", "because the cluster has no sentinel-port")]
+    [InlineData("old", "", "http-port=8080 announce-host=old", "http-port=8080", "host = old, announce-host = old")]
+    [InlineData("old", "", "http-host=10.0.0.1 http-port=8080", "", "no http-host, no http-port")]
+    [InlineData("old", "", "http-host=127.0.0.1 http-port=8080", "http-host=127.0.0.1 http-port=8080", "has host = old for")]
+    public void Entry_supplies_what_the_roster_lacks(string entryHost, string listed, string entry, string combined, string? conflict)
+    {
+        var (member, neighbour) = (Parse($"host=kv1 {Ports} {listed}"), new ServerEndpoint(2, "kv1", 4051, 6380));
+
+        var own = new OwnAddress(member, Parse($"host={entryHost} {Ports} {entry}"), [member, neighbour]);
+
+        Assert.Equal($"host=kv1 {Ports} {combined}".TrimEnd(), RosterAddress.Format(own.Combined));
+        Assert.Matches(conflict ?? "^$", own.Conflict ?? "");
+    }
+
+    [Fact]
+    public void Entry_of_a_former_server_with_the_same_id_supplies_nothing()
+    {
+        var member = new ServerEndpoint(1, "kv1", 4060, 6390);
+
+        var own = new OwnAddress(member, Parse($"host=kv1 {Ports} http-port=8080"), [member]);
+
+        Assert.Equal(member, own.Combined);
+        Assert.EndsWith(
+            "akkakv member replace 1 1 --host kv1 --cluster-port 4050 --stream-port 4150 --client-port 6379 --http-port 8080 "
+            + "--servers kv1:6390",
+            own.Conflict);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Servers_bind_all_addresses_and_publish_their_ports_on_joining_and_at_a_later_start(bool usesTls)
+    {
+        using var certificates = new CertificateFolder();
+        var (certificate, key) = certificates.Write("server");
+        await using var cluster = new ChangingCluster();
+        var settings = cluster.Settings with { BindHost = "0.0.0.0", InsecureCluster = !usesTls };
+        if (usesTls)
+            settings = settings with { Tls = new() { CertificateFile = certificate, KeyFile = key, CaFile = certificates.AuthorityFile } };
+        var (second, sentinels) = (NewEndpoint(2), FreePorts.Take(2));
+        await cluster.StartAsync((settings with { Servers = [cluster.First] }).For(1));
+
+        var added = cluster[1].Members.AddAsync(second);
+        var joining = settings with { Servers = [second with { SentinelPort = sentinels[1] }] };
+        await cluster.StartAsync(await joining.JoinAsync(2, Through(cluster.First)));
+        await added;
+        await Eventually(() => cluster[1].Servers.Endpoints.Last().SentinelPort == sentinels[1]);
+        await cluster[1].Members.AddAsync(second);
+        await Eventually(() => cluster.AkkaOf(2).State.Members.Count == 2);
+        Assert.All(cluster.AkkaOf(2).State.Members, member => Assert.Equal("127.0.0.1", member.Address.Host));
+        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        Assert.All(cluster[2].Options.Self.Ports, port => Assert.Contains(
+            listeners, listener => listener.Port == port && listener.Address.MapToIPv4().Equals(IPAddress.Any)));
+
+        await cluster.StopAsync(1);
+        await cluster.StartAsync((settings with { Servers = [cluster.First with { SentinelPort = sentinels[0] }] }).For(1));
+        await Eventually(() => cluster[2].Servers.Endpoints.First().SentinelPort == sentinels[0]);
+        Assert.All(cluster[2].Servers.Members, member => Assert.Equal(RosterRole.Voter, member.Role));
+    }
+
+    [Fact]
+    public async Task Wildcard_host_is_never_announced()
+    {
+        await using var cluster = new ChangingCluster();
+        var server = NewEndpoint(1, "0.0.0.0") with { SentinelPort = FreePorts.Take(1)[0] };
+        await cluster.StartAsync((cluster.Settings with { Servers = [server], InsecureCluster = true, RedisCluster = true }).For(1));
+        await Eventually(() => cluster[1].Gateway.Gateway?.OwnListing is not null);
+
+        (int Port, string Command)[] questions =
+        [
+            (server.ClientPort, "CLUSTER SLOTS"), (server.ClientPort, "CLUSTER SHARDS"), (server.ClientPort, "CLUSTER NODES"),
+            (server.SentinelPort, "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"), (server.SentinelPort, "SENTINEL MASTERS"),
+            (server.SentinelPort, "INFO sentinel"),
+        ];
+        foreach (var (port, command) in questions)
+        {
+            using var connection = new RespConnection(new DnsEndPoint("127.0.0.1", port));
+            await connection.SendAsync(command);
+            var reply = await connection.ReadAsync();
+            Assert.True(reply.Contains("127.0.0.1") && !reply.Contains("0.0.0.0"), reply);
+        }
+
+        var refusal = await Assert.ThrowsAsync<KeyValueStoreException>(() => cluster[1].Members.AddAsync(NewEndpoint(2, "kv2")));
+        Assert.Matches("member replace 1 1 --host HOST --cluster-port .*bind-host", refusal.Message);
+    }
+
+    private static ServerEndpoint Parse(string address) => RosterAddress.Parse(1, address, out _)!;
+}
