@@ -154,11 +154,21 @@ internal sealed class KeyValueActor : ReplicationShell
                 _schedule.OnDiskSpaceChanged(change.Value);
                 return true;
             case SnapshotTaken taken:
+                if (Options.View.IsSnapshotUnreadable)
+                    Log.Info("A snapshot has been verified again, so the log before it is no longer kept");
+                Options.View.IsSnapshotUnreadable = false;
                 _schedule.OnTaken(taken.Length);
                 _writer!.Checkpoint(taken.Position);
                 return true;
             case SnapshotFailed missed:
                 Log.Warning("Could not write a snapshot: {0}", missed.Reason);
+                _schedule.OnFailed();
+                return true;
+            case SnapshotUnreadable unreadable:
+                Log.Error(
+                    "A new snapshot did not read back correctly, and was discarded. The previous one and the whole log after it are kept, "
+                    + "so the log grows until a snapshot succeeds. {0}", unreadable.Reason);
+                Options.View.IsSnapshotUnreadable = true;
                 _schedule.OnFailed();
                 return true;
             case SnapshotRejected refused:
@@ -311,9 +321,12 @@ internal sealed class KeyValueActor : ReplicationShell
             () => work.Take(view, cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
             Self,
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
-            failure: failure => failure is StorageFailureException { IsDiskFull: true }
-                ? new SnapshotFailed(failure.Message)
-                : new Failed(failure));
+            failure: failure => failure switch
+            {
+                StorageFailureException { IsDiskFull: true } => new SnapshotFailed(failure.Message),
+                SnapshotDamagedException => new SnapshotUnreadable(failure.Message),
+                _ => new Failed(failure),
+            });
     }
 
     private void Start(Effect effect)
@@ -432,6 +445,8 @@ internal sealed class KeyValueActor : ReplicationShell
     private sealed record SnapshotTaken(LogPosition Position, long Length);
 
     private sealed record SnapshotFailed(string Reason);
+
+    private sealed record SnapshotUnreadable(string Reason);
 
     private sealed record SnapshotRejected(SnapshotTransfer Transfer, string Reason);
 

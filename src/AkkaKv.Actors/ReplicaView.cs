@@ -18,6 +18,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     private volatile LogWriter? _writer;
     private volatile ReplicationThread? _thread;
     private volatile bool _isDraining;
+    private volatile bool _isSnapshotUnreadable;
 
     /// <inheritdoc/>
     public ILocalReads Reads => Current.Reads;
@@ -28,6 +29,8 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         get
         {
             var status = Current.Status;
+            if (_isSnapshotUnreadable)
+                status = status with { IsSnapshotUnreadable = true };
             return status.Ready && _isDraining ? status with { Ready = false } : status;
         }
     }
@@ -51,6 +54,13 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
 
     /// <summary>False while the store is being recovered, and after the replica has stopped.</summary>
     internal bool HasReplica => _replica is not null;
+
+    /// <inheritdoc cref="ReplicaStatus.IsSnapshotUnreadable"/>
+    internal bool IsSnapshotUnreadable
+    {
+        get => _isSnapshotUnreadable;
+        set => _isSnapshotUnreadable = value;
+    }
 
     private IReplicaView Current => _replica ?? _noReplica;
 

@@ -27,6 +27,12 @@ internal static class FeatureLevel
     /// <summary>Adds shards.</summary>
     public const int V5 = 5;
 
+    /// <summary>
+    /// Stores users in a structured form, lets staging accept everything that commands can create, merges a restore's functions and scripts
+    /// at its commit, and marks the change ids of a restored store.
+    /// </summary>
+    public const int V6 = 6;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Current = V5;
+    public const int Current = V6;
 }

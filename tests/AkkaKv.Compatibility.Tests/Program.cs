@@ -9,10 +9,14 @@ switch (args)
         DeploymentRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, "Deployments", $"{name}.zip"));
         FixtureRecorder.Record(new ServerBuild(build), Path.Combine(fixtures, $"{name}.zip"));
         return 0;
+    case ["record-odd", var build, var archive]:
+        OddDataRecorder.Record(new ServerBuild(build), archive);
+        return 0;
     case ["upgrade", var build]:
         RollingUpgrade.Run(new ServerBuild(build));
         return 0;
     default:
-        Console.Error.WriteLine("Usage: record BUILD-DIRECTORY FIXTURES-DIRECTORY NAME | upgrade BUILD-DIRECTORY");
+        Console.Error.WriteLine(
+            "Usage: record BUILD-DIRECTORY FIXTURES-DIRECTORY NAME | record-odd BUILD-DIRECTORY ARCHIVE | upgrade BUILD-DIRECTORY");
         return 2;
 }

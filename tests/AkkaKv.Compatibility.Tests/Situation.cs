@@ -37,6 +37,8 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("incoming move that is sealed", 5, static state => state.Shard?.Incoming?.IsSealed == true),
         new("finished move", 5, static state => state is { Shard: { IsMoving: false, LastImports.Count: > 0 }, Count: > 0 }),
         new("removed shard", 5, static state => state.Shard?.Listing.IsRemoved == true),
+        new("staging that replaces only keys", 6, static state => state.Staging.Area?.Mode == Core.Staging.StagingMode.ReplaceKeys),
+        new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
     ];
 
     private static bool HasMember(KeyValueState state, RosterRole role) =>

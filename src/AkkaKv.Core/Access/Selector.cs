@@ -54,6 +54,14 @@ public sealed record Selector
 
     public string ChannelsText => string.Join(' ', Channels.Select(static pattern => "&" + pattern.Text));
 
+    /// <summary>Creates a selector from its stored parts. Returns null if it lacks the command rule that every selector has.</summary>
+    internal static Selector? Restore(
+        ImmutableArray<CommandRule> commands, ImmutableArray<KeyPattern> keys, ImmutableArray<NamePattern> channels) =>
+        commands is [{ AppliesToAll: true }, ..] ? new() { Commands = commands, Keys = keys, Channels = channels } : null;
+
+    /// <summary>Returns the selector without the key patterns that <c>~*</c> makes redundant. No rule may add one after that.</summary>
+    internal Selector WithoutRedundantKeys() => AllowsAllKeys(KeyRights.Both) ? this with { Keys = All.Keys } : this;
+
     public bool AllowsAllKeys(KeyRights rights)
     {
         foreach (var pattern in Keys)

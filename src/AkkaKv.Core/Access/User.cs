@@ -56,6 +56,16 @@ public sealed record User(string Name)
     /// <summary>True if a client can act as this user without authenticating.</summary>
     public bool IsOpen => IsEnabled && NeedsNoPassword;
 
+    /// <summary>Creates a user from its stored parts. Returns null if it has no root selector.</summary>
+    internal static User? Restore(
+        string name, bool isEnabled, bool needsNoPassword, ImmutableArray<string> passwords, ImmutableArray<Selector> selectors) =>
+        selectors.IsEmpty
+            ? null
+            : new(name) { IsEnabled = isEnabled, NeedsNoPassword = needsNoPassword, Passwords = passwords, Selectors = selectors };
+
+    /// <summary>Returns a user with the same permissions, see <see cref="Selector.WithoutRedundantKeys"/>.</summary>
+    internal User WithoutRedundantKeys() => this with { Selectors = [.. Selectors.Select(static one => one.WithoutRedundantKeys())] };
+
     /// <summary>Returns the stored form of a password.</summary>
     public static string HashOf(ReadOnlySpan<byte> password) => Convert.ToHexStringLower(SHA256.HashData(password));
 
@@ -130,7 +140,9 @@ public sealed record User(string Name)
         return null;
     }
 
-    /// <summary>Returns the user's line of ACL LIST, which <see cref="UserList.Read"/> parses back to an equal user.</summary>
+    /// <summary>
+    /// Returns the user's line of ACL LIST. <see cref="UserList.Read"/> may refuse it, or read other permissions from it.
+    /// </summary>
     public override string ToString()
     {
         var line = new StringBuilder("user ").Append(Name).Append(IsEnabled ? " on" : " off").Append(NeedsNoPassword ? " nopass" : "");

@@ -43,10 +43,27 @@ public sealed class UserList
     public static string? Read(string text, out UserList users) => Parse(text, StringSplitOptions.TrimEntries, out users);
 
     /// <summary>
-    /// Reads the users of a snapshot. Nothing is trimmed, because the bytes 0x85 and 0xA0, which end many UTF-8 characters, are white space
-    /// in Latin-1.
+    /// Reads the users that shard 0 has sent. Nothing is trimmed, because the bytes 0x85 and 0xA0, which end many UTF-8 characters, are
+    /// white space in Latin-1.
     /// </summary>
-    internal static string? ReadStored(string text, out UserList users) => Parse(text, StringSplitOptions.None, out users);
+    internal static string? ReadUntrimmed(string text, out UserList users) => Parse(text, StringSplitOptions.None, out users);
+
+    /// <summary>Creates a list from stored users. Returns null if a name occurs twice, or if the default user is missing.</summary>
+    internal static UserList? Restore(ImmutableArray<User> users)
+    {
+        var byName = ImmutableSortedDictionary.CreateBuilder<string, User>(StringComparer.Ordinal);
+        var length = 0;
+        foreach (var user in users)
+        {
+            if (!byName.TryAdd(user.Name, user)) return null;
+            length += user.ToString().Length + 1;
+        }
+
+        return byName.ContainsKey(User.DefaultName) ? new UserList(byName.ToImmutable(), length) : null;
+    }
+
+    /// <summary>Returns true if both lists have the same users, with the same rules in the same order.</summary>
+    internal bool IsSameAs(UserList other) => UserCodec.Encode(this).AsSpan().SequenceEqual(UserCodec.Encode(other));
 
     private static string? Parse(string text, StringSplitOptions trimming, out UserList users)
     {
@@ -104,7 +121,7 @@ public sealed class UserList
     /// <summary>True if the list exceeds <see cref="TextBytesMax"/>.</summary>
     public bool IsTooLong => _length > TextBytesMax;
 
-    /// <summary>Returns the list in the format that <see cref="Read"/> parses.</summary>
+    /// <summary>Returns the lines of ACL LIST, see <see cref="User.ToString"/>.</summary>
     public override string ToString() => string.Concat(Users.Select(static user => user + "\n"));
 
     private static User CreateUser(string name, params string[] rules)

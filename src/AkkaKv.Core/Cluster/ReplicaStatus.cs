@@ -76,6 +76,9 @@ public sealed record ReplicaStatus
     /// <summary>The servers' checksums differ and none has a majority, so it is unknown which state is correct.</summary>
     public bool IsChecksumDisputed { get; init; }
 
+    /// <summary>True if this server's last snapshot did not read back as its state, so that its log is not compacted.</summary>
+    internal bool IsSnapshotUnreadable { get; init; }
+
     /// <summary>The level of free space on this server's disk.</summary>
     public required DiskRoom Room { get; init; }
 

@@ -38,8 +38,8 @@ internal interface IBlockingCommand
     /// <param name="arguments">The request.</param>
     /// <param name="key">The index among <see cref="BlockingKeys"/>.</param>
     /// <param name="item">The key's item at this server; null if it is absent.</param>
-    /// <param name="applied">The last entry that this server has applied.</param>
-    long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied) =>
+    /// <param name="state">This server's state, from which the change stream is read.</param>
+    long CountAvailable(RequestArguments arguments, int key, Item? item, KeyValueState state) =>
         item?.Type == ReadyType ? item.ElementCount : 0;
 
     /// <summary>

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using AkkaKv.Core.Staging;
+using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.Sharding;
 

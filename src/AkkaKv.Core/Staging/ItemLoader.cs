@@ -19,9 +19,13 @@ internal sealed class ItemLoader(Databases databases)
     public string? Begin(ref Execution x, scoped ReadOnlySpan<byte> body)
     {
         if (ItemHeader.Read(ref body) is not { } header) return "an item header is malformed";
-        if (header.Key.Length > Limits.KeyBytesMax) return Describe(header, $"is longer than the {Limits.KeyBytesMax} bytes allowed");
-        if (header.Key.AsSpan().SequenceEqual(ChangeLog.Name)) return Describe(header, "is reserved for the change stream");
-        if (!HasValidShape(header, x.Level)) return Malformed(header);
+        if (ItemValidator.FindSizeProblem(header.Key.Length, valueBytes: 0) is { } tooLong) return Describe(header, tooLong);
+
+        // Releases without a change stream could store a key of its name.
+        if (x.Level < FeatureLevel.V6 && header.Key.AsSpan().SequenceEqual(ChangeLog.Name))
+            return Describe(header, "is reserved for the change stream");
+        if (!ItemValidator.IsShape(header.Type, header.Elements, header.Auxiliary)) return Malformed(header);
+        if (header.Database == Databases.ScriptDatabase && !StagedScripts.IsScriptCache(header, x.Level)) return Malformed(header);
 
         var store = databases.Open(header.Database);
         var target = store.LookupForWrite(header.Key, timestamp: 0);
@@ -32,8 +36,7 @@ internal sealed class ItemLoader(Databases databases)
             return Continue(ref x, body);
         }
 
-        if (body.Length > Limits.UploadedValueBytesMax)
-            return Describe(header, $"has a value of more than {Limits.UploadedValueBytesMax} bytes");
+        if (ItemValidator.FindSizeProblem(header.Key.Length, body.Length) is { } tooLarge) return Describe(header, tooLarge);
         store.Write(target, body, null, x.Index, header.ExpireAt);
         return null;
     }
@@ -57,7 +60,7 @@ internal sealed class ItemLoader(Databases databases)
             (ItemType.List, _) => TryAddToList(fragment, ref elements, store.WriterFor(target)),
             (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index, store.WriterFor(target)),
             (ItemType.Hash, true) => TryAddFieldExpiries(fragment, count, elements, ref index),
-            (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, ref index),
+            (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, x.Level, ref index),
             _ => TryAddElements(header, fragment, count, x.Level, ref elements),
         };
         if (!isValid) return Malformed(header);
@@ -68,22 +71,13 @@ internal sealed class ItemLoader(Databases databases)
         return null;
     }
 
-    private static bool HasValidShape(ItemHeader header, int level) =>
-        (header.Database != Databases.ScriptDatabase || StagedScripts.IsScriptCache(header, level)) && header.Type switch
-        {
-            ItemType.String => header is { Elements: 0, Auxiliary: 0 },
-            ItemType.Stream => header.Auxiliary > 0,
-            ItemType.Hash => header.Elements > 0,
-            _ => header is { Elements: > 0, Auxiliary: 0 },
-        };
-
     /// <summary>Returns the number of elements in a fragment; 0 if it is malformed or too large.</summary>
     private static int CountElements(ReadOnlySpan<byte> fragment)
     {
         var count = 0;
         while (!fragment.IsEmpty)
         {
-            if (!RecordFormat.TryReadElement(ref fragment, out _, out _) || ++count > RecordFormat.FragmentElementsMax) return 0;
+            if (!Page.TryTake(ref fragment, out _, out _) || ++count > RecordFormat.FragmentElementsMax) return 0;
         }
 
         return count;
@@ -92,9 +86,9 @@ internal sealed class ItemLoader(Databases databases)
     private static bool TryAddToList(ReadOnlySpan<byte> fragment, ref Tree elements, TreeWriter writer)
     {
         var list = new ListValue(elements);
-        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
+        while (Page.TryTake(ref fragment, out var key, out var value))
         {
-            if (!key.IsEmpty) return false;
+            if (!ItemValidator.IsElement(ItemType.List, key, value)) return false;
             list = list.Push(value, isLeft: false, writer);
         }
 
@@ -106,16 +100,10 @@ internal sealed class ItemLoader(Databases databases)
     private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, int level, ref Tree elements)
     {
         using var edit = new TreeEdit(count);
-        while (RecordFormat.TryReadElement(ref fragment, out var key, out var value))
+        while (Page.TryTake(ref fragment, out var key, out var value))
         {
-            var isValid = header.Type switch
-            {
-                ItemType.Stream => StagedStream.IsEntry(key, value),
-                ItemType.Set => IsNameKey(key) && value.IsEmpty,
-                _ => IsNameKey(key)
-                    && (header.Database != Databases.ScriptDatabase || StagedScripts.IsScript(NameTree.In(key), value, level)),
-            };
-            if (!isValid) return false;
+            if (!ItemValidator.IsElement(header.Type, key, value)) return false;
+            if (header.Database == Databases.ScriptDatabase && !ItemValidator.IsScriptField(header.Key, key, value, level)) return false;
             edit.Put(key, value);
         }
 
@@ -132,9 +120,9 @@ internal sealed class ItemLoader(Databases databases)
     {
         var scoreIndex = SortedSetValue.Of(elements, index, timestamp: 0).ScoreIndex;
         var expected = scoreIndex.Count + count;
-        while (RecordFormat.TryReadElement(ref fragment, out var key, out var score))
+        while (Page.TryTake(ref fragment, out var key, out var score))
         {
-            if (!IsNameKey(key) || !SortedSetValue.IsScore(score)) return false;
+            if (!ItemValidator.IsElement(ItemType.SortedSet, key, score)) return false;
             scoreIndex = scoreIndex.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(score), writer);
         }
 
@@ -147,10 +135,9 @@ internal sealed class ItemLoader(Databases databases)
     {
         var times = (index as FieldExpiryIndex)?.Times ?? default;
         using var edit = new ScoreIndexEdit(times, count);
-        while (RecordFormat.TryReadElement(ref fragment, out var key, out var time))
+        while (Page.TryTake(ref fragment, out var key, out var time))
         {
-            if (time.Length != sizeof(long) || BinaryPrimitives.ReadInt64BigEndian(time) is <= 0 or Item.NoExpiry) return false;
-            if (!IsNameKey(key) || !fields.TryGet(key, out _)) return false;
+            if (!ItemValidator.IsFieldExpiry(fields, key, time)) return false;
             edit.Put(NameTree.In(key), BinaryPrimitives.ReadUInt64BigEndian(time));
         }
 
@@ -159,12 +146,7 @@ internal sealed class ItemLoader(Databases databases)
         return edited.Count == times.Count + count;
     }
 
-    /// <summary>Returns true for a name that is preceded by its hash.</summary>
-    private static bool IsNameKey(ReadOnlySpan<byte> key) =>
-        key.Length >= NameTree.HashBytes && key.SequenceEqual(NameTree.KeyOf(NameTree.In(key), stackalloc byte[NameTree.StackBufferBytes]));
+    private static string Malformed(ItemHeader header) => Describe(header, ItemValidator.IsMalformed);
 
-    private static string Malformed(ItemHeader header) => Describe(header, "has a malformed value");
-
-    private static string Describe(ItemHeader header, string problem) =>
-        $"key '{Errors.Quote(header.Key)}' in database {header.Database} {problem}";
+    private static string Describe(ItemHeader header, string problem) => ItemValidator.Describe(header.Database, header.Key, problem);
 }

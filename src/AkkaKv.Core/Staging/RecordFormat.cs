@@ -5,13 +5,14 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Staging;
 
 /// <summary>
-/// The stream that fills a staging area. It is stored in logs, so it never changes.
+/// The stream that fills a staging area. It is stored in logs, so a released kind of record never changes.
 /// <code>
 /// record     length u32 (little-endian, of kind and body), kind u8, body
 ///
 /// Item       <see cref="ItemHeader"/>, then the value of a string, or the first fragment of a collection
 /// Elements   the next fragment of the collection that the last Item began
 /// Command    one write command, as <see cref="OperationWriter"/> encodes it
+/// Library    name length, name, <see cref="Operations.Scripts.LibraryRecord"/>; from feature level 6
 ///
 /// fragment   (key length, value length, key, value)...
 /// </code>
@@ -22,17 +23,18 @@ internal static class RecordFormat
 {
     public const int LengthBytes = sizeof(uint);
 
-    /// <summary>The maximum record length, which fits any element that one command could carry.</summary>
-    public const int RecordBytesMax = Limits.UploadBytesMax + Limits.EntryBytesTarget;
-
     /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>
     public const int FragmentElementsMax = 4096;
 
     /// <summary>The fixed cost of a record, in addition to its bytes and elements, in the units of <see cref="EntryBudget"/>.</summary>
     public const int RecordCost = 256;
 
-    public static void WriteVarint(this IBufferWriter<byte> output, long value) =>
-        output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)value));
+    /// <summary>
+    /// Returns the maximum record length. Below level 6 it fits any element that one command could carry, and from then on any that a
+    /// script could build.
+    /// </summary>
+    public static int RecordBytesMaxAt(int level) =>
+        (level >= FeatureLevel.V6 ? Limits.CommandMemoryBytesMax : Limits.UploadBytesMax) + Limits.EntryBytesTarget;
 
     /// <summary>Reads a varint that is not negative and at most <paramref name="max"/>.</summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out long value, long max = long.MaxValue)
@@ -40,22 +42,6 @@ internal static class RecordFormat
         var isRead = Varint.TryRead(ref source, out var bits);
         value = (long)bits;
         return isRead && bits <= (ulong)max;
-    }
-
-    /// <summary>Takes one element from the front of a fragment.</summary>
-    public static bool TryReadElement(scoped ref ReadOnlySpan<byte> fragment, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
-    {
-        key = value = default;
-        if (!TryRead(ref fragment, out var keyLength, int.MaxValue) || !TryRead(ref fragment, out var valueLength, int.MaxValue)
-            || keyLength + valueLength > fragment.Length)
-        {
-            return false;
-        }
-
-        key = fragment[..(int)keyLength];
-        value = fragment.Slice((int)keyLength, (int)valueLength);
-        fragment = fragment[(int)(keyLength + valueLength)..];
-        return true;
     }
 }
 
@@ -65,6 +51,7 @@ internal enum RecordKind : byte
     Item = 1,
     Elements = 2,
     Command = 3,
+    Library = 4,
 }
 
 /// <summary>Describes a staged key. Its encoding is one varint for each number, then the length and the bytes of the key.</summary>

@@ -25,13 +25,16 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
     public delegate void Sink(ReadOnlySpan<byte> record, long work);
 
+    /// <summary>A feature level that the receiving store has reached.</summary>
+    public int Level { get; init; } = FeatureLevel.Current;
+
     /// <summary>True until <see cref="WriteFragment"/> has written all elements of the collection that was begun last.</summary>
     public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0;
 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
     {
-        if (database == Databases.ScriptDatabase && StagedScripts.TryWriteAsCommands(item, this)) return;
+        if (database == Databases.ScriptDatabase && StagedScripts.TryWrite(item, this)) return;
         WriteHeader(database, item);
         while (HasFragments) WriteFragment();
     }
@@ -81,6 +84,16 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         Begin(RecordKind.Command);
         _record.Write(_command.Written);
         End(elements: arguments.Count - 1);
+    }
+
+    /// <summary>Writes a function library, given as its <see cref="Operations.Scripts.LibraryRecord"/>.</summary>
+    public void WriteLibrary(ReadOnlySpan<byte> name, ReadOnlySpan<byte> library)
+    {
+        Begin(RecordKind.Library);
+        _record.WriteVarint(name.Length);
+        _record.Write(name);
+        _record.Write(library);
+        End(elements: 1);
     }
 
     private void Begin(RecordKind kind) => _record.Write<byte>([0, 0, 0, 0, (byte)kind]);

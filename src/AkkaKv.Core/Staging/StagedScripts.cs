@@ -1,17 +1,22 @@
+using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Staging;
 
 /// <summary>
-/// Stages the hidden database that holds scripts and functions. The script caches are staged as items. Function libraries are loaded from
-/// their source, because only running a library shows which functions it registers.
+/// Stages the hidden database that holds scripts and functions. The script caches are staged as items. A function library is staged with
+/// the list of its functions, so that it does not have to run again. Below feature level 6 it is loaded from its source.
 /// </summary>
 internal static class StagedScripts
 {
-    /// <summary>Gives a new area the store's script limit and, unless the area replaces them, its scripts and functions.</summary>
+    /// <summary>The table that an area has once SCRIPT LIMIT was staged. Without it, the commit keeps the store's limit.</summary>
+    public static ReadOnlySpan<byte> LimitIsSet => "limit-is-set"u8;
+
+    /// <summary>Gives a new area the store's script limit, and with <paramref name="includesCode"/> its scripts and functions.</summary>
     public static void Inherit(Databases live, Databases staged, bool includesCode, LogIndex index)
     {
         Copy(ScriptStore.LongLimit);
@@ -29,20 +34,45 @@ internal static class StagedScripts
         }
     }
 
-    /// <summary>Writes an item of the script database as commands. Returns false for a script cache, which is staged as it is.</summary>
-    public static bool TryWriteAsCommands(Item item, RecordWriter writer)
+    /// <summary>
+    /// Writes the records for an item of the script database. Returns false for a script cache, which is staged as it is.
+    /// </summary>
+    public static bool TryWrite(Item item, RecordWriter writer)
     {
-        if (IsScriptCache(item.Key)) return false;
+        if (ScriptStore.HoldsSources(item.Key)) return false;
         if (item.Key.SequenceEqual(ScriptStore.LongLimit)) WriteScriptLimit(writer, isLong: true);
         if (!item.Key.SequenceEqual(Libraries.All)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
+            if (writer.Level >= FeatureLevel.V6)
+            {
+                writer.WriteLibrary(NameTree.At(library), library.Value);
+                continue;
+            }
+
             var source = LibraryRecord.Read(library.Value).Source.ToArray();
             var load = new OwnedRequest("FUNCTION", "LOAD"u8.ToArray(), "REPLACE"u8.ToArray(), source);
             writer.Write(0, OperationTable.Named("function|load"), load.Arguments);
         }
 
         return true;
+    }
+
+    /// <summary>Applies a <see cref="RecordKind.Library"/> record to an area. Returns the reason why it is invalid, or null.</summary>
+    public static string? AddLibrary(ref Execution staged, scoped ReadOnlySpan<byte> body)
+    {
+        if (!Varint.TryReadBytes(ref body, out var name) || !ItemValidator.IsLibrary(name, body)) return "a library is malformed";
+        Libraries.Remove(ref staged, Encoding.ASCII.GetString(name));
+        var functions = staged.GetScriptTable(Libraries.Functions);
+        foreach (var function in LibraryRecord.Read(body).Functions)
+        {
+            var key = Libraries.KeyOf(function.Name);
+            if (functions.Find(key).IsFound) return $"the function '{Errors.Quote(key)}' is defined twice";
+            functions = functions.Put(key, name);
+        }
+
+        Libraries.Add(ref staged, name, body);
+        return null;
     }
 
     public static void WriteScriptLimit(RecordWriter writer, bool isLong)
@@ -53,16 +83,6 @@ internal static class StagedScripts
 
     /// <summary>Returns true for the only items that may be staged in the script database.</summary>
     public static bool IsScriptCache(ItemHeader header, int level) =>
-        IsScriptCache(header.Key) && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
+        ScriptStore.HoldsSources(header.Key) && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
         && (header.Elements <= Limits.ScriptsMax || (level >= FeatureLevel.V4 && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
-
-    /// <summary>
-    /// Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.
-    /// </summary>
-    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, int level) =>
-        name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMaxAt(level)
-        && ScriptId.Of(source) == ScriptId.FromBytes(name);
-
-    private static bool IsScriptCache(ReadOnlySpan<byte> key) =>
-        key.SequenceEqual(ScriptStore.Loaded) || key.SequenceEqual(ScriptStore.Recent);
 }

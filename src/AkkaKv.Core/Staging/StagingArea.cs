@@ -7,12 +7,12 @@ namespace AkkaKv.Core.Staging;
 /// Hidden databases that a client fills with a stream of records (<see cref="RecordKind"/>). The stream may be cut into chunks at any
 /// byte. Nothing expires in an area, and nothing is evicted from it.
 /// </summary>
-internal sealed class StagingArea(long id, bool replacesData, Databases databases)
+internal sealed class StagingArea(long id, StagingMode mode, Databases databases)
 {
     private readonly ItemLoader _items = new(databases);
 
     public StagingArea(AreaImage image, Databases databases)
-        : this(image.Id, image.ReplacesData, databases)
+        : this(image.Id, image.Mode, databases)
     {
         (Deadline, Offset, Checksum) = (image.Deadline, image.Offset, image.Checksum);
         _items = new ItemLoader(databases) { Open = image.OpenItem };
@@ -21,8 +21,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
     /// <summary>The number that the owner chose for the area.</summary>
     public long Id => id;
 
-    /// <summary>False if the area may be committed only into a store without keys.</summary>
-    public bool ReplacesData => replacesData;
+    public StagingMode Mode => mode;
 
     public Databases Databases => databases;
 
@@ -54,7 +53,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
         var end = x.Work + x.AtomicWorkMax;
         while (!rest.IsEmpty && x.Work < end)
         {
-            if (Pending.Take(ref rest, out var record) is { } problem) return problem;
+            if (Pending.Take(ref rest, x.Level, out var record) is { } problem) return problem;
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
         }
 
@@ -63,7 +62,7 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
         return null;
     }
 
-    public AreaImage ToImage() => new(Id, ReplacesData, Deadline, Offset, Checksum, _items.Open) { Pending = Pending.ToArray() };
+    public AreaImage ToImage() => new(Id, Mode, Deadline, Offset, Checksum, _items.Open) { Pending = Pending.ToArray() };
 
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {
@@ -76,8 +75,18 @@ internal sealed class StagingArea(long id, bool replacesData, Databases database
             RecordKind.Item => _items.Begin(ref x, body),
             RecordKind.Elements => _items.Continue(ref x, body),
             RecordKind.Command => Execute(ref x, body),
+            RecordKind.Library when x.Level >= FeatureLevel.V6 => AddLibrary(ref x, body),
             _ => $"record kind {record[0]} is unknown",
         };
+    }
+
+    private string? AddLibrary(ref Execution x, scoped ReadOnlySpan<byte> body)
+    {
+        using var reply = RecordedReplies.NewSingleReplyWriter();
+        scoped var hidden = new Execution(x.Log.ForStaged(databases), reply);
+        var problem = StagedScripts.AddLibrary(ref hidden, body);
+        x.ChargeBytes(hidden.Work);
+        return problem;
     }
 
     private string? Execute(ref Execution x, scoped ReadOnlySpan<byte> body)

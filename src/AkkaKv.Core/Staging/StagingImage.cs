@@ -1,26 +1,30 @@
 using System.Buffers;
+using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.Staging;
 
 /// <summary>
-/// The staging state as a snapshot stores it. All numbers are varints: id, keys and hold deadline (0 for none) of the last commit; then, if
-/// an area is open, its id, its replace flag, deadline, offset and checksum; then, if a collection is open, its <see cref="ItemHeader"/>.
+/// The staging state as a snapshot stores it. All numbers are varints: id, keys and hold deadline (0 for none) of the last commit, and from
+/// level 6 whether it tags change ids; then, if an area is open, its id, mode, deadline, offset and checksum; then, if a collection is
+/// open, its <see cref="ItemHeader"/>.
 /// </summary>
 internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
 {
     /// <summary>Returns null if the bytes are malformed.</summary>
-    public static StagingImage? Read(ReadOnlySpan<byte> source)
+    public static StagingImage? Read(ReadOnlySpan<byte> source, int level)
     {
+        var tags = 0L;
         if (!RecordFormat.TryRead(ref source, out var committed) || !RecordFormat.TryRead(ref source, out var keys)
-            || !RecordFormat.TryRead(ref source, out var hold))
+            || !RecordFormat.TryRead(ref source, out var hold)
+            || (level >= FeatureLevel.V6 && !RecordFormat.TryRead(ref source, out tags, max: 1)))
         {
             return null;
         }
 
-        var commit = new StagingCommit(committed, keys, hold == 0 ? null : hold);
+        var commit = new StagingCommit(committed, keys, hold == 0 ? null : hold, tags == 1);
         if (source.IsEmpty) return new StagingImage(commit, null);
 
-        if (!RecordFormat.TryRead(ref source, out var id) || !RecordFormat.TryRead(ref source, out var replaces, max: 1)
+        if (!RecordFormat.TryRead(ref source, out var id) || !RecordFormat.TryRead(ref source, out var mode, (long)StagingMode.ReplaceKeys)
             || !RecordFormat.TryRead(ref source, out var deadline) || !RecordFormat.TryRead(ref source, out var offset)
             || !RecordFormat.TryRead(ref source, out var checksum, uint.MaxValue))
         {
@@ -30,23 +34,24 @@ internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
         var hasOpenItem = !source.IsEmpty;
         var openItem = hasOpenItem ? ItemHeader.Read(ref source) : null;
         return source.IsEmpty && hasOpenItem == openItem is not null
-            ? new StagingImage(commit, new AreaImage(id, replaces == 1, deadline, offset, (uint)checksum, openItem))
+            ? new StagingImage(commit, new AreaImage(id, (StagingMode)mode, deadline, offset, (uint)checksum, openItem))
             : null;
     }
 
-    public void WriteTo(IBufferWriter<byte> output)
+    public void WriteTo(IBufferWriter<byte> output, int level)
     {
         foreach (var number in (ReadOnlySpan<long>)[LastCommit.Id, LastCommit.Keys, LastCommit.HoldsExpiryUntil ?? 0])
             output.WriteVarint(number);
+        if (level >= FeatureLevel.V6) output.WriteVarint(LastCommit.TagsChangeIds ? 1 : 0);
         if (Area is null) return;
-        foreach (var number in (ReadOnlySpan<long>)[Area.Id, Area.ReplacesData ? 1 : 0, Area.Deadline, Area.Offset, Area.Checksum])
+        foreach (var number in (ReadOnlySpan<long>)[Area.Id, (long)Area.Mode, Area.Deadline, Area.Offset, Area.Checksum])
             output.WriteVarint(number);
         Area.OpenItem?.WriteTo(output);
     }
 }
 
 /// <summary>The fields of a <see cref="StagingArea"/> at one log position.</summary>
-internal sealed record AreaImage(long Id, bool ReplacesData, long Deadline, long Offset, uint Checksum, ItemHeader? OpenItem)
+internal sealed record AreaImage(long Id, StagingMode Mode, long Deadline, long Offset, uint Checksum, ItemHeader? OpenItem)
 {
     /// <summary>The parts of an incomplete record. A snapshot stores each in a block of its own.</summary>
     public IReadOnlyList<byte[]> Pending { get; init; } = [];

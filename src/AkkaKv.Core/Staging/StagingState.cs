@@ -51,17 +51,16 @@ internal sealed class StagingState(Databases live)
     }
 
     /// <summary>Opens an area, and drops the one that was open.</summary>
-    /// <param name="replacesData">False if the commit must fail when the store holds keys.</param>
-    public void Begin(long id, bool replacesData, LogIndex index, long now)
+    public void Begin(long id, StagingMode mode, LogIndex index, long now, int level)
     {
         if (id == Area?.Id || id == LastCommit.Id) return;
-        var area = new StagingArea(id, replacesData, live.CreateHidden()) { Deadline = now + TimeoutMilliseconds };
-        StagedScripts.Inherit(live, area.Databases, includesCode: !replacesData, index);
+        var area = new StagingArea(id, mode, live.CreateHidden()) { Deadline = now + TimeoutMilliseconds };
+        StagedScripts.Inherit(live, area.Databases, includesCode: mode != StagingMode.Replace && level < FeatureLevel.V6, index);
         Area = area;
     }
 
     /// <summary>Opens an area for a move of slots. It has no deadline, because only the source knows whether it is still needed.</summary>
-    public void BeginMove() => Area = new StagingArea(MoveId, replacesData: false, live.CreateHidden()) { Deadline = NoDeadline };
+    public void BeginMove() => Area = new StagingArea(MoveId, StagingMode.IntoEmpty, live.CreateHidden()) { Deadline = NoDeadline };
 
     public void EndMove() => Area = null;
 
@@ -82,12 +81,12 @@ internal sealed class StagingState(Databases live)
     }
 
     /// <summary>Replaces the contents of all databases with those of the open area, in constant time.</summary>
-    public void Commit(bool holdsExpiry, long now)
+    public void Commit(bool holdsExpiry, long now, int level)
     {
         var area = Area!;
-        live.ReplaceWith(area.Databases);
+        live.ReplaceWith(area.Databases, level);
         Area = null;
-        LastCommit = new StagingCommit(area.Id, live.Count, null);
+        LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: level >= FeatureLevel.V6);
         SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
     }
 
@@ -113,7 +112,8 @@ internal sealed class StagingState(Databases live)
 /// <summary>The last committed area. It is remembered so that a repeated commit gets the same reply.</summary>
 /// <param name="Keys">The number of keys that the commit made visible.</param>
 /// <param name="HoldsExpiryUntil">No key expires before this log time; null if keys expire as usual.</param>
-internal sealed record StagingCommit(long Id, long Keys, long? HoldsExpiryUntil)
+/// <param name="TagsChangeIds">See <see cref="Operations.Streams.ChangeIds"/>.</param>
+internal sealed record StagingCommit(long Id, long Keys, long? HoldsExpiryUntil, bool TagsChangeIds)
 {
-    public static readonly StagingCommit None = new(0, 0, null);
+    public static readonly StagingCommit None = new(0, 0, null, false);
 }

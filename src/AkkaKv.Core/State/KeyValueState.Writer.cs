@@ -253,19 +253,26 @@ public sealed partial class KeyValueState
     internal PointInTimeView OpenView(int? only = null)
     {
         Invariant.Holds(!IsMetadataOnly);
-        var outcomes = only is null ? _databases.Outcomes.ToImage() : null;
-        var view = new PointInTimeView(Cluster, Applied, Timestamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
+        var view = OpenViewWithoutItems(isWhole: only is null);
+        _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
+        return view;
+    }
+
+    /// <summary>Opens a view of everything except the items. It need not be disposed.</summary>
+    /// <param name="isWhole">False to leave out what only a snapshot needs.</param>
+    internal PointInTimeView OpenViewWithoutItems(bool isWhole = true)
+    {
+        var outcomes = isWhole ? _databases.Outcomes.ToImage() : null;
+        return new PointInTimeView(Cluster, Applied, Timestamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
         {
             Checksum = _executor.Checksum,
-            Removals = only is null ? Removals.Encode() : default,
+            Removals = isWhole ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
             Settings = _settings,
             Shard = _shard,
-            Staging = only is null ? _staging.ToImage() : null,
-            Uploads = only is null ? Uploads.ToImages() : [],
+            Staging = isWhole ? _staging.ToImage() : null,
+            Uploads = isWhole ? Uploads.ToImages() : [],
         };
-        _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
-        return view;
     }
 
     /// <summary>

@@ -32,7 +32,7 @@ internal static class AccessCommands
         { Compose = SetUser },
         new("server", "ACL|DELUSER username [username ...]", "Deletes users and disconnects their clients.", AdminFlags,
             static (_, _) => { })
-        { Compose = static (context, arguments) => new("acl|deluser", [context.Gateway.Settings.Users.ToString(), .. From(arguments, 2)]) },
+        { Compose = static (context, arguments) => new("acl|deluser", [ConfiguredUsers(context), .. From(arguments, 2)]) },
         new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
             ReportLoadError) { Compose = Load },
         new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags, Save, static (_, _) => true),
@@ -52,8 +52,12 @@ internal static class AccessCommands
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
     public static ComposedRequest SetPassword(CommandContext context, ReadOnlySpan<byte> password) => new(
-        "acl|setuser", context.Gateway.Settings.Users.ToString(), User.DefaultName, "resetpass",
+        "acl|setuser", ConfiguredUsers(context), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
+
+    private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context.Gateway.Settings.Users);
+
+    private static string ArgumentOf(UserList users) => Encoding.Latin1.GetString(UserArgument.Encode(users));
 
     private static string[] From(RequestArguments arguments, int index)
     {
@@ -65,7 +69,7 @@ internal static class AccessCommands
 
     private static ComposedRequest? SetUser(CommandContext context, RequestArguments arguments) => UnknownCommand(arguments) is not null
         ? null
-        : new("acl|setuser", [context.Gateway.Settings.Users.ToString(), .. From(arguments, 2).Select(User.WithoutPassword)]);
+        : new("acl|setuser", [ConfiguredUsers(context), .. From(arguments, 2).Select(User.WithoutPassword)]);
 
     /// <summary>Returns an error if a rule names an unknown command. A misspelled rule could leave a command allowed by accident.</summary>
     private static string? UnknownCommand(RequestArguments arguments)
@@ -91,7 +95,7 @@ internal static class AccessCommands
     }
 
     private static ComposedRequest? Load(CommandContext context, RequestArguments arguments) =>
-        ReadFile(context, out var users) is null ? new("acl|load", users.ToString()) : null;
+        ReadFile(context, out var users) is null ? new("acl|load", ArgumentOf(users)) : null;
 
     private static void ReportLoadError(CommandContext context, RequestArguments arguments) =>
         context.Replies.Error(ReadFile(context, out _) ?? Errors.Syntax);
@@ -120,10 +124,16 @@ internal static class AccessCommands
             return;
         }
 
+        if (AclFile.Format(context.Gateway.Users, out var text) is { } problem)
+        {
+            context.Replies.Error($"ERR {file} was not changed: {problem}");
+            return;
+        }
+
         try
         {
             var next = file + ".new";
-            File.WriteAllText(next, context.Gateway.Users.ToString(), Encoding.Latin1);
+            File.WriteAllText(next, text, Encoding.Latin1);
             File.Move(next, file, overwrite: true);
             context.Replies.Ok();
         }

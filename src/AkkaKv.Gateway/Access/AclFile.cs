@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Gateway;
 
@@ -26,7 +27,33 @@ internal sealed partial record AclFile(string Text, ImmutableArray<string> Warni
         var text = reader.ReadToEnd();
         if (!reader.CurrentEncoding.Equals(Encoding.Latin1))
             text = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(text));
+        return Of(text);
+    }
 
+    /// <summary>
+    /// Writes users as a file that gives them the same permissions. Returns the reason why there is no such file, or null.
+    /// </summary>
+    public static string? Format(UserList users, out string text)
+    {
+        text = "";
+        var lines = new StringBuilder();
+        foreach (var user in users.Users.Select(static user => user.WithoutRedundantKeys()))
+        {
+            if (UserList.Read(Of(user.ToString()).Text, out var read) is not null || !read.IsSameAs(UserList.Open.With(user)))
+            {
+                return $"an ACL file cannot describe the user '{Errors.Quote(Encoding.Latin1.GetBytes(user.Name))}', because its name or a "
+                    + "rule contains white space, ends in a parenthesis, or ends in the byte 0x85 or 0xA0";
+            }
+
+            lines.Append(user).Append('\n');
+        }
+
+        text = lines.ToString();
+        return text.Length > UserList.TextBytesMax ? $"the users take more than the {UserList.TextBytesMax} bytes of an ACL file" : null;
+    }
+
+    private static AclFile Of(string text)
+    {
         var lines = text.Replace('\t', ' ').Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         var warnings = lines.Select(static (line, i) => FindDoubt(line) is { } doubt ? $"line {i + 1}: {doubt}" : null).OfType<string>();
         if (string.IsNullOrWhiteSpace(text))

@@ -98,7 +98,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
                 return true; // The key is being written, so only the log knows the outcome.
             if (client.IsNew && item is not null && item.Type != client.Command.ReadyType)
                 return true;
-            if (client.Command.CountAvailable(arguments, i, item, state.AppliedIndex) is > 0 and var available
+            if (client.Command.CountAvailable(arguments, i, item, state) is > 0 and var available
                 && IsAmongFirst(client.Entries[i], available))
             {
                 return true;

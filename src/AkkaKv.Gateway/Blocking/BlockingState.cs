@@ -155,7 +155,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
             if (!gateway.View.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
-                || blocked.Command.CountAvailable(arguments, i, found, gateway.View.State.AppliedIndex) > 0)
+                || blocked.Command.CountAvailable(arguments, i, found, gateway.View.State) > 0)
             {
                 return false;
             }

@@ -64,7 +64,7 @@ internal sealed class SnapshotFileReader : IDisposable
     }
 
     /// <summary>Decodes the content.</summary>
-    /// <param name="includeItems">False to only validate the items, which yields a metadata-only state.</param>
+    /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public KeyValueState ReadState(bool includeItems = true)
     {
@@ -76,16 +76,21 @@ internal sealed class SnapshotFileReader : IDisposable
 
     /// <summary>Reads the whole file to verify its checksums.</summary>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public void Verify() => Verify(new IoThrottle(pause: null));
+    public void Verify() => Verify(new IoThrottle(pause: null), verifier: null);
 
-    internal void Verify(IoThrottle throttle)
+    /// <param name="verifier">Receives the content; null to verify only the checksums.</param>
+    /// <exception cref="SnapshotDamagedException">The verifier refuses the content.</exception>
+    internal void Verify(IoThrottle throttle, SnapshotReader? verifier)
     {
         const int framesPerChunk = IoThrottle.ChunkBytes / SnapshotFileFormat.FrameBytes;
         for (var number = 0L; number < _frames; number++)
         {
-            Load(number);
+            var content = Load(number);
+            verifier?.Append(content);
             if ((number + 1) % framesPerChunk == 0) throttle.Pause();
         }
+
+        verifier?.Complete();
     }
 
     /// <summary>Returns the content as a stream. The reader must stay open while the stream is used.</summary>

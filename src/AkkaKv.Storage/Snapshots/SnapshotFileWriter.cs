@@ -1,5 +1,6 @@
 using System.Buffers;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
@@ -68,25 +69,20 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     /// <summary>
     /// Makes the snapshot durable under its final name. It becomes current only when a checkpoint or restart record refers to it.
     /// </summary>
-    public void Complete()
-    {
-        Invariant.Holds(!_isClosed);
-        WriteFrame(isLast: true);
-        _file.Sync();
-        _file.Dispose();
-        _store.Publish(this, _throttle);
-        _isClosed = true;
-    }
+    public void Complete() => Publish(verifier: null);
 
-    /// <summary>Writes a view as the whole content, and completes the file.</summary>
-    public void Complete(PointInTimeView view)
+    /// <summary>Writes a view as the whole content, and completes the file if that reads back as the same state.</summary>
+    /// <param name="operations">The commands that this build supports. Only simulations use a different set.</param>
+    /// <exception cref="SnapshotDamagedException">The content does not read back.</exception>
+    public void Complete(PointInTimeView view, OperationSet? operations = null)
     {
-        var writer = new SnapshotWriter(view);
+        var digest = new StateDigest();
+        var writer = new SnapshotWriter(view, digest);
         while (writer.WriteNext(this))
         {
         }
 
-        Complete();
+        Publish(SnapshotReader.Verifying(digest, operations));
     }
 
     public void Dispose()
@@ -109,6 +105,16 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 
     /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
+
+    private void Publish(SnapshotReader? verifier)
+    {
+        Invariant.Holds(!_isClosed);
+        WriteFrame(isLast: true);
+        _file.Sync();
+        _file.Dispose();
+        _store.Publish(this, _throttle, verifier);
+        _isClosed = true;
+    }
 
     private void WriteFrame(bool isLast)
     {

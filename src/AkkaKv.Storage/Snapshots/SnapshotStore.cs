@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.State;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Snapshots;
@@ -121,11 +122,13 @@ internal sealed class SnapshotStore
         lock (_lock) _complete[index.Value] = file.Length;
     }
 
-    internal void Publish(SnapshotFileWriter writer, IoThrottle throttle)
+    /// <summary>Reads a new file back, and gives it its final name.</summary>
+    /// <param name="verifier">Receives the content; null to verify only the file's checksums.</param>
+    internal void Publish(SnapshotFileWriter writer, IoThrottle throttle, SnapshotReader? verifier)
     {
         var name = FileNames.Snapshot(writer.Position.Index.Value);
         using (var reader = new SnapshotFileReader(_files.Open(writer.TemporaryName), _files.PathOf(writer.TemporaryName)))
-            reader.Verify(throttle);
+            reader.Verify(throttle, verifier);
         _files.Rename(writer.TemporaryName, name);
         _files.SyncDirectory();
         lock (_lock)

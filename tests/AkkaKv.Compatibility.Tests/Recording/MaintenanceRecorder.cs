@@ -1,4 +1,7 @@
+using System.Text;
 using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
@@ -37,6 +40,7 @@ internal static class MaintenanceRecorder
             CommitWithHold(client, source);
             client.Require("ACL", "LOAD");
             new StagedData(client, id: 2, source).Commit("USERS", Users);
+            if (Fixture.Load(source).Level >= FeatureLevel.V6) UseLevel6(client, source);
             Upload(client);
             AbandonArea(client);
 
@@ -85,6 +89,21 @@ internal static class MaintenanceRecorder
         Assert.Equal(2, client.Require("INCR", "held").Integer);
         client.Require("STAGE", "END", "1");
         Assert.Equal(1, client.Require("INCR", "held").Integer);
+    }
+
+    /// <summary>Merges a restore's code with changes made meanwhile, and logs users and counters that earlier levels refuse.</summary>
+    private static void UseLevel6(RespClient client, string source)
+    {
+        var area = new StagedData(client, id: 5, source, "REPLACEKEYS");
+        client.Require("FUNCTION", "LOAD", "#!lua name=meanwhile\nredis.register_function('meanwhile', function() return 1 end)");
+        client.Require("SCRIPT", "LOAD", "return 'meanwhile'");
+        Assert.Null(UserList.Read(Users + " %R~* %W~*", out var users));
+        area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users)));
+
+        client.Require("XADD", "overflowed", "1-1", "f", "v");
+        client.Require("XSETID", "overflowed", "1-1", "ENTRIESADDED", $"{long.MaxValue}");
+        client.Require("XADD", "overflowed", "2-1", "f", "v");
+        client.Require("RESTORE", "overflowed", "0", Encoding.Latin1.GetString(client.Require("DUMP", "overflowed").Bytes.Span), "REPLACE");
     }
 
     /// <summary>Logs a script with the permissions of a user from the configuration, and with the subscribers of its channel.</summary>

@@ -23,20 +23,23 @@ internal sealed class StagedData
     private int _sent;
 
     /// <summary>Opens an area that replaces the store's data.</summary>
-    public StagedData(RespClient client, int id, string backup)
+    public StagedData(RespClient client, int id, string backup, string mode = "REPLACE")
     {
         (_client, _id) = (client, $"{id}");
         var writer = new RecordWriter((record, _) =>
         {
             if ((RecordKind)record[RecordFormat.LengthBytes] == RecordKind.Elements) _middle = _records.WrittenCount + (record.Length / 2);
             _records.Write(record);
-        });
+        })
+        {
+            Level = Fixture.Load(backup).Level,
+        };
         var reader = new SnapshotReader(loadsItems: false, writer.Write);
         reader.Append(File.ReadAllBytes(backup));
         reader.Complete();
         var command = new OwnedRequest("RPUSH", RespClient.Encode(["staged-by-a-command", _id]));
         writer.Write(database: 2, OperationTable.Named("rpush"), command.Arguments);
-        client.Require("STAGE", "BEGIN", _id, "REPLACE");
+        client.Require("STAGE", "BEGIN", _id, mode);
     }
 
     public void SendUpToTheMiddleOfACollection() => SendUpTo(_middle);

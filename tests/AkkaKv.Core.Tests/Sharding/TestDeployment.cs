@@ -1,7 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -138,16 +137,6 @@ internal sealed class TestDeployment : IDisposable
             : new RespValue(result[0] == '-' ? RespKind.Error : RespKind.SimpleString, TestLog.Bytes(result.TrimStart('-')), 0, []));
     }
 
-    private string Submit(int shard, OwnedRequest request)
-    {
-        var result = _logs[shard].Run(Write);
-        return result != TestLog.TooLarge ? result : _logs[shard].Run(writer =>
-        {
-            LargeCommand.Write(writer, new LargeCommandLimits(Limits.TransactionWorkBytesMax, Limits.OrdinaryMemoryBytesMax));
-            Write(writer);
-        });
-
-        void Write(OperationWriter writer) =>
-            writer.Write(OperationTable.Find(request.Arguments)!, request.Arguments, Limits.ValueBytesMax);
-    }
+    private string Submit(int shard, OwnedRequest request) => _logs[shard].RunEvenIfLarge(
+        writer => writer.Write(OperationTable.Find(request.Arguments)!, request.Arguments, Limits.ValueBytesMax));
 }

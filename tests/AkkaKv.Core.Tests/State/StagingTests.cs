@@ -296,7 +296,7 @@ public sealed class StagingTests
     private static byte[] StreamOf(KeyValueState state, int fragmentElements = 1024)
     {
         var stream = new ArrayBufferWriter<byte>();
-        var writer = new RecordWriter((record, _) => stream.Write(record), fragmentElements);
+        var writer = new RecordWriter((record, _) => stream.Write(record), fragmentElements) { Level = state.Level };
         foreach (var (database, item) in ItemsOf(state)) writer.Write(database, item);
         return stream.WrittenSpan.ToArray();
     }

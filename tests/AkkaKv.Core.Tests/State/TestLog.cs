@@ -22,6 +22,8 @@ internal sealed class TestLog : IResultSink
     /// <summary>The result of a request whose command exceeded the ordinary budget and must be submitted as a large one.</summary>
     public const string TooLarge = "(large)";
 
+    public static readonly LargeCommandLimits LargeLimits = new(Limits.TransactionWorkBytesMax, Limits.OrdinaryMemoryBytesMax);
+
     private readonly OperationWriter _writer = new();
     private readonly OperationReader _reader = new();
     private readonly List<(long Session, long Sequence, RequestOutcome Outcome, string Results)> _decided = [];
@@ -86,6 +88,13 @@ internal sealed class TestLog : IResultSink
         return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written));
     }
 
+    /// <summary>Like <see cref="Run"/>, but submits a command that is too large again, as its origin does.</summary>
+    public string RunEvenIfLarge(Action<OperationWriter> write) => Run(write) is var results and not TooLarge ? results : Run(writer =>
+    {
+        LargeCommand.Write(writer, LargeLimits);
+        write(writer);
+    });
+
     /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
 
@@ -130,6 +139,10 @@ internal sealed class TestLog : IResultSink
 
     /// <summary>Continues with the state that a snapshot of the current one contains.</summary>
     public void Reload() => State = TestStore.Decode(TestStore.Encode(State));
+
+    /// <summary>Returns another log that continues from a snapshot of this one.</summary>
+    public TestLog Copy() =>
+        new(TestStore.Decode(TestStore.Encode(State))) { Session = Session, Timestamp = Timestamp, _sequence = _sequence };
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 }

@@ -136,6 +136,62 @@ public sealed class ChangeLogTests : IDisposable
         Assert.Contains(error, _client.Read().Text, StringComparison.Ordinal);
     }
 
+    /// <summary>The restored data may come from a cluster whose readers hold ids before, within or beyond this log.</summary>
+    [Theory]
+    [InlineData("1-0")]
+    [InlineData("6-0")]
+    [InlineData("48213-2")]
+    [InlineData("6-1000000000000000")]
+    public void After_a_restore_an_id_of_another_cluster_is_gone(string id)
+    {
+        RestoreAndWrite();
+
+        Assert.StartsWith("GONE", ReadReply(id).Text, StringComparison.Ordinal);
+        Assert.StartsWith("GONE", ReadReply(id, "BLOCK 0").Text, StringComparison.Ordinal);
+        Assert.StartsWith("-GONE", _client.Do("XRANGE", "akkakv:changes", "(" + id, "+"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void After_a_restore_the_stream_is_followed_by_its_own_ids_and_by_log_indexes()
+    {
+        var start = RestoreAndWrite();
+        var ids = Read(start).ConvertAll(change => change.Id);
+        var index = ids[2].Split('-')[0];
+
+        Assert.Equal(6, ids.Count);
+        Assert.Equal(ids, Read("0").Select(change => change.Id));
+        Assert.Equal(ids[3..], Read(ids[2]).Select(change => change.Id));
+        Assert.Equal([ids[^1]], Read("+").Select(change => change.Id));
+        Assert.Equal([ids[2]], Range(ids[2], ids[2]));
+        Assert.Equal([ids[2]], Range("(" + ids[1], "(" + ids[3]));
+        Assert.Equal(ids[2..], Range(index, "+"));
+        foreach (var from in new[] { "$", ids[^1], "999999" })
+        {
+            var reader = _fixture.Connect();
+            reader.Send($"XREAD BLOCK {(from == "999999" ? 50 : 0)} STREAMS akkakv:changes {from}\r\n");
+            while (from == "$" && !_client.Do("INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)) Thread.Sleep(1);
+            _client.Run("DEL none => 0", "SET later 1 => OK");
+            Assert.Equal(from != "999999", Changes(reader.Read()).Exists(change => change.Summary == "set 0 later"));
+        }
+
+        IEnumerable<string> Range(string first, string last)
+        {
+            _client.Send($"XRANGE akkakv:changes {first} {last}\r\n");
+            return _client.Read().Items.Select(change => change.Items[0].Text);
+        }
+    }
+
+    /// <summary>Returns the last id right after the restore.</summary>
+    private string RestoreAndWrite()
+    {
+        _client.Do("STAGE", "BEGIN", "1");
+        _client.Run("STAGE COMMIT 1 0 0 => 0");
+        _client.Send("XINFO STREAM akkakv:changes\r\n");
+        var start = _client.Read().Items[1].Text;
+        for (var i = 0; i < 6; i++) _client.Run($"SET new{i} 1 => OK");
+        return start;
+    }
+
     private List<(string Id, string Summary, Dictionary<string, string> Fields)> Read(string after, string options = "") =>
         Changes(ReadReply(after, options));
 

@@ -98,6 +98,42 @@ public sealed class AclCommandTests
     }
 
     [Fact]
+    public void A_saved_file_always_loads()
+    {
+        var file = Path.GetTempFileName();
+        try
+        {
+            using var fixture = new GatewayFixture(settings => settings with { UsersFile = file });
+            var admin = fixture.Connect();
+            admin.Do("ACL", "SETUSER", "app", "+@all", "%R~*", "~app:*", "%W~*");
+            Assert.Equal("OK", admin.Do("ACL", "SAVE"));
+            admin.Do("ACL", "SETUSER", "odd", "(~a) +get)");
+
+            Assert.Contains(
+                "was not changed: an ACL file cannot describe the user 'odd'", admin.Do("ACL", "SAVE"), StringComparison.Ordinal);
+            Assert.Equal("OK", admin.Do("ACL", "LOAD"));
+            Assert.Equal("OK", admin.Do("ACL", "DRYRUN", "app", "SET", "any", "1"));
+        }
+        finally
+        {
+            File.Delete(file);
+        }
+    }
+
+    [Fact]
+    public void Configured_users_whose_lines_are_no_valid_rules_run_scripts_and_can_be_changed()
+    {
+        Assert.Null(UserList.Read("user app on nopass +@all %R~* ~app:* %W~*", out var users));
+        using var fixture = new GatewayFixture(settings => settings with { Users = users });
+        var client = fixture.Connect();
+        client.Do("AUTH", "app", "any");
+
+        Assert.Equal("OK", client.Do("EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "key"));
+        Assert.Equal("OK", client.Do("ACL", "SETUSER", "joe"));
+        Assert.Contains("user app on nopass ~* ~app:* ", client.Do("ACL", "LIST"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void All_users_can_be_written_to_a_file_and_read_from_it()
     {
         var file = Path.GetTempFileName();

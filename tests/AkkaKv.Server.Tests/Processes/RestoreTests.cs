@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using AkkaKv.Cli;
 using AkkaKv.Core;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Transfer;
@@ -35,7 +36,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         var survivor = (leader + 1) % 3;
         Send(survivor, "SET", "old", "1");
 
-        using var staging = StagingClient.Begin([_servers[leader], .. _servers.RemoveAt(leader)], replaceExisting: true);
+        using var staging = StagingClient.Begin([_servers[leader], .. _servers.RemoveAt(leader)], StagingMode.Replace);
         for (var i = 0; i < Keys; i++)
         {
             staging.Add(0, Item.Create(Encoding.ASCII.GetBytes($"key{i}"), null, 0, new byte[200], null, LogIndex.Zero, Item.NoExpiry));
@@ -63,7 +64,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         Assert.Contains("FLUSHALL", refusal.Message, StringComparison.Ordinal);
 
         // The servers enforce the limit too, for an import of unknown size.
-        using (var staging = StagingClient.Begin(_servers, replaceExisting: true))
+        using (var staging = StagingClient.Begin(_servers, StagingMode.Replace))
         {
             var value = new byte[6_000_000];
             refusal = Assert.Throws<IOException>(() => staging.Add(0, Item.Create("k"u8, null, 0, value, null, default, Item.NoExpiry)));

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
@@ -117,7 +118,7 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
     private void AssertThatOneRefusalChangesNoShard()
     {
         Array.ForEach(_shards, static shard => shard.Call("FLUSHALL"));
-        using var staging = new DeploymentStaging(DeploymentDiscovery.Discover([_shards[0].Address]), replaceExisting: false, SlotSet.All);
+        using var staging = new DeploymentStaging(DeploymentDiscovery.Discover([_shards[0].Address]), StagingMode.IntoEmpty, SlotSet.All);
         staging.Execute(0, Arg.Command("MSET", "a", "new", "b", "new", "c", "new"));
         _shards[1].Call("SET c old");
 
@@ -130,7 +131,7 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
     {
         var shards = DeploymentDiscovery.Discover([_shards[0].Address]).Shards;
         var wrong = new DeploymentMap([shards[0], shards[1] with { Slots = SlotSet.Empty }, shards[2]]);
-        using var staging = new DeploymentStaging(wrong, replaceExisting: true, SlotSet.All);
+        using var staging = new DeploymentStaging(wrong, StagingMode.Replace, SlotSet.All);
         staging.Execute(0, Arg.Command("MSET", "a", "new", "b", "new", "c", "new"));
 
         var failure = Assert.Throws<IOException>(() => staging.Commit());

@@ -77,7 +77,8 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
         var right = Describe(other);
         for (var i = 0; i < Math.Min(left.Count, right.Count); i++)
             if (left[i] != right[i]) return $"{left[i]} and {right[i]}";
-        return left.Count == right.Count ? null : $"{left.Count} and {right.Count} items and sessions";
+        if (left.Count != right.Count) return $"{left.Count} and {right.Count} items and sessions";
+        return StateDigest.Of(one).FindDifference(StateDigest.Of(other)) is { } part ? $"they differ in their {part}" : null;
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.World;
@@ -183,6 +184,16 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = StagingMutants.ForgetAreaAtStart,
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true },
+        },
+        new("snapshots store users as rules")
+        {
+            AfterReplicaStep = StagingMutants.ReparseUsersAtStart,
+            AdjustPlan = static plan => plan with { UsesAllCommands = true },
+        },
+        new("a staging commit depends on which empty databases exist")
+        {
+            Operations = new OperationSet(OperationTable.All, FeatureLevel.V5),
+            AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true, UsesAllCommands = true },
         },
         new("snapshots do not store the cluster settings")
         {

@@ -1,11 +1,12 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>Mutants of staging and uploads (rules R26, R28).</summary>
+/// <summary>Mutants of staging, uploads and stored users (rules R26, R28, R31).</summary>
 internal static class StagingMutants
 {
     /// <summary>One replica treats a commit like any chunk, and keeps answering reads while it is in its log.</summary>
@@ -26,11 +27,19 @@ internal static class StagingMutants
         if (server.Replica is { IsExecutingLargeEntry: false, State: { WorkDone: 0 } state }) state.Uploads.Expire(Item.NoExpiry - 1);
     }
 
+    /// <summary>A replica applies the lines of ACL LIST as rules with each restart, as if its snapshots stored those.</summary>
+    public static void ReparseUsersAtStart(SimulatedServer server)
+    {
+        if (server.Replica is not { IsExecutingLargeEntry: false, State: { WorkDone: 0, Users: { } users } state }) return;
+        UserList.ReadUntrimmed(users.ToString(), out var parsed);
+        state.Restore(parsed);
+    }
+
     /// <summary>One replica makes an area visible before the commit.</summary>
     public static void PublishEarly(SimulatedServer server)
     {
         if (server.Id.Slot == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
-            state.Staging.Commit(holdsExpiry: false, state.Timestamp);
+            state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Level);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_pending")]

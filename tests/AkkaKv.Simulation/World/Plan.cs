@@ -74,6 +74,9 @@ internal sealed record Plan
     /// <summary>Whether a client repeatedly restores all data, instead of the ordinary clients.</summary>
     public bool Restores { get; init; }
 
+    /// <summary>Whether clients send commands of the whole table, instead of the ordinary clients, while servers restart often.</summary>
+    public bool UsesAllCommands { get; init; }
+
     /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
     public bool ChangesSettings { get; init; }
 

@@ -45,6 +45,7 @@ internal sealed class SimulatedCluster
         if (Plan is { Founders: not null, IsScenario: false }) Plan = SimulatedAdministrator.AdjustPlan(Plan);
         if (Plan.Restores) Plan = SimulatedRestorer.AdjustPlan(Plan);
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
+        if (Plan.UsesAllCommands) Plan = SimulatedScripter.AdjustPlanToAllCommands(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);

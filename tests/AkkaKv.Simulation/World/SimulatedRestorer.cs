@@ -93,7 +93,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
             return;
         }
 
-        if (IsIdle) StartGeneration();
+        if (IsIdle) StartGeneration(server.Replica.State.Level);
         var chunk = _stream.AsSpan(_offset, Math.Min(1 + random.Next(400), _stream.Length - _offset));
         var command = new OperationWriter();
         command.Add(_phase switch
@@ -109,10 +109,15 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
 
     private string[] HoldOption() => _generation % 3 == 0 ? ["HOLD"] : [];
 
-    private void StartGeneration()
+    private void StartGeneration(int level)
     {
         var stream = new ArrayBufferWriter<byte>();
-        RestoredData.Write(++_generation, new RecordWriter((record, _) => stream.Write(record), fragmentElements: 3));
+        var records = new RecordWriter((record, _) => stream.Write(record), fragmentElements: 3);
+
+        // An append-only file may name a database that stays empty. Below level 6 a restart then changes what the commit does.
+        if (cluster.Plan.UsesAllCommands && level >= (cluster.Mutant.Operations?.Level ?? FeatureLevel.V6))
+            records.Write(database: 9, OperationTable.Named("flushdb"), new Resp.OwnedRequest("FLUSHDB").Arguments);
+        RestoredData.Write(++_generation, records);
         (_stream, _offset, _phase) = (stream.WrittenSpan.ToArray(), 0, Phase.Begin);
     }
 }

@@ -4,12 +4,14 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.TestSupport;
 
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
 /// A client that runs random Lua scripts on keys of all types: by source, by hash, as functions and in transactions, with and without
 /// declared keys. The scripts are meaningless, but their effects, replies and costs must be the same on every replica.
+/// With <see cref="Plan.UsesAllCommands"/>, it mostly sends <see cref="RandomCommands"/>.
 /// </summary>
 internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng random) : IClientReplySink
 {
@@ -36,6 +38,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
 
     private readonly OperationWriter _writer = new();
     private readonly ulong _firstProgram = random.NextBits();
+    private RandomCommands? _anyCommands;
     private SimulatedServer? _server;
     private ReadOnlyMemory<byte> _commands;
     private int _count;
@@ -56,6 +59,17 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         LogTailBytes = Math.Max(plan.LogTailBytes, 20 * Plan.LogTailBytesToCrash),
         MessageBytes = 20 * plan.MessageBytes,
         SnapshotChunkBytes = 20 * plan.SnapshotChunkBytes,
+    };
+
+    /// <summary>Adapts a plan to <see cref="Plan.UsesAllCommands"/>. The histories of ordinary clients do not allow for FLUSHALL.</summary>
+    public static Plan AdjustPlanToAllCommands(Plan plan) => plan with
+    {
+        ClientsPerServer = 0,
+        Transfers = 0,
+        Scripters = 3,
+        IsCurrentLevel = true,
+        Faults = plan.Faults | Faults.Kill | Faults.CleanStop | Faults.Snapshots,
+        EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 15),
     };
 
     public void Begin() => ScheduleNext();
@@ -121,7 +135,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         var number = $"{++_requests}";
         _replyIfRepeated = System.Text.Encoding.ASCII.GetBytes($"${number.Length}\r\n{number}\r\n");
         _writer.Add("SET", $"p last {_firstProgram}", number, "GET");
-        _count = 2 + random.Next(2);
+        _count = 2 + random.Next(cluster.Plan.UsesAllCommands ? 30 : 2);
         for (var i = 1; i < _count; i++) Write();
         _commands = _writer.Take();
         Submit();
@@ -146,8 +160,22 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         Transaction.Begin(_writer, queue, watched: 0);
     }
 
+    private void WriteAnyCommand(OperationWriter to)
+    {
+        _anyCommands ??= new RandomCommands(new Random((int)_firstProgram));
+        var command = _anyCommands.Next();
+        var removesRestoredData = cluster.Plan.Restores && command.Any(static word => word is "FLUSHALL" or "FLUSHDB" or "SWAPDB");
+        RandomCommands.Write(to, removesRestoredData ? ["DEL", "str1"] : command, database: 0);
+    }
+
     private void Write(OperationWriter to)
     {
+        if (cluster.Plan.UsesAllCommands && _server!.Replica!.State.Level >= FeatureLevel.V5 && random.Next(10) > 0)
+        {
+            WriteAnyCommand(to);
+            return;
+        }
+
         // Use few distinct programs, so that EVALSHA finds some and misses others.
         var number = random.Next(20);
         var program = "local K = #KEYS > 0 and KEYS or ARGV\n" + RandomProgram.Of(_firstProgram + (ulong)number, Commands);

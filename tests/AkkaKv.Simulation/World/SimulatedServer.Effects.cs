@@ -189,12 +189,7 @@ internal sealed partial class SimulatedServer
             RunFileWork(FileWork.Snapshot, () =>
             {
                 using var writer = _store!.Snapshots.Create(view.Cluster, view.Position);
-                var content = new SnapshotWriter(view);
-                while (content.WriteNext(writer))
-                {
-                }
-
-                writer.Complete();
+                writer.Complete(view, Software);
             });
         }
         catch (StorageFailureException failure) when (failure.IsDiskFull)

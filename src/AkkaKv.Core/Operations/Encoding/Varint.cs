@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Numerics;
 
 namespace AkkaKv.Core.Operations;
@@ -32,6 +33,9 @@ internal static class Varint
         target[length++] = (byte)value;
         return length;
     }
+
+    public static void WriteVarint(this IBufferWriter<byte> output, long value) =>
+        output.Advance(Write(output.GetSpan(BytesMax), (ulong)value));
 
     /// <summary>
     /// Takes a number from the front of <paramref name="source"/>. At malformed bytes, it consumes nothing and returns false.

@@ -6,15 +6,15 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>Avoids parsing the same permissions again for each <see cref="ScriptInContext"/>. Results do not depend on it.</summary>
 internal sealed class ConfiguredUserCache
 {
-    private readonly Dictionary<string, UserList?> _parsed = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Permissions, int Level), UserList?> _parsed = [];
     private int _bytes;
 
-    /// <summary>Returns a list that contains the encoded user, or null if the text is empty or invalid.</summary>
-    public UserList? Parse(ReadOnlySpan<byte> permissions)
+    /// <summary>Returns a list that contains the encoded user, or null if the argument is empty or invalid.</summary>
+    public UserList? Parse(ReadOnlySpan<byte> permissions, int level)
     {
         if (permissions.IsEmpty) return null;
         var text = Encoding.Latin1.GetString(permissions);
-        if (_parsed.TryGetValue(text, out var cached)) return cached;
+        if (_parsed.TryGetValue((text, level), out var cached)) return cached;
         if (_bytes > UserList.TextBytesMax)
         {
             _parsed.Clear();
@@ -22,6 +22,6 @@ internal sealed class ConfiguredUserCache
         }
 
         _bytes += text.Length;
-        return _parsed[text] = UserList.Read(text, out var users) is null ? users : null;
+        return _parsed[(text, level)] = UserArgument.Decode(permissions, level, out var users) is null ? users : null;
     }
 }

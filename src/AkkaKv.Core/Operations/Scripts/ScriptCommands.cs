@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
@@ -84,6 +85,8 @@ internal sealed class ScriptLimit() : Operation(
     {
         if (x.Count == 3 && !x.TryBeginDefinitionChange()) return;
         if (x.Count == 3) Set(ref x, x.Arguments.Is(2, "LONG"u8));
+        if (x.Count == 3 && x.Log.IsStaged && x.Level >= FeatureLevel.V6)
+            x.SetScriptTable(StagedScripts.LimitIsSet, default(HashValue).Put([], []));
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
     public static byte[] PermissionsOf(User user)
     {
         Invariant.Holds(user.Change(["resetpass"], out var withoutPasswords) is null);
-        return Encoding.Latin1.GetBytes(withoutPasswords.ToString());
+        return UserArgument.Encode(UserList.Open.With(withoutPasswords));
     }
 
     internal override string? CheckAt(int level, RequestArguments arguments) =>
@@ -54,5 +54,5 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
 
     /// <summary>An ACL change that precedes the script in the log overrides the configuration. An unknown user may do nothing.</summary>
     private static User CallerOf(in Execution x, string name) =>
-        (x.Log.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3]))?.Find(name) ?? new User(name);
+        (x.Log.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3], x.Level))?.Find(name) ?? new User(name);
 }

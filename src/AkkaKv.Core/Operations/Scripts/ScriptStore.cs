@@ -18,6 +18,9 @@ internal static class ScriptStore
     /// <summary>Exists while scripts have the long limit, see <see cref="ScriptLimit"/>.</summary>
     public static ReadOnlySpan<byte> LongLimit => "long"u8;
 
+    /// <summary>Returns true for the names of <see cref="Loaded"/> and <see cref="Recent"/>.</summary>
+    public static bool HoldsSources(ReadOnlySpan<byte> table) => table.SequenceEqual(Loaded) || table.SequenceEqual(Recent);
+
     /// <summary>Finds the source of a script.</summary>
     public static bool TryFindScript(this in Execution x, ScriptId id, out ReadOnlySpan<byte> source)
     {

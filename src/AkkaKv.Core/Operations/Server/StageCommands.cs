@@ -1,6 +1,4 @@
-using System.Text;
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
 
@@ -8,27 +6,36 @@ namespace AkkaKv.Core.Operations.Server;
 
 /// <summary>Replies with the largest chunk that the client's server accepts.</summary>
 internal sealed class StageBegin() : StageOperation(
-    440, "BEGIN id [REPLACE]", "Opens a hidden staging area for a restore or an import, and drops any other.", CommandFlags.GrowsValue)
+    440, "BEGIN id [REPLACE|REPLACEKEYS]", "Opens a hidden staging area for a restore or an import, and drops any other.",
+    CommandFlags.GrowsValue)
 {
     /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
     private const int ChunkBytes = 240 * 1024;
 
-    public override string? Check(RequestArguments arguments) =>
-        arguments.Count == 3 || (arguments.Count == 4 && arguments.Is(3, "REPLACE"u8)) ? base.Check(arguments) : Errors.Syntax;
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
+        ModeOf(arguments, level) is null ? Errors.Syntax : base.CheckAt(level, arguments);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
-        var replacesData = x.Count == 4;
+        var mode = ModeOf(x.Arguments, x.Level)!.Value;
         if (x.Shard?.IsMoving == true)
         {
             x.Reply.Error("ERR slots are moving to or from this shard; wait until 'shard list' shows no move");
             return;
         }
 
-        if (!replacesData && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
-        staging.Begin(id, replacesData, x.Index, x.Now);
+        if (mode == StagingMode.IntoEmpty && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
+        staging.Begin(id, mode, x.Index, x.Now, x.Level);
         x.Reply.Integer(Math.Min(ChunkBytes, x.ValueBytesMax));
     }
+
+    private static StagingMode? ModeOf(RequestArguments arguments, int level) => arguments.Count switch
+    {
+        3 => StagingMode.IntoEmpty,
+        4 when arguments.Is(3, "REPLACE"u8) => StagingMode.Replace,
+        4 when arguments.Is(3, "REPLACEKEYS"u8) && level >= FeatureLevel.V6 => StagingMode.ReplaceKeys,
+        _ => null,
+    };
 }
 
 /// <summary>
@@ -38,7 +45,7 @@ internal sealed class StageBegin() : StageOperation(
 internal sealed class StageAppend() : StageOperation(
     441, "APPEND id offset chunk", "Adds the next bytes to a staging area.", CommandFlags.DenyOutOfMemory)
 {
-    public override string? Check(RequestArguments arguments) => base.Check(arguments) ?? CheckNumber(arguments[3]);
+    internal override string? CheckAt(int level, RequestArguments arguments) => base.CheckAt(level, arguments) ?? CheckNumber(arguments[3]);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
@@ -69,12 +76,11 @@ internal sealed class StageCommit() : StageOperation(
     442, "COMMIT id length checksum [USERS rules|HOLD]", "Atomically replaces all data with that of a staging area.",
     CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
-    public override string? Check(RequestArguments arguments)
+    internal override string? CheckAt(int level, RequestArguments arguments)
     {
         if (arguments.Count > 5 && !HoldsExpiry(arguments) && !ReplacesUsers(arguments)) return Errors.Syntax;
-        if (ReplacesUsers(arguments) && UserList.Read(Encoding.Latin1.GetString(arguments[6]), out _) is { } problem)
-            return "ERR " + problem;
-        return base.Check(arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
+        if (ReplacesUsers(arguments) && UserArgument.Decode(arguments[6], level, out _) is { } problem) return "ERR " + problem;
+        return base.CheckAt(level, arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
     }
 
     public override CommandSpec? ImpliedCommand(RequestArguments arguments) =>
@@ -84,7 +90,7 @@ internal sealed class StageCommit() : StageOperation(
     {
         if (id != staging.LastCommit.Id)
         {
-            if (FindArea(ref x, staging, id) is not { } area || (!area.ReplacesData && RefuseIfNotEmpty(ref x))) return;
+            if (FindArea(ref x, staging, id) is not { } area || (area.Mode == StagingMode.IntoEmpty && RefuseIfNotEmpty(ref x))) return;
             if (!area.IsComplete || area.Offset != x.Integer(3) || area.Checksum != x.Integer(4))
             {
                 x.Reply.Error("ERR the staged data is incomplete or does not match its checksum; nothing was changed");
@@ -97,8 +103,8 @@ internal sealed class StageCommit() : StageOperation(
                 return;
             }
 
-            var users = ReplacesUsers(x.Arguments) && UserList.Read(Encoding.Latin1.GetString(x[6]), out var read) is null ? read : null;
-            x.CommitStaged(HoldsExpiry(x.Arguments), users);
+            var users = ReplacesUsers(x.Arguments) && UserArgument.Decode(x[6], x.Level, out var read) is null ? read : null;
+            if (!StagedDefinitions.TryCommit(ref x, area, HoldsExpiry(x.Arguments), users)) return;
         }
 
         x.Reply.Integer(staging.LastCommit.Keys);
@@ -154,7 +160,9 @@ internal abstract class StageOperation : Operation
 
     public sealed override int Level => FeatureLevel.V3;
 
-    public override string? Check(RequestArguments arguments) =>
+    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out var id) && id > 0 ? null : "ERR the id of a staging area must be a positive integer";
 
     internal sealed override void Run(ref Execution x) => Run(ref x, x.Log.Staging, x.Integer(2));

@@ -36,7 +36,7 @@ internal sealed class ShardOffer() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, held) = (x.Integer(2), shard.Definitions);
-        if (shard.Id == 0 || DefinitionPart.Decode(x[3]) is not { } parts) return "ERR invalid definitions";
+        if (shard.Id == 0 || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return "ERR invalid definitions";
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
@@ -119,8 +119,7 @@ internal sealed class ShardDefine() : ShardOperation(
                 Libraries.Add(ref x, name, part.Value.Span);
                 break;
             case DefinitionKind.Users:
-                Invariant.Holds(UserList.ReadStored(Encoding.Latin1.GetString(part.Value.Span), out var users) is null);
-                x.Log.Users = part.Value.IsEmpty ? null : users;
+                x.Log.Users = part.Value.IsEmpty ? null : UserArgument.DecodeUntrimmed(part.Value.Span, x.Level);
                 break;
             case DefinitionKind.ScriptLimit:
                 ScriptLimit.Set(ref x, isLong: !part.Value.IsEmpty);
@@ -140,7 +139,7 @@ internal sealed class ShardShare() : ShardOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3]) : null;
+        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Level) : null;
         if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
         if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
         foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
@@ -148,13 +147,13 @@ internal sealed class ShardShare() : ShardOperation(
     }
 }
 
-/// <summary>The data is the text for <see cref="DefinitionTables.Configured"/>.</summary>
+/// <summary>The data is the value for <see cref="DefinitionTables.Configured"/>.</summary>
 internal sealed class ShardConfigure() : ShardOperation(
     495, "CONFIGURE data", "Logs the users in the configuration of shard 0.", CommandFlags.Composed)
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        if (shard.Id != 0 || UserList.ReadStored(Encoding.Latin1.GetString(x[2]), out _) is not null) return "ERR invalid users";
+        if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Level) is null) return "ERR invalid users";
         x.SetScriptTable(DefinitionTables.Configured, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
         x.RaiseDefinitionVersion();
         return null;

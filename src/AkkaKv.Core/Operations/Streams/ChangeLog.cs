@@ -12,8 +12,8 @@ namespace AkkaKv.Core.Operations.Streams;
 
 /// <summary>
 /// Exposes the log as a stream that clients read under the key <see cref="Name"/>. Each command that changed data is one stream entry. Its
-/// id is the log index and the command's number within that log entry, so ids are the same on every server. docs/changes.md describes the
-/// fields.
+/// id is the log index and the command's number within that log entry, so ids are the same on every server (see <see cref="ChangeIds"/>).
+/// docs/changes.md describes the fields.
 /// </summary>
 /// <remarks>May be used on any thread that is allowed to read files.</remarks>
 /// <param name="state">This server's state.</param>
@@ -23,6 +23,8 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     public const string UnsupportedRead =
         "ERR akkakv:changes is the log of all changes; read it with XREAD or XRANGE, alone and outside of transactions";
     public const string ReadOnlyError = "ERR akkakv:changes is the log of all changes; nobody else writes to it";
+
+    private const string ForeignIdError = "GONE this id is from another cluster, or from before a restore or an import; read the data anew";
 
     /// <summary>The number of bytes read from the log at a time.</summary>
     private const int ChunkBytes = 256 * 1024;
@@ -36,6 +38,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private readonly OperationReader _reader = new();
     private readonly OperationReader _queuedReader = new();
     private readonly List<ChangeRecord> _found = [];
+    private readonly ChangeIds _ids = new(state);
     private long _bytes;
 
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
@@ -49,13 +52,30 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     internal static byte[] EndOf(KeyValueState state) =>
         new StreamId((ulong)state.AppliedIndex.Value, ulong.MaxValue).Format(stackalloc byte[StreamId.TextMax]).ToArray();
 
+    /// <summary>Returns true if a reader with this id has nothing to receive yet, neither a change nor an error.</summary>
+    internal static bool IsUpToDate(ReadOnlySpan<byte> id, KeyValueState state) =>
+        StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)state.AppliedIndex.Value && !new ChangeIds(state).IsForeign(id);
+
     /// <summary>Collects the changes after an id.</summary>
+    /// <param name="start">The argument from which <paramref name="after"/> is derived.</param>
     /// <param name="after">The exclusive lower bound.</param>
     /// <param name="last">The inclusive upper bound.</param>
     /// <param name="countMax">The maximum number of changes.</param>
     /// <param name="seen">The id up to which all changes have been collected.</param>
     /// <returns>The error reply, or null on success.</returns>
-    internal string? Find(StreamId after, StreamId last, long countMax, out StreamId seen)
+    internal string? Find(ReadOnlySpan<byte> start, StreamId after, StreamId last, long countMax, out StreamId seen)
+    {
+        seen = after;
+        if (_ids.IsForeign(start)) return ForeignIdError;
+        var error = FindPositions(_ids.ToPosition(after), _ids.ToPosition(last), countMax, out var position);
+        seen = _ids.ToId(position == _ids.ToPosition(after) ? after : position);
+        return error;
+    }
+
+    /// <summary>Returns the first id that follows another.</summary>
+    internal StreamId Next(StreamId id) => _ids.ToId(id.Next);
+
+    private string? FindPositions(StreamId after, StreamId last, long countMax, out StreamId seen)
     {
         (seen, IsAtEnd) = (after, true);
         var end = LogIndex.Min(state.AppliedIndex, new LogIndex((long)Math.Min(last.Time, long.MaxValue)));
@@ -96,11 +116,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     public bool IsAwaitingDisk { get; private set; }
 
     /// <summary>The id of the most recent change.</summary>
-    internal StreamId LastId => IdOf(state.Outcomes.Last);
+    internal StreamId LastId => _ids.ToId(IdOf(state.Outcomes.Last));
 
     /// <summary>The id at which the retained log begins.</summary>
     internal StreamId FirstId =>
-        new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0);
+        _ids.ToId(new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0));
 
     /// <summary>Writes the collected changes.</summary>
     /// <param name="reply">The reply to write to.</param>
@@ -137,7 +157,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
 
     private string CompactedError() => string.Create(
         CultureInfo.InvariantCulture,
-        $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId.Time}-0; read the data anew");
+        $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId}; read the data anew");
 
     private static string UploadError(LogIndex index) => string.Create(
         CultureInfo.InvariantCulture,
@@ -229,7 +249,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var keys = (first == 0 || last < first ? 0 : ((last - first) / keySpec.Step) + 1) + (target > 0 ? 1 : 0);
         var hasRequest = !operation.Is(CommandFlags.Internal | CommandFlags.Composed) && 2L * found.Command.Length < replyBytesMax;
         reply.Array(2);
-        reply.WriteId(found.Id);
+        reply.WriteId(_ids.ToId(found.Id));
         reply.Array(2 * (3 + keys + (hasRequest ? 1 : 0)));
         WriteField(reply, "command"u8, NameOf(operation));
         WriteField(reply, "database"u8, command.Database);

@@ -127,9 +127,9 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         stream = new StreamValue(_entries.Complete(), StreamMetadata.None);
         if (!TryReadCount(out var count) || count != stream.Count || !TryReadId(out var last)) return false;
         var (deleted, added) = (StreamId.Zero, count);
-        if (type != DumpType.UncountedStream && !(TryReadId(out _) && TryReadId(out deleted) && TryReadCount(out added))) return false;
+        if (type != DumpType.UncountedStream && !(TryReadId(out _) && TryReadId(out deleted) && TryReadCounter(out added))) return false;
         stream = stream with { Metadata = new StreamMetadata(last, deleted, added, default) };
-        return last >= _last && last >= deleted && added >= count;
+        return last >= _last && last >= deleted && (added >= count || AcceptsAnyCounter);
     }
 
     private bool TryReadGroups(long count, ref StreamValue stream)
@@ -140,7 +140,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
             if (!TryReadText(out var name) || !TryReadId(out var last)) return false;
             var read = type == DumpType.UncountedStream ? stream.AddedUpTo(last) : -1;
             if (type != DumpType.UncountedStream && !TryReadNumber(out read)) return false;
-            if (read < -1 || StreamGroup.TryFind(groups, name, out _) || !TryCharge(WorkOfName)) return false;
+            if ((read < -1 && !AcceptsAnyCounter) || StreamGroup.TryFind(groups, name, out _) || !TryCharge(WorkOfName)) return false;
             groups = StreamGroup.Create(groups, name, last, Math.Min(read, stream.Metadata.Added));
             StreamGroup.TryFind(groups, name, out var group);
             if (!TryReadPending(out var ids, out var pending) || !TryReadConsumers(ref group, ids, pending)) return false;
@@ -158,7 +158,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         if (!TryReadCount(out var count)) return false;
         for (; count > 0; count--)
         {
-            if (!TryReadId(out var id, isRaw: true) || !TryReadTime(out var time) || !TryReadCount(out var deliveries)) return false;
+            if (!TryReadId(out var id, isRaw: true) || !TryReadTime(out var time) || !TryReadCounter(out var deliveries)) return false;
             if ((ids.Count > 0 && id.Value <= ids[^1]) || !TryCharge(WorkOfPending)) return false;
             ids.Add(id.Value);
             entries.Add(new PendingEntry(NoConsumer, time, deliveries));
@@ -265,6 +265,11 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
 
     /// <summary>Reads a non-negative count.</summary>
     private bool TryReadCount(out long count) => TryReadNumber(out count) && count >= 0;
+
+    /// <summary>Commands can make the counters of added, read and delivered entries overflow, as in Redis.</summary>
+    private readonly bool AcceptsAnyCounter => rules.Level >= FeatureLevel.V6;
+
+    private bool TryReadCounter(out long counter) => TryReadNumber(out counter) && (counter >= 0 || AcceptsAnyCounter);
 
     private bool TryReadNumber(out long number)
     {

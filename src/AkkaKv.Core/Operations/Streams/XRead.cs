@@ -29,17 +29,15 @@ internal sealed class XRead() : Operation(
 
     public long? TimeoutIn(RequestArguments arguments) => StreamReadOptions.Of(arguments, isGroupRead: false).BlockTimeout;
 
-    public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
+    public long CountAvailable(RequestArguments arguments, int key, Item? item, KeyValueState state)
     {
         var id = arguments[FirstIdIn(arguments) + key];
-        if (ReadsChangeLog(arguments)) return StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)applied.Value ? 0 : 1;
-        if (StreamReadOptions.StreamIn(item) is not { } stream) return 0;
-        return IsLast(id) || !StreamId.TryParse(id, 0, out var after) ? stream.Count : stream.CountAfter(after);
+        return !ReadsChangeLog(arguments) ? CountAfter(id, item) : ChangeLog.IsUpToDate(id, state) ? 0 : 1;
     }
 
     /// <summary>Counts only the entries after the id, so that following a long stream is as cheap as following a short one.</summary>
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection) =>
-        Math.Min(StreamReadOptions.Of(arguments, isGroupRead: false).Count, CountAvailable(arguments, 0, collection, LogIndex.Zero));
+        Math.Min(StreamReadOptions.Of(arguments, isGroupRead: false).Count, CountAfter(arguments[FirstIdIn(arguments)], collection));
 
     public bool HasRelativeIds(RequestArguments arguments)
     {
@@ -72,7 +70,9 @@ internal sealed class XRead() : Operation(
     {
         var options = StreamReadOptions.Of(arguments, isGroupRead: false);
         if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.LastId == StreamId.Zero ? after : log.LastId.Previous;
-        if ((options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(after, StreamId.Max, options.Count, out after)) is { } error)
+        var error =
+            options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(arguments[^1], after, StreamId.Max, options.Count, out after);
+        if (error is not null)
         {
             reply.Error(error);
             return null;
@@ -131,6 +131,12 @@ internal sealed class XRead() : Operation(
 
     private static OwnedArguments With(RequestArguments arguments, ReadOnlySpan<byte> id) =>
         OwnedArguments.CopyReplacing(arguments, arguments.Count - 1, id);
+
+    private static long CountAfter(ReadOnlySpan<byte> id, Item? item)
+    {
+        if (StreamReadOptions.StreamIn(item) is not { } stream) return 0;
+        return IsLast(id) || !StreamId.TryParse(id, 0, out var after) ? stream.Count : stream.CountAfter(after);
+    }
 
     private bool ReadsChangeLog(RequestArguments arguments) => ChangeLog.IsReadBy(this, arguments);
 

@@ -46,7 +46,7 @@ internal sealed class XReadGroup() : Operation(
     /// Returns the number of entries available. If the key, group or consumer is missing, every blocked client retries, to get its error or
     /// to create its consumer.
     /// </summary>
-    public long CountAvailable(RequestArguments arguments, int key, Item? item, LogIndex applied)
+    public long CountAvailable(RequestArguments arguments, int key, Item? item, KeyValueState state)
     {
         if (StreamReadOptions.StreamIn(item) is not { } stream) return long.MaxValue;
         var options = StreamReadOptions.Of(arguments, isGroupRead: true);

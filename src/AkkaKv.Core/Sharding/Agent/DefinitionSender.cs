@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Resp;
@@ -82,9 +81,9 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
                 .Select(chunk => Request<ShardShare>(set.State.FlushedAt, chunk));
         }
 
-        if (set.ConfiguredUsers is not { } logged) return [];
-        var configured = context.Inputs.ConfiguredUsers?.ToString() is { } text && text != UserList.Open.ToString() ? text : "";
-        return logged == configured ? [] : [Request<ShardConfigure>(Encoding.Latin1.GetBytes(configured))];
+        if (set.HasUsers) return [];
+        var configured = context.Inputs.ConfiguredUsers is { } users && !users.IsSameAs(UserList.Open) ? UserArgument.Encode(users) : [];
+        return set.ConfiguredUsers.Span.SequenceEqual(configured) ? [] : [Request<ShardConfigure>(configured)];
     }
 
     private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set) =>

@@ -1,9 +1,7 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
@@ -11,13 +9,6 @@ namespace AkkaKv.Core.Sharding;
 /// <summary>What the commands that change users, libraries and scripts do differently in a deployment (rule S6).</summary>
 internal static class DefinitionChanges
 {
-    /// <summary>The tables that a restore does not replace at a shard other than shard 0.</summary>
-    private static readonly byte[][] CopiedTables =
-    [
-        [.. ScriptStore.Loaded], [.. ScriptStore.LongLimit], [.. Libraries.All], [.. Libraries.Functions],
-        [.. DefinitionTables.Offered], [.. DefinitionTables.Unshared],
-    ];
-
     /// <summary>Returns true if a request changes definitions, and so belongs into the log of shard 0.</summary>
     public static bool IsChange(CommandSpec command, RequestArguments arguments) =>
         command.Is(CommandFlags.NoScript)
@@ -64,20 +55,6 @@ internal static class DefinitionChanges
     /// <summary>Returns the users of <see cref="DefinitionTables.Configured"/>; null if there are none.</summary>
     public static UserList? FindConfiguredUsers(this in Execution x) =>
         x.Log.Shard is not null && x.GetScriptTable(DefinitionTables.Configured).Find([]) is { IsFound: true } cursor
-        && UserList.ReadStored(Encoding.Latin1.GetString(cursor.Value), out var users) is null
-            ? users
+            ? UserArgument.DecodeUntrimmed(cursor.Value, x.Level)
             : null;
-
-    /// <summary>Commits the staging area. In a deployment, only a restore into shard 0 replaces the definitions.</summary>
-    /// <param name="users">The restored users; null to keep the current ones.</param>
-    public static void CommitStaged(this ref Execution x, bool holdsExpiry, UserList? users)
-    {
-        byte[][] names = x.Log.Shard?.Id switch { null => [], 0 => [[.. DefinitionTables.Configured]], _ => CopiedTables };
-        var kept = new HashValue[names.Length];
-        for (var i = 0; i < names.Length; i++) kept[i] = x.GetScriptTable(names[i]);
-        x.Log.Staging.Commit(holdsExpiry, x.Now);
-        for (var i = 0; i < names.Length; i++) x.SetScriptTable(names[i], kept[i]);
-        if (users is not null && x.Log.Shard is not { Id: > 0 }) x.Log.Users = users;
-        x.RaiseDefinitionVersion();
-    }
 }

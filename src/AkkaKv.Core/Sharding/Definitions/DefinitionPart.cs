@@ -1,9 +1,8 @@
 using System.Buffers;
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Sharding;
 
@@ -20,7 +19,7 @@ internal enum DefinitionKind : byte
 
     LibraryRemoval = 3,
 
-    /// <summary>All users as text; empty if each server uses its configuration.</summary>
+    /// <summary>All users as a <see cref="UserArgument"/>; empty if each server uses its configuration.</summary>
     Users = 4,
 
     /// <summary>The value is empty for the short limit.</summary>
@@ -35,11 +34,11 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
 {
     public byte[] Key => [(byte)Kind, .. Name.Span];
 
-    private bool IsValid => Kind switch
+    private bool IsValidAt(int level) => Kind switch
     {
-        DefinitionKind.Script => StagedScripts.IsScript(Name.Span, Value.Span, FeatureLevel.V5),
-        DefinitionKind.Library => Ascii.IsValid(Name.Span) && LibraryRecord.IsValid(Value.Span),
-        DefinitionKind.Users => UserList.ReadStored(Encoding.Latin1.GetString(Value.Span), out _) is null,
+        DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, level),
+        DefinitionKind.Library => ItemValidator.IsLibrary(Name.Span, Value.Span),
+        DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, level) is not null,
         _ => Enum.IsDefined(Kind),
     };
 
@@ -67,7 +66,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
     }
 
     /// <summary>Returns the parts of a chunk; null if any of them is malformed.</summary>
-    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk)
+    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk, int level)
     {
         var parts = new List<DefinitionPart>();
         while (!chunk.IsEmpty)
@@ -76,12 +75,12 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
             parts.Add(Of(key.ToArray(), value.ToArray()));
         }
 
-        return parts.TrueForAll(static part => part.IsValid) ? parts : null;
+        return parts.TrueForAll(part => part.IsValidAt(level)) ? parts : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> chunk, ReadOnlySpan<byte> bytes)
     {
-        chunk.Advance(Varint.Write(chunk.GetSpan(Varint.BytesMax), (ulong)bytes.Length));
+        chunk.WriteVarint(bytes.Length);
         chunk.Write(bytes);
     }
 }

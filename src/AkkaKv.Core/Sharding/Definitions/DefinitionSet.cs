@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
@@ -20,8 +19,11 @@ internal sealed class DefinitionSet(KeyValueState state)
 
     public long Version => State.Version;
 
-    /// <summary>The text in <see cref="DefinitionTables.Configured"/>; null once ACL commands have replaced the configured users.</summary>
-    public string? ConfiguredUsers => _users is null ? Encoding.Latin1.GetString(_configured.IsEmpty ? [] : _configured.First.Value) : null;
+    /// <summary>True once ACL commands have replaced the configured users.</summary>
+    public bool HasUsers => _users is not null;
+
+    /// <summary>The value in <see cref="DefinitionTables.Configured"/>; empty if there is none.</summary>
+    public ReadOnlyMemory<byte> ConfiguredUsers => _configured.IsEmpty ? default : _configured.First.ValueMemory;
 
     public IEnumerable<DefinitionPart> UnsharedScripts => Compare(default, _unshared, DefinitionKind.Script, DefinitionKind.ScriptRemoval);
 
@@ -29,8 +31,8 @@ internal sealed class DefinitionSet(KeyValueState state)
     /// <param name="earlier">Null for all parts.</param>
     public IEnumerable<DefinitionPart> ChangesSince(DefinitionSet? earlier)
     {
-        if (earlier is null || earlier._users != _users || earlier.ConfiguredUsers != ConfiguredUsers)
-            yield return new(DefinitionKind.Users, default, Encoding.Latin1.GetBytes(ConfiguredUsers ?? _users!.ToString()));
+        if (earlier is null || earlier._users != _users || (!HasUsers && !earlier.ConfiguredUsers.Span.SequenceEqual(ConfiguredUsers.Span)))
+            yield return new(DefinitionKind.Users, default, _users is null ? ConfiguredUsers : UserArgument.Encode(_users));
         if (earlier?._hasLongLimit != _hasLongLimit) yield return new(DefinitionKind.ScriptLimit, default, new byte[_hasLongLimit ? 1 : 0]);
         foreach (var part in Compare(earlier?._libraries ?? default, _libraries, DefinitionKind.Library, DefinitionKind.LibraryRemoval))
             yield return part;

@@ -143,7 +143,7 @@ internal sealed class Outcomes
     /// <param name="image">The stored outcomes; null if the snapshot has none.</param>
     public void Restore(LogPosition position, OutcomesImage? image)
     {
-        image ??= new OutcomesImage(position.Index.Next, new CommandPosition(position.Index, int.MaxValue), [position], []);
+        image ??= OutcomesImage.After(position);
         (_first, _last, _start) = (image.First, image.Last, (position.Index, image.Last));
         (_epochs, _noOps) = ([.. image.Epochs], [.. image.NoOps]);
         _retainedSize = _noOps.Sum(static entry => entry.Size);

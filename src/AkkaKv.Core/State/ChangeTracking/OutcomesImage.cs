@@ -15,6 +15,10 @@ internal sealed record OutcomesImage(
     private const int EpochBytes = 8 + 8 + 1 + 8;
     private const int RangeBytes = 4 + 4;
 
+    /// <summary>Returns the outcomes of a log about which nothing is known up to an entry.</summary>
+    public static OutcomesImage After(LogPosition position) =>
+        new(position.Index.Next, new CommandPosition(position.Index, int.MaxValue), [position], []);
+
     public void WriteTo(IBufferWriter<byte> output)
     {
         var header = output.GetSpan(HeaderBytes);

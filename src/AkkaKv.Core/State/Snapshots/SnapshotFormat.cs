@@ -13,7 +13,8 @@ namespace AkkaKv.Core.State;
 /// Level      feature level i32                                               second, if the level is above 1
 /// Checksum   <see cref="StateChecksum"/> u64                                 third, from level 3 on
 /// Removals   <see cref="RemovalHistory"/>                                    fourth, if it is not empty
-/// Users      the lines of ACL LIST, Latin-1                                  before the sessions, if users were ever changed
+/// Users      <see cref="Access.UserCodec"/>; below level 6, the lines of ACL LIST
+///                                                                            before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)

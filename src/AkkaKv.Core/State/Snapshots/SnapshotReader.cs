@@ -9,9 +9,7 @@ namespace AkkaKv.Core.State;
 /// <see cref="SnapshotDamagedException"/> and no other exception. Only a complete snapshot yields a state. The reader cannot be used after
 /// an exception.
 /// </summary>
-/// <param name="loadsItems">False to only validate the items, which yields a metadata-only state.</param>
-/// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
-internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = null)
+internal sealed class SnapshotReader
 {
     /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
     private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
@@ -21,7 +19,27 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
     /// <summary>The size of the incomplete block, once its header has been verified.</summary>
     private long _blockBytes;
 
-    private readonly SnapshotAssembler _assembler = new(loadsItems, onItem);
+    private readonly SnapshotAssembler _assembler;
+
+    /// <summary>The digest of what has been read; null unless the reader is <see cref="Verifying"/>.</summary>
+    private readonly StateDigest? _digest;
+    private readonly StateDigest? _expected;
+
+    /// <param name="loadsItems">False to discard the items, which yields a metadata-only state.</param>
+    /// <param name="onItem">Receives each item as soon as it is complete, so that a caller can stream a snapshot of any size.</param>
+    public SnapshotReader(bool loadsItems = true, ItemSink? onItem = null) => _assembler = new(loadsItems, onItem, digest: null);
+
+    private SnapshotReader(StateDigest digest, StateDigest? expected) =>
+        (_digest, _expected, _assembler) = (digest, expected, new(loadsItems: false, onItem: null, digest));
+
+    /// <summary>
+    /// Creates a reader that needs little memory, and also refuses any item that could not be restored or moved. It yields a metadata-only
+    /// state.
+    /// </summary>
+    /// <param name="expected">The digest of the state that was written, if it is known.</param>
+    /// <param name="operations">The commands that this build supports.</param>
+    public static SnapshotReader Verifying(StateDigest? expected = null, OperationSet? operations = null) =>
+        new(new StateDigest(), expected) { SupportedOperations = operations ?? OperationSet.Supported };
 
     /// <summary>The commands that this build supports.</summary>
     internal OperationSet SupportedOperations
@@ -66,10 +84,12 @@ internal sealed class SnapshotReader(bool loadsItems = true, ItemSink? onItem = 
     }
 
     /// <summary>Returns the state after all bytes have been appended.</summary>
-    /// <exception cref="SnapshotDamagedException">The snapshot is truncated.</exception>
+    /// <exception cref="SnapshotDamagedException">The snapshot is truncated, or does not have the expected digest.</exception>
     public KeyValueState Complete()
     {
         if (!IsComplete) throw new SnapshotDamagedException(_offset + _bufferLength, "it ends too early");
+        if (_expected?.FindDifference(_digest!) is { } part)
+            throw new SnapshotDamagedException($"Damaged snapshot: it differs from the state in memory in its {part}.");
         return _assembler.State;
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
@@ -11,7 +12,8 @@ namespace AkkaKv.Core.State;
 /// on any thread, and stores or sends the output. The writer buffers at most two blocks.
 /// </summary>
 /// <param name="view">The view to encode. The writer reads it to the end.</param>
-internal sealed class SnapshotWriter(PointInTimeView view)
+/// <param name="digest">Receives the contents of the view as they are read, to be compared with what the snapshot reads back as.</param>
+internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest = null)
 {
     /// <summary>The most bytes of a large value that one call writes, so that the output never buffers the whole value.</summary>
     private const int SliceBytes = 1024 * 1024;
@@ -70,6 +72,7 @@ internal sealed class SnapshotWriter(PointInTimeView view)
         switch (_section)
         {
             case SnapshotSection.Header:
+                digest?.AddMetadata(view);
                 WritePreamble(output);
                 FillHeader();
                 WriteBlock(output, SnapshotBlock.Header);
@@ -93,7 +96,7 @@ internal sealed class SnapshotWriter(PointInTimeView view)
 
                 if (view.Users is { } users)
                 {
-                    _block.Write(Encoding.Latin1.GetBytes(users.ToString()));
+                    _block.Write(view.Level >= FeatureLevel.V6 ? UserCodec.Encode(users) : Encoding.Latin1.GetBytes(users.ToString()));
                     WriteBlock(output, SnapshotBlock.Users);
                 }
 
@@ -105,7 +108,7 @@ internal sealed class SnapshotWriter(PointInTimeView view)
 
                 if (view.Staging is { } staging)
                 {
-                    staging.WriteTo(_block);
+                    staging.WriteTo(_block, view.Level);
                     WriteBlock(output, SnapshotBlock.Staging);
                 }
 
@@ -230,7 +233,13 @@ internal sealed class SnapshotWriter(PointInTimeView view)
 
     private bool IsFull => _block.WrittenCount + _last.Length >= SnapshotFormat.BlockBytesTarget;
 
-    private bool HasItems() => _element.IsFound || !_items.IsEmpty || view.TryNext(out _items);
+    private bool HasItems()
+    {
+        if (_element.IsFound || !_items.IsEmpty) return true;
+        if (!view.TryNext(out _items)) return false;
+        digest?.AddItems(view.Database, _items.Span);
+        return true;
+    }
 
     private bool FillItems()
     {

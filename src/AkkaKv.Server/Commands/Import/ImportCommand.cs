@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 
@@ -109,7 +110,8 @@ internal sealed class ImportCommand(ImmutableArray<ServerAddress> servers, bool 
         return new KeyCount(counts.Sum(static count => count.Keys), counts.Sum(static count => count.Expiring));
     }
 
-    private DeploymentStaging BeginStaging() => new(DeploymentDiscovery.DiscoverReachable(servers), isForced, SlotSet.All);
+    private DeploymentStaging BeginStaging() =>
+        new(DeploymentDiscovery.DiscoverReachable(servers), isForced ? StagingMode.Replace : StagingMode.IntoEmpty, SlotSet.All);
 
     /// <summary>Loads the source into the staging area, and throws unless all of it fits the store.</summary>
     private ImportSink Fill(DeploymentStaging staging, long expectedKeys, Action<ImportSink> load)

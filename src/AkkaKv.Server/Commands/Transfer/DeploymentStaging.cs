@@ -2,6 +2,7 @@ using System.Diagnostics;
 using AkkaKv.Cli;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands.Shards;
 
@@ -21,14 +22,13 @@ internal sealed class DeploymentStaging : IDisposable
     private readonly CommandDistributor _distributor;
 
     /// <summary>Opens a staging area in every shard of the map.</summary>
-    /// <param name="replaceExisting">False to fail if a shard holds keys, now or at the commit.</param>
     /// <param name="slots">The slots that the shards of the map must own together.</param>
-    public DeploymentStaging(DeploymentMap map, bool replaceExisting, SlotSet slots)
+    public DeploymentStaging(DeploymentMap map, StagingMode mode, SlotSet slots)
     {
         Map = map;
         try
         {
-            ForEachShard(shard => _areas.Add(StagingClient.Begin(map.Shards[shard].Servers, replaceExisting)));
+            ForEachShard(shard => _areas.Add(StagingClient.Begin(map.Shards[shard].Servers, mode)));
             if (map.IsClusterMode)
                 Map = WithCurrentSlots(slots);
             _distributor = new CommandDistributor([.. Map.Shards.Select(static shard => shard.Slots)]);

@@ -3,6 +3,7 @@ using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands.Shards;
 
@@ -39,19 +40,22 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         foreach (var shard in verified is null ? [] : map.Shards)
             CheckMemory(shard, isOneShard || map.Shards.Length > 1 ? $" in shard {shard.Id}" : "");
 
-        using var staging = new DeploymentStaging(map, replacesData, isOneShard ? verified!.Slots : SlotSet.All);
-        staging.SetScriptLimit(isLong: true); // Every library that was once loaded must load again.
+        // Any shard but the first keeps its functions and scripts in every mode.
+        var keepsCode = isOneShard && map.Shards[0].Id == 0;
+        var mode = !replacesData ? StagingMode.IntoEmpty : keepsCode ? StagingMode.ReplaceKeys : StagingMode.Replace;
+        using var staging = new DeploymentStaging(map, mode, isOneShard ? verified!.Slots : SlotSet.All);
+        if (!isOneShard)
+            staging.SetScriptLimit(isLong: true); // Servers of earlier releases run each library again, and that must succeed.
         var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
         var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
         {
             if (!isOneShard || database != Databases.ScriptDatabase)
                 Stage(staging, database, item);
         }, progress);
-        if (isOneShard && map.Shards[0].Id == 0)
-            StageCurrentScripts(staging);
         if (!backup.HasAllSlots && map.Shards.Length > 1)
             throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
-        staging.SetScriptLimit(_hasLongLimit);
+        if (!isOneShard)
+            staging.SetScriptLimit(_hasLongLimit);
 
         var keys = restoresUsers && backup.Users is { } users ? staging.Commit(users) : staging.Commit();
         output.WriteLine($"Restored {keys} keys {backup.Origin}{(map.Shards.Length > 1 ? $" into {map.Shards.Length} shards" : "")}.");
@@ -111,20 +115,5 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     {
         _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
         staging.Add(database, item);
-    }
-
-    /// <summary>Keeps the scripts and functions of shard 0, which all shards use. Only a snapshot lists all of them.</summary>
-    private void StageCurrentScripts(DeploymentStaging staging)
-    {
-        var reader = new SnapshotReader(loadsItems: false, (database, item) =>
-        {
-            if (database == Databases.ScriptDatabase)
-                Stage(staging, database, item);
-        });
-        using var download = new SnapshotDownload(staging.Map.Shards[0].Servers);
-        download.Begin();
-        while (download.Next() is { IsEmpty: false } chunk)
-            reader.Append(chunk.Span);
-        reader.Complete();
     }
 }

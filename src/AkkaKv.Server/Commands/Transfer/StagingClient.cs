@@ -30,7 +30,7 @@ internal sealed class StagingClient : IDisposable
 
     private readonly long _id = (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
     private readonly ImmutableArray<ServerAddress> _servers;
-    private readonly bool _replacesExisting;
+    private readonly StagingMode _mode;
     private readonly RetryingConnection _connection;
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
@@ -42,24 +42,26 @@ internal sealed class StagingClient : IDisposable
     private uint _checksum;
     private bool _needsEnd = true;
 
-    private StagingClient(ImmutableArray<ServerAddress> servers, bool replaceExisting)
+    private StagingClient(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
-        (_servers, _replacesExisting) = (servers, replaceExisting);
+        (_servers, _mode) = (servers, mode);
         _connection = new RetryingConnection(servers);
-        _records = new RecordWriter(Append);
-        var reply = _connection.Send(ShortTimeout, replaceExisting ? ["STAGE", "BEGIN", _id, "REPLACE"] : ["STAGE", "BEGIN", _id]);
-        _chunkBytes = (int)Require(reply).Integer;
+        object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
+        _chunkBytes = (int)Require(_connection.Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
+
+        // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
+        var report = _connection.Send(ShortTimeout, "SHARD", "STATE");
+        _records = new RecordWriter(Append) { Level = report.IsError ? FeatureLevel.V3 : ShardReport.Parse(report).Level };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
 
     /// <summary>Opens a staging area.</summary>
-    /// <param name="replaceExisting">False to fail if the store holds keys, now or at the commit.</param>
-    public static StagingClient Begin(ImmutableArray<ServerAddress> servers, bool replaceExisting)
+    public static StagingClient Begin(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
         // A wrong address or password is reported at once, and not after the retries.
         using (var probe = Terminal.Connect(servers))
             probe.EnsureConnected();
-        return new StagingClient(servers, replaceExisting);
+        return new StagingClient(servers, mode);
     }
 
     /// <summary>Stages a key of any size, in place of an earlier one of the same name. Its hash and version are ignored.</summary>
@@ -96,7 +98,7 @@ internal sealed class StagingClient : IDisposable
     public void RequireCommittable()
     {
         SendBeforeCommit("STAGE", "RENEW", _id);
-        if (!_replacesExisting)
+        if (_mode == StagingMode.IntoEmpty)
             SendBeforeCommit("STAGE", "BEGIN", _id);
     }
 
@@ -127,7 +129,7 @@ internal sealed class StagingClient : IDisposable
     /// <summary>Replaces the users in the same step as the data.</summary>
     public long Commit(UserList users)
     {
-        var keys = Commit(["USERS", users.ToString()]);
+        var keys = Commit(["USERS", new ReadOnlyMemory<byte>(UserArgument.Encode(users))]);
         _needsEnd = false;
         return keys;
     }
@@ -161,6 +163,8 @@ internal sealed class StagingClient : IDisposable
         ["NOTEMPTY", "the", "store", "holds", var keys, ..] => $"The store holds {keys} keys. {Unchanged} Use --force to replace them.",
         ["ERR", "unknown", "command", ..] =>
             $"The servers run a release without staging. {Unchanged} Upgrade them first, or use the program of their release.",
+        ["ERR", "syntax", "error"] =>
+            $"A server runs an earlier release. {Unchanged} Upgrade all servers first, or use the program of their release.",
         ["OOM", ..] => $"The old and the new data do not fit into max-memory together. {Unchanged} {RestoreCommand.MemoryAdvice}",
         _ => $"{reply.Text.TrimEnd('.')}. {Unchanged}",
     });

@@ -21,7 +21,8 @@ internal sealed class StreamExporter(CommandWriter writer, byte[] key, StreamVal
             WriteGroup(group);
         RemovePlaceholders(placeholders);
 
-        var record = stream.Metadata;
+        // XSETID refuses a count that has overflowed.
+        var record = stream.Metadata.Added < stream.Count ? stream.Metadata with { Added = long.MaxValue } : stream.Metadata;
         writer.Add("XSETID"u8).Add(key).Add(record.Last).Add("ENTRIESADDED"u8).Add(record.Added);
         writer.Add("MAXDELETEDID"u8).Add(record.Deleted).End();
 

@@ -39,6 +39,18 @@ internal static class Page
         return new Element(start, start + (int)keyLength, start + (int)keyLength + (int)valueLength);
     }
 
+    /// <summary>Takes one element from the front of bytes that are not trusted. Returns false if it is malformed or truncated.</summary>
+    public static bool TryTake(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value)
+    {
+        key = value = default;
+        if (!Varint.TryRead(ref source, out var keyLength) || !Varint.TryRead(ref source, out var valueLength)) return false;
+        if (keyLength > (ulong)source.Length || valueLength > (ulong)source.Length - keyLength) return false;
+        key = source[..(int)keyLength];
+        value = source.Slice((int)keyLength, (int)valueLength);
+        source = source[(int)(keyLength + valueLength)..];
+        return true;
+    }
+
     /// <summary>Returns the encoded length of an element.</summary>
     public static int LengthOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
         checked(Varint.LengthOf((ulong)key.Length) + Varint.LengthOf((ulong)value.Length) + key.Length + value.Length);

@@ -25,12 +25,14 @@ internal sealed class TreeBuilder
         return rest.Complete();
     }
 
-    /// <summary>
-    /// Appends an element. With <paramref name="isOrdered"/>, returns false if its key is too short or not greater than the previous key.
-    /// </summary>
+    /// <summary>Returns true if a key is long enough for an ordered tree, and greater than the previous one.</summary>
+    public static bool IsInOrder(ReadOnlySpan<byte> previous, ReadOnlySpan<byte> key) =>
+        key.Length >= sizeof(uint) && previous.SequenceCompareTo(key) < 0;
+
+    /// <summary>Appends an element. With <paramref name="isOrdered"/>, returns false unless its key <see cref="IsInOrder"/>.</summary>
     public bool TryAdd(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isOrdered)
     {
-        if (isOrdered && (key.Length < sizeof(uint) || (Count > 0 && LastKey.SequenceCompareTo(key) >= 0))) return false;
+        if (isOrdered && !IsInOrder(Count > 0 ? LastKey : [], key)) return false;
         var length = Page.LengthOf(key, value);
         if (length > _page.Length - _length) ClosePage();
         if (length > _page.Length)

@@ -27,6 +27,9 @@ internal readonly record struct StreamId(UInt128 Value)
 
     public ulong Number => (ulong)Value;
 
+    /// <summary>Replaces the generated method, which would recurse through <see cref="Next"/>.</summary>
+    public override string ToString() => FormattableString.Invariant($"{Time}-{Number}");
+
     /// <summary>The following id. <see cref="Max"/> wraps around to <see cref="Zero"/>.</summary>
     public StreamId Next => new(unchecked(Value + 1));
 

@@ -1,0 +1,51 @@
+using System.Text;
+
+namespace AkkaKv.Core.Access;
+
+/// <summary>
+/// A <see cref="UserList"/> as an argument of a logged command. Every feature level accepts the text of an ACL file. Some lists have no
+/// such text, so from level 6 the argument may also be a zero byte followed by the <see cref="UserCodec"/> form.
+/// </summary>
+internal static class UserArgument
+{
+    /// <summary>No valid text begins with this byte, so a store below level 6 refuses the argument instead of misreading it.</summary>
+    private const byte Marker = 0;
+
+    /// <summary>Bounds the work of decoding. The longest text that is accepted describes a list of less than this size.</summary>
+    private const int BytesMax = 4 * UserList.TextBytesMax;
+
+    /// <summary>Uses the text wherever that is exact, because the sender may not know the level of the receiving store.</summary>
+    public static byte[] Encode(UserList users)
+    {
+        var text = users.ToString();
+        var isExact = UserList.Read(text, out var read) is null && read.IsSameAs(users);
+        return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
+    }
+
+    /// <summary>Decodes an argument whose text is read by <see cref="UserList.Read"/>. Returns an error message, or null.</summary>
+    public static string? Decode(ReadOnlySpan<byte> argument, int level, out UserList users) =>
+        IsStructured(argument, level)
+            ? DecodeStructured(argument, out users)
+            : UserList.Read(Encoding.Latin1.GetString(argument), out users);
+
+    /// <summary>
+    /// Decodes an argument of SHARD, whose text is read by <see cref="UserList.ReadUntrimmed"/>. Returns null if it is invalid.
+    /// </summary>
+    public static UserList? DecodeUntrimmed(ReadOnlySpan<byte> argument, int level)
+    {
+        UserList users;
+        var problem = IsStructured(argument, level)
+            ? DecodeStructured(argument, out users)
+            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), out users);
+        return problem is null ? users : null;
+    }
+
+    private static bool IsStructured(ReadOnlySpan<byte> argument, int level) => level >= FeatureLevel.V6 && argument is [Marker, ..];
+
+    private static string? DecodeStructured(ReadOnlySpan<byte> argument, out UserList users)
+    {
+        var decoded = argument.Length <= BytesMax ? UserCodec.Decode(argument[1..]) : null;
+        users = decoded ?? UserList.Open;
+        return decoded is null ? $"the encoded users are malformed, or longer than {BytesMax} bytes" : null;
+    }
+}

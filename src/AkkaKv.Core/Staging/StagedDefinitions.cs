@@ -1,0 +1,97 @@
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// Commits a staging area, and decides which of the store's functions, scripts and users outlive that. Clients change them while the area
+/// is open, so from feature level 6 this is decided at the commit. In a deployment, only a commit at shard 0 changes them (rule S6).
+/// </summary>
+internal static class StagedDefinitions
+{
+    /// <summary>More scripts and functions are merged off the replication thread. This many take about ten milliseconds.</summary>
+    private const int InlineMergesMax = 2048;
+
+    private static readonly byte[][] Code =
+        [[.. ScriptStore.Loaded], [.. ScriptStore.Recent], [.. Libraries.All], [.. Libraries.Functions]];
+
+    /// <summary>The tables that a commit does not replace at a shard other than shard 0.</summary>
+    private static readonly byte[][] Copies =
+    [
+        [.. ScriptStore.Loaded], [.. ScriptStore.LongLimit], [.. Libraries.All], [.. Libraries.Functions],
+        [.. DefinitionTables.Offered], [.. DefinitionTables.Unshared],
+    ];
+
+    /// <summary>
+    /// Commits the open area. Returns false if nothing was changed: the command has then failed, or was refused as too large.
+    /// </summary>
+    /// <param name="users">The restored users; null to keep the current ones.</param>
+    public static bool TryCommit(ref Execution x, StagingArea area, bool holdsExpiry, UserList? users)
+    {
+        var ownsDefinitions = x.Shard is not { Id: > 0 };
+        List<byte[]> names = x.Shard?.Id switch { null => [], 0 => [[.. DefinitionTables.Configured]], _ => [.. Copies] };
+        if (x.Level >= FeatureLevel.V6)
+        {
+            if (area.Mode != StagingMode.Replace)
+            {
+                if (ownsDefinitions && !TryMergeCode(ref x, area)) return false;
+                names.AddRange(Code);
+            }
+
+            if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptStore.LongLimit]);
+            names.Add([.. StagedScripts.LimitIsSet]); // The store has no such table, so this removes the area's.
+        }
+
+        var kept = new HashValue[names.Count];
+        for (var i = 0; i < names.Count; i++) kept[i] = x.GetScriptTable(names[i]);
+        x.Log.Staging.Commit(holdsExpiry, x.Now, x.Level);
+        for (var i = 0; i < names.Count; i++) x.SetScriptTable(names[i], kept[i]);
+        if (users is not null && ownsDefinitions) x.Log.Users = users;
+        x.RaiseDefinitionVersion();
+        return true;
+    }
+
+    /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
+    private static bool TryMergeCode(ref Execution x, StagingArea area)
+    {
+        var (libraries, functions) = (TableOf(area, Libraries.All), TableOf(area, Libraries.Functions));
+        var (loaded, recent) = (TableOf(area, ScriptStore.Loaded), TableOf(area, ScriptStore.Recent));
+        if (!x.Log.IsOffThread && functions.Count + loaded.Count + recent.Count > InlineMergesMax)
+        {
+            x.RefuseAsTooLarge();
+            return false;
+        }
+
+        var owners = x.GetScriptTable(Libraries.Functions);
+        for (var function = functions.Elements.First; function.IsFound; function.MoveNext())
+        {
+            if (owners.Find(NameTree.At(function)) is not { IsFound: true } owner || libraries.Find(owner.Value).IsFound) continue;
+            x.Reply.Error(
+                $"ERR the function '{Errors.Quote(NameTree.At(function))}' of the staged library '{Errors.Quote(function.Value)}' "
+                + $"already exists in the library '{Errors.Quote(owner.Value)}'; nothing was changed");
+            return false;
+        }
+
+        // A function may move from one library to another, so all old libraries are removed before any new one is added.
+        for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
+            Libraries.Remove(ref x, Encoding.ASCII.GetString(NameTree.At(library)));
+        for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
+            Libraries.Add(ref x, NameTree.At(library), library.Value);
+        for (var script = loaded.Elements.First; script.IsFound; script.MoveNext())
+            x.TryLoad(ScriptId.FromBytes(NameTree.At(script)), script.Value);
+        for (var script = recent.Elements.First; script.IsFound; script.MoveNext())
+            x.CacheScript(ScriptId.FromBytes(NameTree.At(script)), script.Value);
+        return true;
+    }
+
+    private static HashValue TableOf(StagingArea area, ReadOnlySpan<byte> name)
+    {
+        var item = area.Databases.Find(Databases.ScriptDatabase)?.LookupForWrite(name, timestamp: 0).Item;
+        return HashValue.Of((item as CollectionItem)?.Elements ?? default, null, timestamp: 0);
+    }
+}

@@ -1,0 +1,69 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// The rules for the parts of an item. They accept everything that commands can create, and nothing that a command could fail on. Staging
+/// applies them to restores, imports and slot moves. The verification of a snapshot or a backup applies them too, so a verified backup can
+/// be restored.
+/// </summary>
+internal static class ItemValidator
+{
+    /// <summary>The problem of an item that breaks any rule other than those for sizes, see <see cref="Describe"/>.</summary>
+    public const string IsMalformed = "has a malformed value";
+
+    /// <summary>Returns the problem of an item whose key or string value is too long, see <see cref="Describe"/>; otherwise null.</summary>
+    public static string? FindSizeProblem(int keyBytes, int valueBytes) =>
+        keyBytes > Limits.KeyBytesMax ? $"is longer than the {Limits.KeyBytesMax} bytes allowed"
+        : valueBytes > Limits.UploadedValueBytesMax ? $"has a value of more than {Limits.UploadedValueBytesMax} bytes"
+        : null;
+
+    /// <summary>Returns true if an item of the type may have these numbers of elements and auxiliary elements.</summary>
+    public static bool IsShape(ItemType type, long elements, long auxiliary) => type switch
+    {
+        ItemType.String => elements == 0 && auxiliary == 0,
+        ItemType.Stream => elements >= 0 && auxiliary > 0,
+        ItemType.Hash => elements > 0 && auxiliary >= 0,
+        ItemType.List or ItemType.Set or ItemType.SortedSet => elements > 0 && auxiliary == 0,
+        _ => false,
+    };
+
+    /// <summary>Returns true for an element of a collection that is not an auxiliary one.</summary>
+    public static bool IsElement(ItemType type, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => type switch
+    {
+        ItemType.List => key.IsEmpty,
+        ItemType.Set => IsNameKey(key) && value.IsEmpty,
+        ItemType.SortedSet => IsNameKey(key) && SortedSetValue.IsScore(value),
+        ItemType.Stream => StreamValidator.IsEntry(key, value),
+        _ => IsNameKey(key),
+    };
+
+    /// <summary>Returns true for an auxiliary element of a hash.</summary>
+    public static bool IsFieldExpiry(Tree fields, ReadOnlySpan<byte> key, ReadOnlySpan<byte> time) =>
+        time.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(time) is > 0 and < Item.NoExpiry && fields.TryGet(key, out _);
+
+    /// <summary>Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.</summary>
+    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, int level) =>
+        name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMaxAt(level)
+        && ScriptId.Of(source) == ScriptId.FromBytes(name);
+
+    /// <summary>Returns true for the name of a library and its <see cref="LibraryRecord"/>.</summary>
+    public static bool IsLibrary(ReadOnlySpan<byte> name, ReadOnlySpan<byte> record) =>
+        System.Text.Ascii.IsValid(name) && LibraryRecord.IsValid(record);
+
+    /// <summary>Applies the additional rules for a field of one of the hashes in the script database.</summary>
+    public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, int level) =>
+        ScriptStore.HoldsSources(table) ? IsScript(NameTree.In(key), value, level)
+        : !table.SequenceEqual(Libraries.All) || IsLibrary(NameTree.In(key), value);
+
+    /// <summary>Returns an error message that names an item and its problem.</summary>
+    public static string Describe(int database, ReadOnlySpan<byte> key, string problem) =>
+        $"key '{Errors.Quote(key)}' in database {database} {problem}";
+
+    /// <summary>Returns true for a name that is preceded by its hash.</summary>
+    private static bool IsNameKey(ReadOnlySpan<byte> key) =>
+        key.Length >= NameTree.HashBytes && key.SequenceEqual(NameTree.KeyOf(NameTree.In(key), stackalloc byte[NameTree.StackBufferBytes]));
+}

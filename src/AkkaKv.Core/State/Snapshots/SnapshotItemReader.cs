@@ -1,0 +1,89 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>Decodes the <see cref="SnapshotBlock.Items"/> blocks of a snapshot. A collection may continue over several of them.</summary>
+/// <param name="version">The format version of the snapshot.</param>
+/// <param name="last">The last entry of the snapshot.</param>
+internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotItems target)
+{
+    private const string ItemIsTruncated = "an item is truncated";
+
+    private CollectionHeader _collection;
+
+    /// <summary>The number of elements of the current collection that are still to come, including the auxiliary ones.</summary>
+    private long _missing;
+
+    /// <summary>The number of complete items.</summary>
+    public long Count { get; private set; }
+
+    public bool IsInCollection => _missing > 0;
+
+    /// <summary>Passes the contents of a block to the target. Returns the reason why they are invalid, or null.</summary>
+    public string? Read(int database, ReadOnlySpan<byte> payload)
+    {
+        var problem = payload.IsEmpty ? "a block of items is empty" : null;
+        while (problem is null && !payload.IsEmpty) problem = IsInCollection ? ReadElement(ref payload) : ReadItem(database, ref payload);
+        return problem;
+    }
+
+    private string? ReadItem(int database, ref ReadOnlySpan<byte> payload)
+    {
+        if (payload.Length < SnapshotFormat.ItemHeaderBytes - (version == 1 ? 1 : 0)) return ItemIsTruncated;
+        var typeByte = version == 1 ? (byte)0 : payload.TakeByte();
+        var (type, hasAuxiliary) = ((ItemType)(typeByte & ~SnapshotFormat.HasAuxiliary), (typeByte & SnapshotFormat.HasAuxiliary) != 0);
+        var itemVersion = new LogIndex(payload.TakeInt64());
+        var expireAt = payload.TakeInt64();
+        var keyLength = payload.TakeInt32();
+        var length = payload.TakeInt32();
+        if (itemVersion <= LogIndex.Zero || itemVersion > last) return "an item has an invalid version";
+        if (hasAuxiliary && payload.Length < sizeof(int)) return ItemIsTruncated;
+        var auxiliaryCount = hasAuxiliary ? payload.TakeInt32() : 0;
+        if (keyLength < 0 || keyLength > payload.Length) return ItemIsTruncated;
+        var key = payload[..keyLength];
+        payload = payload[keyLength..];
+        if (type != ItemType.String)
+        {
+            if (!ItemValidator.IsShape(type, length, auxiliaryCount)) return "a collection is invalid";
+            _collection = new CollectionHeader(key.ToArray(), type, itemVersion, expireAt, length, auxiliaryCount);
+            _missing = (long)length + auxiliaryCount;
+            target.BeginCollection(database, _collection);
+            return null;
+        }
+
+        if (hasAuxiliary || length < 0 || length > payload.Length) return ItemIsTruncated;
+        var value = payload[..length];
+        payload = payload[length..];
+        Count++;
+        return target.AddString(database, key, value, itemVersion, expireAt);
+    }
+
+    private string? ReadElement(ref ReadOnlySpan<byte> payload)
+    {
+        if (!Page.TryTake(ref payload, out var key, out var value)) return "an element is truncated";
+        var problem = target.AddElement(key, value, isAuxiliary: _missing <= _collection.AuxiliaryCount);
+        if (problem is not null || --_missing > 0) return problem;
+        Count++;
+        return target.EndCollection();
+    }
+}
+
+/// <summary>
+/// Receives the items of a snapshot in their parts. A method that returns a string returns why they are invalid, or null.
+/// </summary>
+internal interface ISnapshotItems
+{
+    string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt);
+
+    void BeginCollection(int database, in CollectionHeader header);
+
+    string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary);
+
+    string? EndCollection();
+}
+
+/// <summary>The fields that precede the elements of a collection in a snapshot.</summary>
+/// <param name="Elements">The number of elements.</param>
+/// <param name="AuxiliaryCount">The number of <see cref="ICollectionIndex.AuxiliaryElements"/>.</param>
+internal readonly record struct CollectionHeader(
+    byte[] Key, ItemType Type, LogIndex Version, long ExpireAt, int Elements, int AuxiliaryCount);

@@ -1,0 +1,73 @@
+using System.Buffers;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Checks the items of a snapshot with <see cref="ItemValidator"/>, and adds them to a digest. It runs beside the live state, so it retains
+/// only the elements that later ones refer to: the fields of a hash with expiries, and the groups of a stream.
+/// </summary>
+internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
+{
+    private readonly ArrayBufferWriter<byte> _previousKey = new();
+    private int _database;
+    private CollectionHeader _header;
+    private ulong _hash;
+    private bool _isInAuxiliary;
+    private TreeBuilder? _retained;
+    private Tree _fields;
+
+    public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
+    {
+        digest.AddItem(database, StateDigest.Append(StateDigest.HashOf(ItemType.String, key, version, expireAt), value));
+        return ItemValidator.FindSizeProblem(key.Length, value.Length) is { } problem
+            ? ItemValidator.Describe(database, key, problem)
+            : null;
+    }
+
+    public void BeginCollection(int database, in CollectionHeader header)
+    {
+        (_database, _header, _isInAuxiliary) = (database, header, false);
+        _hash = StateDigest.HashOf(header.Type, header.Key, header.Version, header.ExpireAt);
+        _retained = header is { Type: ItemType.Hash, AuxiliaryCount: > 0 } ? new TreeBuilder() : null;
+        _previousKey.ResetWrittenCount();
+    }
+
+    public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
+    {
+        if (isAuxiliary && !_isInAuxiliary) BeginAuxiliary();
+        var isValid = isAuxiliary
+            ? _header.Type == ItemType.Stream || ItemValidator.IsFieldExpiry(_fields, key, value)
+            : ItemValidator.IsElement(_header.Type, key, value)
+                && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, FeatureLevel.Current));
+        if (!isValid || (_header.Type != ItemType.List && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
+            return Describe(ItemValidator.IsMalformed);
+
+        _previousKey.ResetWrittenCount();
+        _previousKey.Write(key);
+        _retained?.TryAdd(key, value, isOrdered: false);
+        _hash = StateDigest.Append(StateDigest.Append(_hash, key), value);
+        return null;
+    }
+
+    public string? EndCollection()
+    {
+        digest.AddItem(_database, _hash);
+
+        // The last collection of a staging area may still lack elements.
+        var isValid = _header.Type != ItemType.Stream
+            || StreamValidator.IsMetadata(_retained!.Complete(), isComplete: _database < Databases.FirstStaged);
+        (_retained, _fields) = (null, default);
+        return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);
+    }
+
+    private void BeginAuxiliary()
+    {
+        _isInAuxiliary = true;
+        _fields = _retained?.Complete() ?? default;
+        _retained = _header.Type == ItemType.Stream ? new TreeBuilder() : null;
+        _previousKey.ResetWrittenCount();
+    }
+
+    private string? Describe(string? problem) => problem is null ? null : ItemValidator.Describe(_database, _header.Key, problem);
+}

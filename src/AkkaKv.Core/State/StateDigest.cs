@@ -1,0 +1,114 @@
+using System.Buffers;
+using System.IO.Hashing;
+using System.Runtime.InteropServices;
+using System.Text;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// A hash of each part of the replicated state. A snapshot that reads back with the digest of the state that it was taken from has lost
+/// nothing. Unlike <see cref="StateChecksum"/>, a digest covers contents instead of results, and is neither stored nor sent.
+/// </summary>
+internal sealed class StateDigest
+{
+    private readonly SortedDictionary<string, ulong> _parts = new(StringComparer.Ordinal);
+
+    /// <summary>The sum of the hashes of the items in each database, which does not depend on their order.</summary>
+    private readonly ulong[] _databases = new ulong[2 * Databases.FirstStaged];
+
+    /// <summary>Returns the digest of a whole state. Must be called on the replica's thread.</summary>
+    public static StateDigest Of(KeyValueState state)
+    {
+        using var view = state.OpenView();
+        var digest = new StateDigest();
+        digest.AddMetadata(view);
+        while (view.TryNext(out var items)) digest.AddItems(view.Database, items.Span);
+        return digest;
+    }
+
+    /// <summary>Begins the hash of an item.</summary>
+    public static ulong HashOf(ItemType type, ReadOnlySpan<byte> key, LogIndex version, long expireAt) =>
+        Append(Append(0, [(long)type, version.Value, expireAt]), key);
+
+    /// <summary>Continues a hash with a string's value, or with the key or the value of an element.</summary>
+    public static ulong Append(ulong hash, ReadOnlySpan<byte> bytes) => XxHash3.HashToUInt64(bytes, (long)hash);
+
+    /// <summary>Adds everything except the items.</summary>
+    public void AddMetadata(PointInTimeView view)
+    {
+        var (epoch, index) = view.Position;
+        Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Slot, (long)epoch.Nonce, view.Timestamp);
+        Add("feature level", [], view.Level, view.Level >= FeatureLevel.V3 ? (long)view.Checksum.Value : 0);
+        Add("servers", view.Stores.Encode());
+        Add("settings", Encoding.ASCII.GetBytes(view.Settings.ToString()));
+        Add("removal history", view.Removals.Span);
+        Add("command outcomes", Encode((view.Outcomes ?? OutcomesImage.After(view.Position)).WriteTo));
+        if (view.Users is { } users) Add("users", UserCodec.Encode(users));
+        if (view.Shard is { } shard) Add("shard state", ShardEncoder.Encode(shard));
+        if (view.Staging is { } staging) Add("staging state", Encode(output => staging.WriteTo(output, FeatureLevel.Current)));
+        foreach (var bytes in view.Staging?.Area?.Pending ?? []) AddStagedBytes(bytes);
+        foreach (var (slot, session, id, buffer, received, deadline) in view.Uploads)
+            AddUpload(slot, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));
+
+        Add("sessions", [], view.LastSessionId);
+        foreach (var session in view.Sessions)
+        {
+            Add("sessions", [], session.Id, session.Slot.Slot, session.Incarnation, session.Low);
+            foreach (var (sequence, results) in session.Results) Add("sessions", results.Span, sequence);
+        }
+    }
+
+    /// <summary>Adds the next part of an incomplete staged record.</summary>
+    public void AddStagedBytes(ReadOnlySpan<byte> bytes) => Add("incomplete staged record", bytes);
+
+    public void AddUpload(ReplicaId slot, long session, long id, long deadline, int length, ReadOnlySpan<byte> received) =>
+        Add("uploads", received, slot.Slot, session, id, deadline, length);
+
+    public void AddItems(int database, ReadOnlySpan<Item> items)
+    {
+        foreach (var item in items)
+        {
+            var hash = HashOf(item.Type, item.Key, item.Version, item.ExpireAt);
+            AddItem(database, item is CollectionItem collection
+                ? Append(Append(hash, collection.Elements), collection.Index?.AuxiliaryElements ?? default)
+                : Append(hash, item.Value));
+        }
+    }
+
+    /// <summary>Adds an item by the hash of all its parts, see <see cref="HashOf"/>.</summary>
+    public void AddItem(int database, ulong hash) => _databases[database] = unchecked(_databases[database] + hash);
+
+    /// <summary>Names the first part of the state in which two digests differ; null if they are equal.</summary>
+    public string? FindDifference(StateDigest other)
+    {
+        foreach (var part in _parts.Keys.Concat(other._parts.Keys))
+            if (_parts.GetValueOrDefault(part) != other._parts.GetValueOrDefault(part)) return part;
+
+        var database = _databases.AsSpan().CommonPrefixLength(other._databases);
+        return database == _databases.Length ? null
+            : database < Databases.ScriptDatabase ? $"keys of database {database}"
+            : database == Databases.ScriptDatabase ? "scripts and functions"
+            : "staged data";
+    }
+
+    private static ulong Append(ulong hash, ReadOnlySpan<long> numbers) => Append(hash, MemoryMarshal.AsBytes(numbers));
+
+    private static ulong Append(ulong hash, Tree elements)
+    {
+        for (var element = elements.First; element.IsFound; element.MoveNext()) hash = Append(Append(hash, element.Key), element.Value);
+        return hash;
+    }
+
+    private static ReadOnlySpan<byte> Encode(Action<IBufferWriter<byte>> write)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        write(output);
+        return output.WrittenSpan;
+    }
+
+    private void Add(string part, ReadOnlySpan<byte> bytes, params ReadOnlySpan<long> numbers) =>
+        _parts[part] = Append(Append(_parts.GetValueOrDefault(part), numbers), bytes);
+}

@@ -1,0 +1,28 @@
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation;
+
+/// <summary>Tests that a replica which restarts from a snapshot behaves like one that never stopped, whatever clients have sent.</summary>
+public sealed class StoredStateScheduleTests
+{
+    [Fact]
+    public void Replicas_that_restart_from_snapshots_agree_on_every_command_in_every_schedule()
+    {
+        var (values, snapshots, withUsers) = (0, 0, 0);
+        for (var seed = 950_001UL; seed <= 950_012; seed++)
+        {
+            var cluster = new SimulatedCluster(seed, change: plan => plan with { UsesAllCommands = true, Restores = seed % 2 == 0 });
+
+            var failure = Schedules.Run(cluster);
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            values += cluster.Scripters.Sum(static client => client.Replies.Values);
+            snapshots += cluster.Snapshots;
+            withUsers += cluster.Checks.Reference.State!.Users is null ? 0 : 1;
+        }
+
+        Assert.True(
+            values > 1000 && snapshots > 60 && withUsers > 6,
+            $"Too little coverage: {values} replies, {snapshots} snapshots, {withUsers} schedules with users");
+    }
+}
