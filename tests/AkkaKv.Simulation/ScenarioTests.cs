@@ -47,6 +47,7 @@ public sealed class ScenarioTests
             (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), ChangingPlan(1), "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, ChangingPlan(1) with { Bootstrap = BootstrapMode.Automatic }, "M9"),
+        ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
     };
@@ -59,6 +60,9 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Lease_counted_from_its_grant_is_caught() => AssertCaught("1 lease counted from the grant");
+
+    [Fact]
+    public void Clock_readings_from_before_a_pause_are_caught() => AssertCaught("promises count after the deadline");
 
     [Fact]
     public void Choosing_the_best_log_by_length_is_caught() => AssertCaught("7 best log chosen by length");

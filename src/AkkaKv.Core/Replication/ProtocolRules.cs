@@ -103,6 +103,12 @@ internal class ProtocolRules
     public virtual long TimestampOf(long time, long wall) => time;
 
     /// <summary>
+    /// R14: a promise that arrives after the deadline of its takeover does not count. After a pause the leader gets its queued messages
+    /// before its timers, and their clock readings are as old as the pause.
+    /// </summary>
+    public virtual bool IsPromiseLate(Instant now, Instant deadline) => deadline <= now;
+
+    /// <summary>
     /// R5: entries of older epochs commit only through a later entry of this epoch, never by counting replicas (Raft, 5.4.2).
     /// </summary>
     public virtual bool MayCount(LogIndex index, LogIndex barrier) => barrier <= index;

@@ -95,6 +95,8 @@ internal static class MutantCatalog
         WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk),
         WithRules(
             "leader takes timestamps from its own wall clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock),
+        WithRules(
+            "promises count after the deadline", new MutantRules { CountsLatePromises = true }, Faults.PowerLoss | Faults.Pause),
         new("clock drift exceeds the bound")
         {
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.ClockRate) with { ClockSpreadPerMillion = 600_000 },

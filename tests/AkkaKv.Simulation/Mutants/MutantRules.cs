@@ -40,6 +40,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool UsesOwnWallClock { get; init; }
 
+    public bool CountsLatePromises { get; init; }
+
     public bool WaitsForNoLease { get; init; }
 
     public Func<int, int, bool>? All { get; init; }
@@ -98,6 +100,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
+
+    public override bool IsPromiseLate(Instant now, Instant deadline) => !CountsLatePromises && base.IsPromiseLate(now, deadline);
 
     public override long TimestampOf(long time, long wall) => UsesOwnWallClock ? wall : base.TimestampOf(time, wall);
 

@@ -275,7 +275,7 @@ internal sealed class LeaderInstance
             return;
         }
 
-        if (Phase != LeaderPhase.Preparing) return;
+        if (Phase != LeaderPhase.Preparing || _rules.IsPromiseLate(now, _deadline)) return;
 
         // The own promise, or a better log with another roster, names voters that have not been asked yet.
         var asked = _takeover!.Awaited;
