@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core.State;
@@ -22,10 +23,11 @@ public sealed class PointInTimeBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task Data_before_a_mistake_is_recovered_by_time_or_by_log_index()
+    public async Task Data_before_a_mistake_is_recovered_by_time_log_index_or_id()
     {
         var (config, ports) = _folder.Configure(1);
         string entry, time;
+        List<string> ids;
         await using (var server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1")))
         {
             await server.EventuallyAsync(
@@ -39,11 +41,15 @@ public sealed class PointInTimeBackupTests : IDisposable
                 // Waits until the next write gets a later timestamp.
             }
 
-            client.Execute("FLUSHALL");
+            // One entry with three changes, of which the second is the mistake.
+            foreach (var command in (string[])["MULTI", "SET doomed 1", "FLUSHALL", "SET after 1", "DEL missing", "EXEC"])
+                client.Execute(command.Split(' '));
             client.Execute("SET", "later", "1");
             var mistake = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items
                 .Single(change => change.Items[1].Items.Any(field => field.Text == "flushall"));
             entry = mistake.Items[0].Text.Split('-')[0];
+            ids = [.. client.Execute("XRANGE", "akkakv:changes", entry, entry).Items.Select(static change => change.Items[0].Text)];
+            await AssertPipesAsync(ports[1]);
             var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();
             time = fields[fields.IndexOf("time") + 1];
             server.Terminate();
@@ -55,7 +61,11 @@ public sealed class PointInTimeBackupTests : IDisposable
         Assert.Equal(2, CountKeysInBackup("from-backup", before, _folder.At("early")));
         var flushedAt = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(time, CultureInfo.InvariantCulture));
         Assert.Equal(2, CountKeysInBackup("by-time", (flushedAt - TimeSpan.FromMilliseconds(1)).ToString("O")));
-        Assert.Equal(1, CountKeysInBackup("all", null));
+        Assert.Equal([2, 2, 1], ids.Select(id => CountKeysInBackup(id, id)));
+        Assert.Contains($"The change {ids[0]} is excluded too: its entry has later changes, up to {ids[2]}", $"{_output}");
+        var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], _folder.At(ids[2])));
+        Assert.Contains("--until is before ", inside.Message, StringComparison.Ordinal);
+        Assert.Equal(2, CountKeysInBackup("all", null));
         Assert.Contains("This is the server's last entry.", _output.ToString(), StringComparison.Ordinal);
 
         var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", _folder.At("early")));
@@ -65,6 +75,29 @@ public sealed class PointInTimeBackupTests : IDisposable
         Assert.Throws<StoreRefusedException>(
             () => PointInTimeBackup.Run(_folder.At("none"), null, null, _folder.At("none.backup"), _output));
         Assert.False(Directory.Exists(_folder.At("none")));
+    }
+
+    /// <summary>Pipes a backup into a restore, which leaves the data as it is, and into a reader that has gone.</summary>
+    private async Task AssertPipesAsync(int port)
+    {
+        const string Script = """
+            kv() { dotnet "$0" "$@" --servers "$server"; }
+            server=$1
+            trap '' PIPE
+            kv backup - | kv restore - --force
+            { while echo; do :; done; kv backup - || echo "exit code $?" >&2; } 2>&1 > >(true)
+            """;
+        var start = new ProcessStartInfo("bash", ["-c", Script, typeof(ExitCode).Assembly.Location, $"127.0.0.1:{port}"])
+        {
+            RedirectStandardOutput = true,
+            WorkingDirectory = _folder.At(""),
+        };
+        using var shell = Process.Start(start)!;
+
+        var output = await shell.StandardOutput.ReadToEndAsync().WaitAsync(ServerProgram.WaitTimeout);
+
+        Assert.Matches("(?s)^Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", output);
+        Assert.False(File.Exists(_folder.At("-")));
     }
 
     private static long Milliseconds(RespValue time) =>

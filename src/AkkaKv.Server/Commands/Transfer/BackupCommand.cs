@@ -19,9 +19,10 @@ internal static class BackupCommand
     {
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         ServerAddress? server = null;
-        var content = BackupFile.Write(file, sink => server = Download(servers, sink, progress), needsAllSlots: true);
-        var size = TextTable.FormatBytes(new FileInfo(file).Length);
-        output.WriteLine($"{file}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, {size}, read back and verified.");
+        var (content, length) = BackupFile.Write(file, sink => server = Download(servers, sink, progress), needsAllSlots: true);
+        output.WriteLine(
+            $"{BackupFile.NameOf(file)}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, "
+            + $"{TextTable.FormatBytes(length)}, read back and verified.");
         return ExitCode.Success;
     }
 

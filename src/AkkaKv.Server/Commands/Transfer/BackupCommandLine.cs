@@ -9,12 +9,13 @@ internal static class BackupCommandLine
     public static Command Create()
     {
         var servers = new ServersOption();
-        var file = FileArgument("The file to write. An existing file is never overwritten.");
+        var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
         var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
         var until = new Option<string?>("--until")
         {
-            Description = "With --data: the last entry to include, as a time (2030-01-31T14:30:00Z, 14:30) or a log index.",
-            HelpName = "TIME|INDEX",
+            Description = "With --data: include nothing later than this time (2030-01-31T14:30:00Z, 14:30), log index (48212) or id of the "
+                + "change stream (48212-0).",
+            HelpName = "TIME|INDEX|ID",
         };
         var from = new Option<string?>("--from")
         {
@@ -30,9 +31,14 @@ internal static class BackupCommandLine
             if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
                 parsed.AddError($"{orphan.Option.Name} requires --data: running servers can back up only their current data");
         });
-        command.SetAction((parsed, _) => Task.Run(() => parsed.GetValue(data) is { } directory
-            ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), parsed.GetValue(file)!, Console.Out)
-            : BackupCommand.Run(servers.Read(parsed), parsed.GetValue(file)!, Console.Out)));
+        command.SetAction((parsed, _) => Task.Run(() =>
+        {
+            var target = parsed.GetValue(file)!;
+            var messages = target == StandardStreams.FileName ? Console.Error : Console.Out;
+            return parsed.GetValue(data) is { } directory
+                ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), target, messages)
+                : BackupCommand.Run(servers.Read(parsed), target, messages);
+        }));
         return servers.AddTo(command);
     }
 }

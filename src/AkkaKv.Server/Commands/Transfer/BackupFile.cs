@@ -18,14 +18,16 @@ internal static class BackupFile
     public delegate void TimedItemSink(int database, Item item, long timestamp);
 
     /// <summary>Writes a backup. The file gets its name only after it is complete, synced and read back.</summary>
-    /// <param name="file">A path that does not exist yet.</param>
+    /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
     /// <param name="produce">Passes the content to a sink, chunk by chunk.</param>
     /// <param name="needsAllSlots">True to fail if the content is that of one shard among several.</param>
-    /// <returns>The states in the backup, without their items.</returns>
+    /// <returns>The states in the backup, without their items, and its length in bytes.</returns>
     /// <exception cref="IOException">The file exists, its directory does not, or it does not read back.</exception>
     /// <exception cref="StorageFailureException">The disk is full, or has failed.</exception>
-    public static BackupContent Write(string file, Action<ChunkSink> produce, bool needsAllSlots)
+    public static (BackupContent Content, long Length) Write(string file, Action<ChunkSink> produce, bool needsAllSlots)
     {
+        if (file == StandardStreams.FileName)
+            return WriteToStandardOutput(produce, needsAllSlots);
         var (path, name) = (Path.GetFullPath(file), Path.GetFileName(file));
         if (Path.Exists(path))
             throw new IOException($"{file} exists and was not overwritten.");
@@ -48,12 +50,12 @@ internal static class BackupFile
                 target.Sync();
             }
 
-            var content = Read($"{path}.unfinished", static _ => new SnapshotReader(loadsItems: false));
-            if (needsAllSlots && !content.HasAllSlots)
-                throw new IOException($"The server sent the data {content.Origin}, so {file} was not written. Try again.");
+            BackupContent content;
+            using (var written = Open($"{path}.unfinished"))
+                content = Verify(written.Name, written, needsAllSlots);
             files.Rename(unfinished, name);
             files.SyncDirectory();
-            return content;
+            return (content, new FileInfo(path).Length);
         }
         finally
         {
@@ -88,7 +90,66 @@ internal static class BackupFile
         }
     }
 
-    public static FileStream Open(string file) => new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+    /// <param name="file">A path, or "-" for standard input.</param>
+    public static FileStream Open(string file) => file == StandardStreams.FileName
+        ? StandardStreams.OpenInput()
+        : new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+
+    /// <summary>
+    /// Writes a backup into a nameless file that only this process can read, and rewinds it. A server abandons a backup that pauses for a
+    /// slow consumer, so a pipe is fed from such a file.
+    /// </summary>
+    public static FileStream WriteTemporary(string directory, Action<ChunkSink> produce)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var backup = new FileStream(Path.Combine(directory, $"akkakv-backup-{Guid.NewGuid():N}"), options);
+        try
+        {
+            File.Delete(backup.Name);
+            produce(backup.Write);
+            backup.Position = 0;
+            return backup;
+        }
+        catch
+        {
+            backup.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns how messages name a backup that was written.</summary>
+    public static string NameOf(string file) => file == StandardStreams.FileName ? "Standard output" : file;
+
+    /// <summary>Verifies the backup first, because bytes that went to a pipe cannot be withdrawn.</summary>
+    private static (BackupContent, long) WriteToStandardOutput(Action<ChunkSink> produce, bool needsAllSlots)
+    {
+        if (!Console.IsOutputRedirected)
+            throw new IOException("A backup is binary data, and standard output is a terminal. Redirect it, or name a file.");
+        using var backup = WriteTemporary(Path.GetTempPath(), produce);
+        var content = Verify("The download", backup, needsAllSlots);
+        backup.Position = 0;
+        try
+        {
+            using var output = StandardStreams.OpenOutput();
+            backup.CopyTo(output, ReadBytes);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException($"The backup on standard output is incomplete: {failure.Message}", failure);
+        }
+
+        return (content, backup.Length);
+    }
+
+    private static BackupContent Verify(string name, Stream backup, bool needsAllSlots)
+    {
+        var content = ReadItems(name, backup, onItem: null);
+        return needsAllSlots && !content.HasAllSlots
+            ? throw new IOException($"The server sent the data {content.Origin}, so no backup was written. Try again.")
+            : content;
+    }
 
     private static BackupContent Read(string file, Stream content, Func<int, SnapshotReader> createReader, ProgressReporter? progress)
     {
@@ -112,7 +173,8 @@ internal static class BackupFile
         catch (Exception damage) when (damage is SnapshotDamagedException or InvalidDataException or EndOfStreamException)
         {
             var reason = damage is EndOfStreamException ? "it ends too early" : damage.Message;
-            throw new IOException($"{file} is not a valid backup: {reason}", damage);
+            var name = file == StandardStreams.FileName ? "Standard input" : file;
+            throw new IOException($"{name} is not a valid backup: {reason}", damage);
         }
     }
 }

@@ -13,7 +13,7 @@ namespace AkkaKv.Server.Commands.Transfer;
 /// <param name="log">Receives progress and the summary.</param>
 internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, string? backup, TextWriter log)
 {
-    private const string StandardOutput = "-";
+    private const string StandardOutput = StandardStreams.FileName;
 
     /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
     /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
@@ -29,26 +29,8 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         return ExitCode.Success;
     }
 
-    /// <summary>Downloads into a nameless file, because a server abandons a backup that pauses for a slow consumer.</summary>
-    private FileStream Download(string directory)
-    {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var snapshot = new FileStream(Path.Combine(directory, $"akkakv-export-{Guid.NewGuid():N}"), options);
-        try
-        {
-            File.Delete(snapshot.Name);
-            BackupCommand.Download(servers, snapshot.Write, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes));
-            snapshot.Position = 0;
-            return snapshot;
-        }
-        catch
-        {
-            snapshot.Dispose();
-            throw;
-        }
-    }
+    private FileStream Download(string directory) => BackupFile.WriteTemporary(
+        directory, sink => BackupCommand.Download(servers, sink, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes)));
 
     /// <summary>Verifies the snapshot first, because commands that went to a pipe cannot be withdrawn.</summary>
     private (long Keys, BackupContent Content) ExportToStandardOutput(FileStream snapshot)
@@ -59,7 +41,7 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
             snapshot.Position = 0;
         }
 
-        using var output = Console.OpenStandardOutput();
+        using var output = StandardStreams.OpenOutput();
         return Export(snapshot, output);
     }
 

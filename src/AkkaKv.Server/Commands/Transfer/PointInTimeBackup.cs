@@ -14,7 +14,7 @@ internal sealed class PointInTimeBackup(StoppedStore store)
 {
     /// <param name="directory">The server's data directory.</param>
     /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
-    /// <param name="until">The time or log index of the last entry to include; null for the whole log.</param>
+    /// <param name="until">A <see cref="RecoveryPoint"/>; null for the whole log.</param>
     /// <param name="file">The backup file to write.</param>
     /// <param name="output">Receives the summary.</param>
     /// <exception cref="IOException">The file cannot be written, or the log does not cover the recovery point.</exception>
@@ -28,21 +28,33 @@ internal sealed class PointInTimeBackup(StoppedStore store)
         using var store = StoppedStore.Open(LocalFiles.In(directory));
         var recovery = new PointInTimeBackup(store);
         var state = recovery.LoadBase(directory, backup);
-        if (!end.Includes(state.AppliedIndex, state.Timestamp))
+        if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
         {
             throw new IOException(
                 $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Timestamp)}. "
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
-        var next = recovery.Replay(state, end);
-        if (state.AppliedIndex == LogIndex.Zero)
-            throw new IOException($"{directory} held no data yet at that time.");
-        var written = BackupFile.Write(file, sink => WriteSnapshot(state, sink), needsAllSlots: false);
-        var scope = written.HasAllSlots ? "all data" : $"the data of shard {state.Shard!.Id} alone ({written.Slots.Count} slots)";
-        output.WriteLine($"{file}: {scope} as of {Describe(state.AppliedIndex, state.Timestamp)}, read back and verified.");
+        var (view, next) = recovery.Replay(state, end);
+        using (view)
+        {
+            if (view.Position.Index == LogIndex.Zero)
+                throw new IOException($"{directory} held no data yet at that time.");
+            var (written, _) = BackupFile.Write(file, sink => WriteSnapshot(view, sink), needsAllSlots: false);
+            var scope = written.HasAllSlots ? "all data" : $"the data of shard {view.Shard!.Id} alone ({written.Slots.Count} slots)";
+            output.WriteLine(
+                $"{BackupFile.NameOf(file)}: {scope} as of {Describe(view.Position.Index, view.Timestamp)}, read back and verified.");
+        }
+
         output.WriteLine(
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
+        if (next?.Index.Value == end.Index)
+        {
+            output.WriteLine(
+                $"The change {until} is excluded too: its entry has later changes, up to {end.Index}-{state.Outcomes.Last.Number}, and is "
+                + $"applied as a whole. --until {end.Index} includes all of them.");
+        }
+
         return ExitCode.Success;
     }
 
@@ -69,24 +81,29 @@ internal sealed class PointInTimeBackup(StoppedStore store)
     }
 
     /// <summary>Applies the log up to the recovery point.</summary>
-    /// <returns>The first entry that is excluded; null if the log ends before the recovery point.</returns>
-    private Entry? Replay(KeyValueState state, RecoveryPoint end)
+    /// <returns>The data at that point, and the first entry that is excluded, which is null if the log ends earlier.</returns>
+    private (PointInTimeView View, Entry? Next) Replay(KeyValueState state, RecoveryPoint end)
     {
         foreach (var entry in store.ReadAfter(state.AppliedIndex))
         {
-            if (!end.Includes(entry.Index, entry.Timestamp))
-                return entry;
+            if (!end.Reaches(entry.Index, entry.Timestamp))
+                return (state.OpenView(), entry);
+
+            // Which commands of an entry are changes is known only once it is applied.
+            var before = entry.Index.Value == end.Index ? state.OpenView() : null;
             state.Apply(entry, DiscardedResults.Instance);
+            if (before is not null && end.IsInsideLastEntryOf(state))
+                return (before, entry);
+            before?.Dispose();
         }
 
-        return state.AppliedIndex >= store.Snapshot.Index ? null : throw new IOException(
+        return state.AppliedIndex >= store.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(
             $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {store.First}. "
             + "Try another server. The log-retention setting controls how much of the log is retained.");
     }
 
-    private static void WriteSnapshot(KeyValueState state, BackupFile.ChunkSink sink)
+    private static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)
     {
-        using var view = state.OpenView();
         var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
         while (writer.WriteNext(chunk))
         {
@@ -95,23 +112,5 @@ internal sealed class PointInTimeBackup(StoppedStore store)
         }
 
         sink(chunk.WrittenSpan);
-    }
-
-    /// <summary>The last entry to include, given by its log index or its time.</summary>
-    private readonly record struct RecoveryPoint(long Index, long Timestamp)
-    {
-        /// <exception cref="IOException">The text is neither a time nor a log index.</exception>
-        public static RecoveryPoint Parse(string? text)
-        {
-            if (text is null)
-                return new RecoveryPoint(long.MaxValue, long.MaxValue);
-            if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
-                return new RecoveryPoint(index, long.MaxValue);
-            return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time)
-                ? new RecoveryPoint(long.MaxValue, time.ToUnixTimeMilliseconds())
-                : throw new IOException($"--until: '{text}' is neither a time (2030-01-31T14:30:00Z, 14:30) nor a log index.");
-        }
-
-        public bool Includes(LogIndex index, long timestamp) => index.Value <= Index && timestamp <= Timestamp;
     }
 }
