@@ -10,6 +10,17 @@ groups:
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} has no ready server
           description: No majority of the servers is running and connected, or none can be scraped. Run `akkakv doctor`.
+      # Each shard of a deployment is a cluster of its own. A new store that shares a deployment's job fires this until `shard add`.
+      - alert: AkkaKvDifferentClusters
+        expr: >-
+          count by (job) (count by (job, cluster_id) (akkakv_cluster_info)) > 1
+          unless on (job) count by (job) (count by (job, cluster_id) (akkakv_cluster_info))
+          == count by (job) (count by (job, shard_id) (akkakv_cluster_info{shard_id!=""}))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: The servers of AkkaKv cluster {{ $labels.job }} belong to different clusters, each with data of its own
+          description: The labels of akkakv_cluster_info show the groups. Run `akkakv status` with the addresses of all servers.
       - alert: AkkaKvChecksumDisputed
         expr: max by (job) (akkakv_checksum_disputed) == 1
         labels: { severity: critical }
@@ -120,6 +131,18 @@ groups:
         annotations:
           summary: AkkaKv at {{ $labels.instance }} has a full disk
           description: Delete keys, or add disk space. Writes fail when a majority of the disks is full.
+      - alert: AkkaKvCertificateExpiring
+        expr: 0 < akkakv_certificate_remaining_seconds < 20 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv at {{ $labels.instance }} has a certificate ({{ $labels.kind }}) that expires in {{ $value | humanizeDuration }}
+          description: Its log names the file. Replace it; the server reloads it without a restart.
+      - alert: AkkaKvCertificateExpired
+        expr: akkakv_certificate_remaining_seconds <= 0
+        labels: { severity: critical }
+        annotations:
+          summary: AkkaKv at {{ $labels.instance }} has an expired certificate ({{ $labels.kind }}), so new TLS connections fail
+          description: Its log names the file. Replace it; the server reloads it without a restart.
       - alert: AkkaKvSlowFsync
         expr: rate(akkakv_log_slow_syncs_total[5m]) / rate(akkakv_log_syncs_total[5m]) > 0.1
         for: 10m

@@ -8,5 +8,5 @@ internal static class Terminal
     public static int Run(IReadOnlyList<string> arguments) => CliProgram.Run(arguments, CliHost.ForCurrentProcess());
 
     /// <summary>Creates a connection that fails over between the servers, with the TLS settings and credentials of each.</summary>
-    public static FailoverConnection Connect(IReadOnlyList<ServerAddress> servers) => new(servers);
+    public static FailoverConnection Connect(IReadOnlyList<ServerAddress> servers) => new(servers) { IsPatient = true };
 }

@@ -32,7 +32,7 @@ internal sealed class ServerCertificate
         try
         {
             _pem = Read();
-            _parsed = new ParsedPem(_pem, authorityFile);
+            _parsed = new ParsedPem(_pem, certificateFile, authorityFile);
         }
         catch (Exception failure) when (failure is UnauthorizedAccessException or CryptographicException or ArgumentException)
         {
@@ -65,6 +65,13 @@ internal sealed class ServerCertificate
             }
         }
     }
+
+    /// <summary>
+    /// Returns when the certificates in the files expire. A CA that has expired is left out unless the server's certificate needs it,
+    /// because bundles keep such CAs for years.
+    /// </summary>
+    public IReadOnlyList<CertificateExpiry> ExpiriesAt(DateTimeOffset now) =>
+        Current.Expiries.FindAll(expiry => expiry.Kind != CertificateExpiry.OtherAuthority || expiry.NotAfter > now);
 
     /// <summary>Creates the TLS options for an incoming connection.</summary>
     /// <param name="requiresCertificate">Rejects clients without a certificate from a trusted CA.</param>
@@ -106,7 +113,7 @@ internal sealed class ServerCertificate
         {
             var pem = Read();
             if (pem != _pem)
-                (_parsed, _pem) = (new ParsedPem(pem, _authorityFile), pem);
+                (_parsed, _pem) = (new ParsedPem(pem, _certificateFile, _authorityFile), pem);
             _lastError = null;
         }
         catch (Exception failure)
@@ -127,7 +134,7 @@ internal sealed class ServerCertificate
     /// <summary>The certificates parsed from a <see cref="Pem"/>.</summary>
     private sealed class ParsedPem
     {
-        public ParsedPem(Pem pem, string authorityFile)
+        public ParsedPem(Pem pem, string certificateFile, string authorityFile)
         {
             Authority = authorityFile.Length == 0 ? [] : ParseAuthority(pem.Authority, authorityFile);
             Certificate = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
@@ -136,7 +143,10 @@ internal sealed class ServerCertificate
             var intermediates = new X509Certificate2Collection();
             intermediates.ImportFromPem(pem.Certificate);
             Context = SslStreamCertificateContext.Create(Certificate, intermediates, offline: true);
+            Expiries = CertificateExpiry.Of(intermediates, certificateFile, Authority, authorityFile);
         }
+
+        public List<CertificateExpiry> Expiries { get; }
 
         public X509Certificate2 Certificate { get; }
 

@@ -28,7 +28,8 @@ public sealed partial class TelemetryTests(ApplicationFixture application) : ICl
 
         listener.RecordObservableInstruments();
 
-        var names = Figure.All.Select(metric => metric.Name).Concat(PeerMetric.All.Select(metric => metric.Name));
+        var names = Figure.All.Select(metric => metric.Name).Concat(PeerMetric.All.Select(metric => metric.Name))
+            .Append("akkakv.cluster.info");
         Assert.Equal(names.Order(), values.Keys.Order());
         Assert.Equal(1, values["akkakv.ready"]);
         Assert.True(values["akkakv.log.syncs"] > 0);

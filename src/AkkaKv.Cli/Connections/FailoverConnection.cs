@@ -12,7 +12,12 @@ namespace AkkaKv.Cli;
 /// </summary>
 internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) : IDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>The reason for a server that has not answered in time.</summary>
+    public const string TimedOut = "connection timed out";
+
+    /// <summary>How long a server gets to accept a connection before the next one is tried.</summary>
+    public static readonly TimeSpan ShortConnectTimeout = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A server that does not reply to HELLO within this time is considered hung.</summary>
@@ -57,6 +62,9 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
 
     /// <summary>A server that sends no reply for this long counts as lost.</summary>
     public TimeSpan ReplyTimeout { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>If no server answers soon, waits for <see cref="ServerAddress.ConnectTimeout"/> before it gives up.</summary>
+    public bool IsPatient { get; init; }
 
     /// <summary>The selected database.</summary>
     public string Database { get; set; } = "0";
@@ -199,20 +207,19 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
         for (var i = 0; i < _servers.Count; i++)
         {
             var server = _servers[(_nextServer + i) % _servers.Count];
-            if (TryConnect(server) is { } reason)
+            if (TryConnect(server, IsPatient && _servers.Count == 1) is not { } reason)
             {
-                reasons.Add((server, reason));
-                continue;
+                OnConnected(server, isFirstChoice: i == 0);
+                return;
             }
 
-            _nextServer = (_nextServer + i) % _servers.Count;
-            if (_lostServer is not null || reasons.Count > 0)
-            {
-                OnFailover(
-                    _lostServer is null ? $"Connected to {server}." : $"Lost the connection to {_lostServer}; connected to {server}.");
-            }
+            reasons.Add((server, reason));
+        }
 
-            _lostServer = null;
+        var slow = reasons.Where(static tried => tried.Reason == TimedOut).Select(static tried => tried.Server);
+        if (IsPatient && _servers.Count > 1 && BusyServers.AwaitFirst(slow) is { } busy && TryConnect(busy, isPatient: true) is null)
+        {
+            OnConnected(busy, isFirstChoice: false);
             return;
         }
 
@@ -229,15 +236,24 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
 
     public void Dispose() => Close();
 
-    private string? TryConnect(ServerAddress server)
+    private void OnConnected(ServerAddress server, bool isFirstChoice)
     {
+        _nextServer = _servers.Index().First(listed => listed.Item == server).Index;
+        if (_lostServer is not null || !isFirstChoice)
+            OnFailover(_lostServer is null ? $"Connected to {server}." : $"Lost the connection to {_lostServer}; connected to {server}.");
+        _lostServer = null;
+    }
+
+    private string? TryConnect(ServerAddress server, bool isPatient)
+    {
+        TimeSpan Limit(TimeSpan usual) => server.ConnectTimeout is { } chosen && (isPatient || chosen < usual) ? chosen : usual;
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            _stream = ConnectAsync(socket, server).GetAwaiter().GetResult();
+            _stream = ConnectAsync(socket, server, Limit(ShortConnectTimeout)).GetAwaiter().GetResult();
             _socket = socket;
             Server = server;
-            socket.ReceiveTimeout = (int)HelloTimeout.TotalMilliseconds;
+            socket.ReceiveTimeout = (int)Limit(HelloTimeout).TotalMilliseconds;
             Handshake(_login ?? server.Credentials);
             socket.ReceiveTimeout = (int)ReplyTimeout.TotalMilliseconds;
             return null;
@@ -246,15 +262,16 @@ internal sealed class FailoverConnection(IReadOnlyList<ServerAddress> servers) :
         {
             socket.Dispose();
             Close();
-            return failure is OperationCanceledException ? "connection timed out"
+            return failure is OperationCanceledException or { InnerException: SocketException { SocketErrorCode: SocketError.TimedOut } }
+                ? TimedOut
                 : failure is EndOfStreamException && server.Tls is null ? "the server closed the connection; it may require TLS (--tls)"
                 : (failure.InnerException ?? failure).Message;
         }
     }
 
-    private async Task<Stream> ConnectAsync(Socket socket, ServerAddress server)
+    private async Task<Stream> ConnectAsync(Socket socket, ServerAddress server, TimeSpan limit)
     {
-        using var timeout = new CancellationTokenSource(ConnectTimeout);
+        using var timeout = new CancellationTokenSource(limit);
         await socket.ConnectAsync(server.Host, server.Port, timeout.Token).ConfigureAwait(false);
         socket.SendTimeout = (int)ReplyTimeout.TotalMilliseconds;
         var stream = new NetworkStream(socket);

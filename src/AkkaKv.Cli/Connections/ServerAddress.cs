@@ -12,6 +12,9 @@ internal sealed record ServerAddress(string Host, int Port)
     /// <summary>The credentials for each new connection; null for no authentication.</summary>
     public Credentials? Credentials { get; init; }
 
+    /// <summary>How long a patient connection waits for the server to accept it, and again for the login; null for no patience.</summary>
+    public TimeSpan? ConnectTimeout { get; init; }
+
     /// <summary>
     /// The servers that <c>cluster</c> starts with the shipped <c>hocon/cluster.conf</c>. They are listed here so that client subcommands
     /// need no configuration file.

@@ -191,11 +191,18 @@ internal static class InfoCommand
         int IdOf(ReplicaId slot) => servers.FirstOrDefault(server => server.Slot == slot)?.Id ?? status.Roster?.IdOf(slot) ?? 0;
 
         Field(text, "server", IdOf(status.Id));
+        Field(text, "cluster_id", status.ClusterId == ClusterId.None ? "" : status.ClusterId.ToString());
         if (gateway.View.State.Shard is { } shard)
+        {
+            Field(text, "deployment_id", shard.Directory.Deployment.ToString());
             Field(text, "shard", shard.Id);
+        }
+
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
         Field(text, "store", status.Mode.ToString().ToLowerInvariant());
         Field(text, "ready", status.Ready ? 1 : 0);
+        if (status.OperatorReason is { } reason)
+            Field(text, "not_ready_reason", reason.ReplaceLineEndings(" "));
         Field(text, "lease", status.LeaseValid ? 1 : 0);
         Field(text, "divergence", status.Divergence.ToString().ToLowerInvariant());
         Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));

@@ -28,8 +28,6 @@ internal sealed record PeerMetric(string Name, string Unit, string Help, Func<Re
         new("akkakv.peer.role", "", "1 for the peer's current role, 0 for the others.", ReadRole),
     ];
 
-    public string PrometheusName => Name.Replace('.', '_') + (Unit == "s" ? "_seconds" : "");
-
     /// <summary>Returns the values for all servers, labelled <c>peer</c> with their ids; none while there is no leader.</summary>
     public IEnumerable<PeerSample> ReadAll(ReplicaStatus status, Func<ReplicaId, int> idOf) =>
         from peer in status.Peers

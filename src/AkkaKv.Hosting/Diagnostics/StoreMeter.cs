@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using AkkaKv.Gateway.Health;
 
 namespace AkkaKv.Hosting;
 
@@ -30,14 +29,14 @@ internal sealed class StoreMeter : IDisposable
                 _meter.CreateObservableGauge(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
         }
 
-        foreach (var metric in PeerMetric.All)
+        foreach (var metric in LabelledMetric.All)
             _meter.CreateObservableGauge(metric.Name, () => Measure(metric), metric.Unit, metric.Help);
     }
 
     public void Dispose() => _meter.Dispose();
 
-    private IEnumerable<Measurement<double>> Measure(PeerMetric metric) => metric
-        .ReadAll(GetStatistics().Status, _store.Servers.IdOf)
+    private IEnumerable<Measurement<double>> Measure(LabelledMetric metric) => metric
+        .Read(_store, GetStatistics())
         .Select(static sample => new Measurement<double>(sample.Value, sample.Labels));
 
     private Moment GetStatistics()

@@ -20,6 +20,12 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// <summary>The named addresses that no member has, because the cluster's servers have changed. They are not in the report.</summary>
     public ImmutableArray<ServerAddress> Obsolete { get; init; } = [];
 
+    /// <summary>The stores of all servers that answered, including those that are not in the report because they are no members.</summary>
+    public ImmutableArray<StoreSighting> Sightings { get; init; } = [];
+
+    /// <summary>The problem that the servers belong to different clusters; null if they do not.</summary>
+    public Finding? Conflict => ClusterConflict.Find(Sightings);
+
     /// <summary>A remark on a leader that is a standby; null if the leader is not one.</summary>
     public Finding? StandbyLeader => !Servers.Any(static server => server.IsReady && server.Text("leader_standby") == "1") ? null : new(
         Severity.Warning, "The leader is a standby: it does not run on the cluster singleton's server",
@@ -31,10 +37,10 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public bool IsChecksumDisputed => Servers.Any(static server => server.IsChecksumDisputed);
 
-    public bool IsHealthy => ServingCount == Count && !IsChecksumDisputed;
+    public bool IsHealthy => ServingCount == Count && !IsChecksumDisputed && Conflict is null;
 
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
-        CollectAsync(named, ServerReport.QueryAllAsync, ConfirmationDelay);
+        CollectAsync(named, new ServerSurvey().QueryAsync, ConfirmationDelay);
 
     /// <summary>Queries the named servers, then every other member that they list.</summary>
     /// <param name="named">The servers of the command line.</param>
@@ -46,6 +52,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
         var servers = (await query(named).ConfigureAwait(false)).ToList();
         if (FindBestInformed(servers) is not { } witness)
             return new ClusterReport([.. servers], []);
+
+        var answers = servers.ToList();
 
         // Of the default addresses, `serve` without arguments uses only the first.
         if (witness.Members.Count() == 1 && ServerAddress.IsLocal(named))
@@ -79,12 +87,16 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
             witness = (await query([witness.Server]).ConfigureAwait(false))[0];
         }
 
+        // If the leader reaches a member, then the stranger at that member's address is there only as seen from this machine.
+        answers.AddRange(probes.Where(probe => servers.Contains(probe)
+            || unreached.Exists(server => server.Member.Address == probe.Server && witness.PeerOf(server.Member.Id)?.IsReachable != true)));
         var judged = unreached.Select(
             server => new UnreachedServer(server.Member, server.Reason, StateOf(witness.PeerOf(server.Member.Id), commitIndex)));
         return new ClusterReport([.. servers], [.. judged])
         {
             Sick = [.. FindSick(servers, witness)],
             Members = [.. witness.Members],
+            Sightings = [.. answers.Select(static report => report.Sighting)],
             Obsolete = [.. obsolete.Select(static report => report.Server)],
         };
     }
@@ -127,7 +139,8 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     /// A member's address may lead to another cluster from here, for example when the named server is reached through a tunnel.
     /// </summary>
     private static bool IsFrom(ServerReport probe, ClusterMember member, ServerReport witness) =>
-        probe.Id == member.Id && (!probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
+        probe.Id == member.Id && !probe.IsOfOtherClusterThan(witness)
+        && (!probe.IsReady || !witness.IsReady || probe.Text("epoch") == witness.Text("epoch"));
 
     private static UnreachedState StateOf(PeerView? peer, long commitIndex) => peer switch
     {

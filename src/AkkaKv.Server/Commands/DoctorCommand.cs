@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using System.Globalization;
-using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
+using AkkaKv.Polling;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Shards;
 
@@ -16,7 +15,6 @@ internal static class DoctorCommand
         "It repairs itself when all servers are up and run the same build. Otherwise restart it with repair-across-builds = on.";
 
     private static readonly TimeSpan ClockSkewMax = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan CertificateWarningPeriod = TimeSpan.FromDays(20);
 
     /// <param name="servers">The client addresses of the running servers.</param>
     /// <param name="config">The servers' configuration file; null to skip its checks.</param>
@@ -39,7 +37,7 @@ internal static class DoctorCommand
         var options = configuration.Options;
         Print(configuration.Findings);
         if (options is not null)
-            Print(CheckCertificate(options.Tls.CertificateFile));
+            Print(CheckCertificates(options.Tls, DateTimeOffset.UtcNow));
 
         // An invalid configuration provides no server addresses.
         var cluster = configuration.IsInvalid ? new([], []) : await CollectAsync(servers, options).ConfigureAwait(false);
@@ -66,13 +64,14 @@ internal static class DoctorCommand
             .Where(static sick => !sick.Is(PeerCondition.Unreachable) && !sick.Member.IsInTransition)
             .Where(sick => !cluster.Servers.Any(report => report.Id == sick.Member.Id)).Select(static sick => sick.Finding))
         .Concat(MemberChecks.Run(cluster))
-        .Append(cluster.StandbyLeader).OfType<Finding>();
+        .Append(cluster.StandbyLeader).Append(cluster.Conflict).OfType<Finding>();
 
     public static IEnumerable<Finding> CheckDeployment(DeploymentReport deployment) => deployment.Shards
         .SelectMany(static shard => CheckCluster(shard.Cluster).Select(found => found with { Message = $"{shard.Title}: {found.Message}" }))
         .Concat(deployment.View is null
             ? [new(Severity.Warning, "The slots and moves were not checked", "That requires the permission for SHARD STATE (@admin).")]
-            : deployment.Findings.DefaultIfEmpty(new(Severity.Good, "Every slot has an owner, and no move is stuck")));
+            : deployment.Findings.DefaultIfEmpty(new(Severity.Good, "Every slot has an owner, and no move is stuck")))
+        .Append(deployment.Conflict).OfType<Finding>();
 
     /// <summary>Checks each server's INFO report, and compares the servers' versions and modes.</summary>
     public static IEnumerable<Finding> CheckServers(IReadOnlyList<ServerReport> reports, IReadOnlyList<SickServer>? sick = null)
@@ -88,6 +87,7 @@ internal static class DoctorCommand
                 { IsChecksumDisputed: true } => new(
                     Severity.Problem, $"{report.Server}: the servers' data differs, and no majority agrees",
                     "Take a backup from each server, then start any server that is down. See docs/operations.md."),
+                { OperatorReason: { } reason } => new(Severity.Problem, $"{report.Server} waits for an operator", reason),
                 _ when diagnosis is not null => report.IsReady ? diagnosis : diagnosis with { Severity = Severity.Problem },
                 { IsReady: false } => new(
                     Severity.Problem, $"{report.Server} is not ready",
@@ -131,6 +131,15 @@ internal static class DoctorCommand
         }
     }
 
+    /// <summary>Checks the expiry of the server's certificate, and of those that it depends on.</summary>
+    public static IEnumerable<Finding> CheckCertificates(TlsOptions options, DateTimeOffset now) =>
+        from expiry in options.Open()?.ExpiriesAt(now) ?? []
+        let severity = expiry.NotAfter <= now ? Severity.Problem
+            : expiry.NotAfter - now < CertificateExpiry.WarningPeriod ? Severity.Warning
+            : Severity.Good
+        where severity != Severity.Good || expiry.Kind != CertificateExpiry.OtherAuthority
+        select new Finding(severity, expiry.Describe(now), severity == Severity.Good ? "" : expiry.Advice);
+
     /// <summary>Prefers the configured servers. They are only the first servers of a cluster, and may all have been replaced.</summary>
     private static async Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named, KeyValueStoreOptions? options)
     {
@@ -154,21 +163,6 @@ internal static class DoctorCommand
         UnreachedState.CatchingUp => new(Severity.Problem, server.Description, "Wait for it. If it stays behind, check its log."),
         _ => new(Severity.Problem, server.Description, "Start it, or check its log and the network."),
     };
-
-    private static IEnumerable<Finding> CheckCertificate(string file)
-    {
-        if (file.Length == 0)
-            yield break;
-        using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(file));
-        var expiry = certificate.NotAfter.ToUniversalTime();
-        var remaining = expiry - DateTime.UtcNow;
-        var text = string.Create(
-            CultureInfo.InvariantCulture, $"{file} is valid until {expiry:yyyy-MM-dd}");
-        const string renew = "Replace the certificate and its key. Servers reload them automatically.";
-        yield return remaining < TimeSpan.Zero ? new(Severity.Problem, text, renew)
-            : remaining < CertificateWarningPeriod ? new(Severity.Warning, text, renew)
-            : new(Severity.Good, text);
-    }
 
     /// <summary>Returns client TLS settings that use a server's own certificate, or null if the client port does not use TLS.</summary>
     public static Tls? ToClientTls(TlsOptions options) => !options.Clients ? null : new Tls

@@ -42,9 +42,27 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     public long Keys => Fields.Where(pair => pair.Key.StartsWith("db", StringComparison.Ordinal))
         .Sum(pair => Parse(pair.Value.Split(',')[0].Split('=')[^1]));
 
-    public static Task<ServerReport[]> QueryAllAsync(ImmutableArray<ServerAddress> servers) =>
-        Task.WhenAll(servers.Select(server => Task.Factory.StartNew(
-            () => Query(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
+    /// <summary>The store that the server belongs to.</summary>
+    public StoreSighting Sighting => new($"{Server}", Text("cluster_id"), IsReady)
+    {
+        Shard = Text("deployment_id") is { Length: > 0 } deployment ? (deployment, Number("shard")) : null,
+        Members = [.. Members.Select(static member => member.ShortName)],
+    };
+
+    /// <summary>Why the server will not serve until an operator acts; null if it needs no operator.</summary>
+    public string? OperatorReason => Fields.GetValueOrDefault("not_ready_reason");
+
+    public static Task<ServerReport[]> QueryAllAsync(ImmutableArray<ServerAddress> servers) => new ServerSurvey().QueryAsync(servers);
+
+    public static Task<ServerReport> QueryAsync(ServerAddress server) =>
+        Task.Factory.StartNew(() => Query(server), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    public static ServerReport Failed(ServerAddress server, string problem) =>
+        new(server, ImmutableDictionary<string, string>.Empty, problem);
+
+    /// <summary>Returns true if both servers report a cluster id, and the ids differ.</summary>
+    public bool IsOfOtherClusterThan(ServerReport other) =>
+        Text("cluster_id") is { Length: > 0 } own && other.Text("cluster_id") is { Length: > 0 } theirs && own != theirs;
 
     /// <summary>Returns an INFO field, or an empty string if it is missing.</summary>
     public string Text(string name) => Fields.GetValueOrDefault(name, "");
@@ -81,7 +99,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
             var reply = connection.Execute("INFO", "everything");
             var now = DateTimeOffset.UtcNow - (Stopwatch.GetElapsedTime(started) / 2);
             if (reply.IsError)
-                return new ServerReport(server, ImmutableDictionary<string, string>.Empty, reply.Text);
+                return Failed(server, reply.Text);
 
             var report = Read(server, reply.Text);
             var microseconds = report.Number("server_time_usec");
@@ -89,7 +107,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         }
         catch (ServerLostException lost)
         {
-            return new ServerReport(server, ImmutableDictionary<string, string>.Empty, lost.Reason ?? lost.Message);
+            return Failed(server, lost.Reason ?? lost.Message);
         }
     }
 

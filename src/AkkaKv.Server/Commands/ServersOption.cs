@@ -8,6 +8,8 @@ namespace AkkaKv.Server.Commands;
 /// <summary>The options with which a subcommand reaches running servers: addresses, login and TLS, named as in the console.</summary>
 internal sealed class ServersOption
 {
+    private const int ConnectSecondsMax = 3600;
+
     private readonly Option<ImmutableArray<ServerAddress>> _servers;
 
     private readonly Option<Uri?> _uri = new("-u")
@@ -34,9 +36,23 @@ internal sealed class ServersOption
 
     private readonly Option<string?> _key = File("--key", "The private key of the client certificate (PEM).");
 
+    private readonly Option<int> _connectTimeout = new("--connect-timeout")
+    {
+        Description = "How long to wait for a busy server to accept a connection. Other servers are tried meanwhile.",
+        HelpName = "SECONDS",
+        DefaultValueFactory = static _ => 10,
+        CustomParser = ParseSeconds,
+    };
+
+    /// <summary>False for <c>serve --join</c>, which keeps trying anyway.</summary>
+    private readonly bool _hasConnectTimeout;
+
     public ServersOption()
-        : this(new("--servers", "-s") { Description = "The client addresses of the servers." }) =>
+        : this(new("--servers", "-s") { Description = "The client addresses of the servers." })
+    {
         _servers.DefaultValueFactory = _ => ServerAddress.Local;
+        _hasConnectTimeout = true;
+    }
 
     /// <param name="servers">The option that lists the addresses, with its name and description. It has no default.</param>
     public ServersOption(Option<ImmutableArray<ServerAddress>> servers)
@@ -57,6 +73,8 @@ internal sealed class ServersOption
     {
         foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _caFile, _certificate, _key })
             command.Options.Add(option);
+        if (_hasConnectTimeout)
+            command.Options.Add(_connectTimeout);
         return command;
     }
 
@@ -87,9 +105,17 @@ internal sealed class ServersOption
             KeyFile = parsed.GetValue(_key),
         };
         var usesTls = parsed.GetValue(_tls) || uri?.Scheme == "rediss" || tls != new Tls();
-        return servers.IsDefault
-            ? []
-            : [.. servers.Select(server => server with { Tls = usesTls ? tls : null, Credentials = credentials })];
+        TimeSpan? timeout = _hasConnectTimeout ? TimeSpan.FromSeconds(parsed.GetValue(_connectTimeout)) : null;
+        ServerAddress Complete(ServerAddress server) =>
+            server with { Tls = usesTls ? tls : null, Credentials = credentials, ConnectTimeout = timeout };
+        return servers.IsDefault ? [] : [.. servers.Select(Complete)];
+    }
+
+    private static int ParseSeconds(ArgumentResult argument)
+    {
+        if (!int.TryParse(argument.Tokens[0].Value, out var seconds) || seconds is < 1 or > ConnectSecondsMax)
+            argument.AddError($"--connect-timeout must be between 1 and {ConnectSecondsMax} seconds, not '{argument.Tokens[0].Value}'");
+        return seconds;
     }
 
     /// <summary>The errors do not repeat the URI, because it may contain a password.</summary>

@@ -11,7 +11,7 @@ internal static class StatusCommand
     private static readonly string[] Headers =
         ["server", "role", "epoch", "index", "lag", "reads", "keys", "data", "memory", "clients", "version", "clock"];
 
-    /// <returns>0 if all serve, 1 if some do not, their data is disputed or a move is stuck, 2 if none answers.</returns>
+    /// <returns>0 if all serve, 2 if none answers, and 1 for any other problem, such as servers of different clusters.</returns>
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TextWriter output)
     {
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
@@ -28,7 +28,9 @@ internal static class StatusCommand
         return string.Concat(deployment.Shards.Select(static shard => $"{shard.Title}\n{Format(shard.Cluster)}\n"))
             + (deployment.View is { } view ? $"{ShardText.Format(view)}\n" : "")
             + string.Concat(deployment.Findings.Select(Format))
-            + $"{(healthy == all ? "All" : $"{healthy} of {all}")} shards have only healthy servers.\n";
+            + (deployment.Conflict is { } conflict
+                ? $"{Format(conflict)}The servers do not form one deployment.\n"
+                : $"{(healthy == all ? "All" : $"{healthy} of {all}")} shards have only healthy servers.\n");
     }
 
     public static string Format(ClusterReport cluster)
@@ -42,13 +44,18 @@ internal static class StatusCommand
         ];
         var notes = cluster.Servers.Where(report => report.Problem is not null)
             .Select(report => $"{report.Server} is unreachable: {report.Problem}\n")
+            .Concat(cluster.Servers.Where(static report => report.OperatorReason is not null)
+                .Select(static report => $"{report.Server} is not ready: {report.OperatorReason}\n"))
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
             .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>().Select(Format));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
-        return $"{new TextTable(rows)}\n{string.Concat(notes)}{serving} servers serve reads and writes.\n";
+        var summary = cluster.Conflict is { } conflict
+            ? $"{Format(conflict)}The servers do not form one cluster."
+            : $"{serving} servers serve reads and writes.";
+        return $"{new TextTable(rows)}\n{string.Concat(notes)}{summary}\n";
     }
 
     private static string Format(Finding finding) => $"{finding.Message}.\n  {finding.Advice}\n";

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
+using AkkaKv.Server.Commands;
 using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Http;
@@ -27,7 +28,16 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
     public async Task<string> GetAsync(string authorization)
     {
         var servers = await Task.WhenAll(store.Servers.Members.Select(member => QueryAsync(member, authorization))).ConfigureAwait(false);
-        return new JsonObject { ["self"] = store.Options.ServerId, ["servers"] = new JsonArray(servers) }.ToJsonString();
+
+        // These are the members of one store, so any other cluster id is a conflict, also that of another shard.
+        var conflict = ClusterConflict.Find(servers.Select(static server =>
+            new StoreSighting((string)server["address"]!, (string?)server["cluster"] ?? "", (bool?)server["ready"] == true)));
+        return new JsonObject
+        {
+            ["self"] = store.Options.ServerId,
+            ["servers"] = new JsonArray(servers),
+            ["conflict"] = conflict is null ? null : new JsonObject { ["cause"] = conflict.Message, ["advice"] = conflict.Advice },
+        }.ToJsonString();
     }
 
     private async Task<JsonNode> QueryAsync(ListedServer member, string authorization)

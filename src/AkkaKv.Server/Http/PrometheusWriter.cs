@@ -20,8 +20,8 @@ internal static class PrometheusWriter
         foreach (var metric in Figure.All)
             WriteMetric(text, metric.PrometheusName, metric.IsCounter, metric.Help, metric.Read(statistics));
         WriteMetric(text, "akkakv_server_id", false, "This server's id, as in the label peer.", store.Options.ServerId);
-        foreach (var metric in PeerMetric.All)
-            WritePeerMetric(text, metric, metric.ReadAll(statistics.Status, store.Servers.IdOf));
+        foreach (var metric in LabelledMetric.All)
+            WriteLabelled(text, metric, metric.Read(store, statistics));
         WriteHistograms(
             text, "akkakv_command_seconds", "Latency of commands that read or write data.", "kind",
             ("read", statistics.Gateway.Times(ofWrites: false)), ("write", statistics.Gateway.Times(ofWrites: true)));
@@ -48,7 +48,7 @@ internal static class PrometheusWriter
     }
 
     /// <summary>Label values are numbers and identifiers, which need no escaping.</summary>
-    private static void WritePeerMetric(StringBuilder text, PeerMetric metric, IEnumerable<PeerSample> samples)
+    private static void WriteLabelled(StringBuilder text, LabelledMetric metric, IEnumerable<PeerSample> samples)
     {
         var name = metric.PrometheusName;
         text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {metric.Help}\n# TYPE {name} gauge\n");

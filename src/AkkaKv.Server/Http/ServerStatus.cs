@@ -19,6 +19,7 @@ internal static class ServerStatus
         return new JsonObject
         {
             ["id"] = options.ServerId,
+            ["cluster"] = status.ClusterId == ClusterId.None ? null : status.ClusterId.ToString(),
             ["shard"] = statistics.State.Shard?.Id,
             ["version"] = typeof(ServerStatus).Assembly.GetName().Version!.ToString(3),
             ["started"] = new DateTimeOffset(process.StartTime).ToUnixTimeMilliseconds(),
@@ -27,6 +28,7 @@ internal static class ServerStatus
             ["state"] = status.Role.ToString().ToLowerInvariant(),
             ["leader"] = status.Leader is { } leader ? store.Servers.IdOf(leader) : null,
             ["leaderStandby"] = status.IsLeaderStandby,
+            ["notReadyReason"] = status.OperatorReason,
             ["problems"] = new JsonArray([.. problems.Select(Describe)]),
             ["epoch"] = status.Epoch.Round,
             ["epochSince"] = status.EpochSince / 1000,

@@ -66,6 +66,46 @@ public sealed class ClusterReportTests
         Assert.Equal(UnreachedState.Down, (await CollectAsync("tunnel")).Unreached.Single(server => server.Member.Id == 3).State);
     }
 
+    [Theory]
+    [InlineData("match=100,reachable=0", true)]
+    [InlineData(UpToDate, false)]
+    public async Task Stranger_at_a_members_address_is_a_conflict_unless_the_leader_reaches_the_member(string view, bool isConflict)
+    {
+        SetReplies("a", Info(1, view) + "cluster_id:old");
+        SetReplies("b", Info(2, view) + "cluster_id:old");
+        SetReplies("c", "server:3\nready:0\ncluster_id:new");
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Equal(!isConflict, cluster.IsHealthy);
+        Assert.Equal(
+            isConflict ? "a:1, b:1 in cluster old (serving); c:1 in cluster new (not serving)" : null,
+            cluster.Conflict?.Message.Split("2 different clusters: ")[1]);
+    }
+
+    [Fact]
+    public async Task Running_server_of_another_cluster_is_a_conflict_although_it_is_no_member()
+    {
+        SetReplies("a", "server:1\nready:1\nroster_version:1\nmember1:a:1\ncluster_id:new");
+        SetReplies("b", $"server:2\nready:0\n{Members}cluster_id:old");
+
+        var cluster = await CollectAsync("a", "b");
+
+        Assert.False(cluster.IsHealthy);
+        Assert.EndsWith("The servers do not form one cluster.\n", StatusCommand.Format(cluster), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Status_and_doctor_repeat_why_a_server_waits_for_an_operator()
+    {
+        SetReplies("a", "server:1\nready:0\nmember1:a:1\nnot_ready_reason:Run init.");
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Contains("a:1 is not ready: Run init.", StatusCommand.Format(cluster), StringComparison.Ordinal);
+        Assert.Contains(new Finding(Severity.Problem, "a:1 waits for an operator", "Run init."), DoctorCommand.CheckCluster(cluster));
+    }
+
     [Fact]
     public async Task Dead_server_that_is_named_by_an_alias_counts_once()
     {

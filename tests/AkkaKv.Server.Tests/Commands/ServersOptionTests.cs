@@ -17,7 +17,14 @@ public sealed class ServersOptionTests
     public void Addresses_carry_credentials_and_TLS(string arguments, string host, int port, string user, string password, bool usesTls)
     {
         var expected = new ServerAddress(host, port) { Credentials = new(user, password), Tls = usesTls ? new Tls() : null };
-        Assert.Equal(expected, Assert.Single(_option.Read(Parse(arguments))));
+        Assert.Equal(expected with { ConnectTimeout = TimeSpan.FromSeconds(10) }, Assert.Single(_option.Read(Parse(arguments))));
+    }
+
+    [Fact]
+    public void Connect_timeout_is_a_positive_number_of_seconds()
+    {
+        Assert.Equal(TimeSpan.FromMinutes(1), Assert.Single(_option.Read(Parse("-s a:1 --connect-timeout 60"))).ConnectTimeout);
+        Assert.Contains("between 1 and", Assert.Single(Parse("--connect-timeout 0").Errors).Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -17,16 +17,18 @@ internal static class DeploymentDiscovery
     /// <see cref="DeploymentMap.OfSingleStore"/>, so the caller reports connection errors in its own way. A server that is not in cluster
     /// mode receives only HELLO.
     /// </summary>
-    public static DeploymentMap Discover(ImmutableArray<ServerAddress> named)
+    /// <param name="responsive">A named server that has just answered. It is asked first, and is waited for if it is busy.</param>
+    public static DeploymentMap Discover(ImmutableArray<ServerAddress> named, ServerAddress? responsive = null)
     {
-        var (single, candidates) = (DeploymentMap.OfSingleStore(named), named.ToList());
+        var candidates = named.OrderBy(server => server != responsive).ToList();
+        var single = DeploymentMap.OfSingleStore([.. candidates]);
         DeploymentMap? outdated = null;
         for (var i = 0; i < candidates.Count; i++)
         {
             var server = candidates[i];
             try
             {
-                using var connection = new FailoverConnection([server]) { ReplyTimeout = ReplyTimeout };
+                using var connection = new FailoverConnection([server]) { ReplyTimeout = ReplyTimeout, IsPatient = server == responsive };
                 if (Field(connection.Execute("HELLO", "3"), "mode").Text != "cluster")
                     return outdated ?? single;
 
@@ -61,9 +63,9 @@ internal static class DeploymentDiscovery
     /// <exception cref="ServerLostException">No server is reachable.</exception>
     public static DeploymentMap DiscoverReachable(ImmutableArray<ServerAddress> named)
     {
-        using (var probe = Terminal.Connect(named))
-            probe.EnsureConnected();
-        return Discover(named);
+        using var probe = Terminal.Connect(named);
+        probe.EnsureConnected();
+        return Discover(named, probe.Server);
     }
 
     private static DeploymentMap ReadClusterShards(RespValue reply, ServerAddress contact)

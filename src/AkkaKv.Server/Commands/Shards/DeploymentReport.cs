@@ -18,14 +18,23 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
     /// <summary>See <see cref="ShardChecks"/>.</summary>
     public ImmutableArray<Finding> Findings { get; init; } = [];
 
-    public bool IsHealthy =>
-        Shards.All(static shard => shard.Cluster.IsHealthy) && !Findings.Any(static finding => finding.Severity == Severity.Problem);
+    /// <summary>The stores of the servers on the command line, which need not be those that the directory lists.</summary>
+    public ImmutableArray<StoreSighting> Named { get; init; } = [];
+
+    /// <summary>The problem that a store is not the shard that it is taken for; null if none is, or if a shard reports its own.</summary>
+    public Finding? Conflict => Shards.Any(static shard => shard.Cluster.Conflict is not null)
+        ? null
+        : ClusterConflict.Find(Named.Concat(Shards.SelectMany(static shard => shard.Cluster.Sightings)));
+
+    public bool IsHealthy => Shards.All(static shard => shard.Cluster.IsHealthy) && Conflict is null
+        && !Findings.Any(static finding => finding.Severity == Severity.Problem);
 
     /// <summary>Returns the report on the deployment that some servers belong to; null if they belong to none.</summary>
     public static async Task<DeploymentReport?> CollectAsync(ClusterReport named)
     {
-        var contacts = named.Servers.Where(static server => server.IsClusterMode).OrderBy(static server => !server.IsReady);
-        var map = DeploymentDiscovery.Discover([.. contacts.Select(static server => server.Server)]);
+        var contacts = named.Servers.Where(static server => server.IsClusterMode).OrderBy(static server => !server.IsReady)
+            .Select(static server => server.Server).ToImmutableArray();
+        var map = DeploymentDiscovery.Discover(contacts, responsive: contacts.FirstOrDefault());
         if (map is { Directory: null, Shards.Length: 1 })
             return null;
 
@@ -33,7 +42,7 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
             map.Directory is null ? $"The shard of the slots [{ShardText.FormatRanges(shard.Slots)}]" : $"Shard {shard.Id}",
             await ClusterReport.CollectAsync(shard.Servers).ConfigureAwait(false))));
         if (map.Directory is null)
-            return new([.. await servers.ConfigureAwait(false)]);
+            return new([.. await servers.ConfigureAwait(false)]) { Named = named.Sightings };
 
         using var client = new DeploymentClient(map);
         var earlier = await client.ReadAsync().ConfigureAwait(false);
@@ -44,6 +53,11 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
             view = await client.ReadAsync().ConfigureAwait(false);
         }
 
-        return new([.. await servers.ConfigureAwait(false)]) { View = view, Findings = [.. ShardChecks.Run(earlier, view)] };
+        return new([.. await servers.ConfigureAwait(false)])
+        {
+            Named = named.Sightings,
+            View = view,
+            Findings = [.. ShardChecks.Run(earlier, view)],
+        };
     }
 }

@@ -22,6 +22,9 @@ internal sealed class StoreClient(IEnumerable<ServerAddress> named) : IDisposabl
     private readonly List<ServerAddress> _servers = [.. named];
     private FailoverConnection? _connection;
 
+    /// <summary>A server that has answered late when no other did, and is waited for.</summary>
+    private ServerAddress? _busy;
+
     /// <summary>The server of the last report.</summary>
     public ServerAddress Server => _servers[0];
 
@@ -36,28 +39,19 @@ internal sealed class StoreClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <exception cref="IOException">No server has sent a report. The message has the reason for each.</exception>
     public ShardReport Read()
     {
-        (ServerAddress Server, ShardReport Report)? unready = null;
-        var failures = new List<string>();
-        for (var tried = 0; tried < _servers.Count; tried++, MoveToNextServer())
+        try
         {
-            try
-            {
-                var report = ReadCurrent();
-                if (report.IsReady)
-                    return report;
-                if (unready?.Report.State is null)
-                    unready = (Server, report);
-            }
-            catch (Exception e) when (e is ServerLostException or IOException)
-            {
-                failures.Add($"{Server} ({(e as ServerLostException)?.Reason ?? e.Message})");
-            }
+            return ReadAny();
         }
-
-        var best = unready ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
-        while (Server != best.Server)
-            MoveToNextServer();
-        return best.Report;
+        catch (IOException)
+        {
+            if (BusyServers.AwaitFirst(_servers) is not { } busy)
+                throw;
+            _busy = busy;
+            while (Server != busy)
+                MoveToNextServer();
+            return ReadAny();
+        }
     }
 
     /// <summary>Repeats an idempotent command until it succeeds.</summary>
@@ -103,10 +97,37 @@ internal sealed class StoreClient(IEnumerable<ServerAddress> named) : IDisposabl
         _connection = null;
     }
 
-    private FailoverConnection Connection => _connection ??= new FailoverConnection([Server]) { ReplyTimeout = ReplyTimeout };
+    private FailoverConnection Connection =>
+        _connection ??= new FailoverConnection([Server]) { ReplyTimeout = ReplyTimeout, IsPatient = Server == _busy };
 
     private static bool IsWorthRepeating(string error) =>
         KeyValueStoreException.FromError(error) is { IsTransient: true } or { IsUncertain: true };
+
+    private ShardReport ReadAny()
+    {
+        (ServerAddress Server, ShardReport Report)? unready = null;
+        var failures = new List<string>();
+        for (var tried = 0; tried < _servers.Count; tried++, MoveToNextServer())
+        {
+            try
+            {
+                var report = ReadCurrent();
+                if (report.IsReady)
+                    return report;
+                if (unready?.Report.State is null)
+                    unready = (Server, report);
+            }
+            catch (Exception e) when (e is ServerLostException or IOException)
+            {
+                failures.Add($"{Server} ({(e as ServerLostException)?.Reason ?? e.Message})");
+            }
+        }
+
+        var best = unready ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
+        while (Server != best.Server)
+            MoveToNextServer();
+        return best.Report;
+    }
 
     private ShardReport ReadCurrent()
     {

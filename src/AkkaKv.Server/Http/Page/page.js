@@ -97,6 +97,7 @@ function describeRole(server) {
   const states = server.role === 'voter' || server.state === 'leader' ? [server.state] : [];
   const role = [...states, server.role === 'voter' ? null : server.role.replace('_', ' ')].filter(Boolean).join(', ');
   const withRole = ([text, className]) => [role ? `${role}, ${text}` : text, className];
+  if (server.isForeign) return withRole(['other cluster', 'bad']);
   if (server.divergence && server.divergence !== 'none') return withRole(['diverged', 'bad']);
   if (server.checksumDisputed) return withRole(['data disputed', 'bad']);
   if (server.diagnosis) return withRole(describeCondition(server.diagnosis));
@@ -105,12 +106,18 @@ function describeRole(server) {
   return server.refusesGrowth ? withRole(['full', 'warn']) : [role, 'good'];
 }
 
-function showProblems(servers) {
-  const lines = servers.filter(server => server.diagnosis).map(({ id, address, diagnosis }) => {
-    const line = make('p');
-    line.append(make('b', `Server ${id} (${address}): ${diagnosis.cause}.`, describeCondition(diagnosis)[1]), diagnosis.advice);
-    return line;
-  });
+function describeProblem(cause, className, advice) {
+  const line = make('p');
+  line.append(make('b', `${cause}.`, className), advice);
+  return line;
+}
+
+function showProblems(servers, conflict) {
+  const lines = servers.flatMap(({ id, address, diagnosis, notReadyReason }) =>
+    notReadyReason ? [describeProblem(`Server ${id} (${address}) waits for an operator`, 'bad', notReadyReason)]
+      : diagnosis ? [describeProblem(`Server ${id} (${address}): ${diagnosis.cause}`, describeCondition(diagnosis)[1], diagnosis.advice)]
+        : []);
+  if (conflict) lines.unshift(describeProblem(conflict.cause, 'bad', conflict.advice));
   find('problems').replaceChildren(...lines);
   find('problems').hidden = lines.length === 0;
 }
@@ -150,23 +157,23 @@ function link(server, isSelf) {
   return anchor;
 }
 
-function showHealth(servers) {
+function showHealth(servers, conflict) {
   const serving = servers.filter(server => server.ready || (server.isThere && !server.diagnosis)).length;
   const isSick = servers.some(server => server.diagnosis);
   const isFull = servers.some(server => server.refusesGrowth);
   const health = find('health');
-  health.textContent = serving === 0 ? 'No server is ready.'
+  health.textContent = conflict ? 'The servers do not form one cluster.' : serving === 0 ? 'No server is ready.'
     : serving < servers.length ? `${serving} of ${servers.length} servers are ready.`
       : isFull ? 'All servers are ready, but memory or disk space is exhausted.'
         : isSick ? 'All servers are ready, but not all are healthy.' : 'All servers are ready.';
-  health.className = serving === 0 ? 'bad' : serving < servers.length || isFull || isSick ? 'warn' : 'good';
+  health.className = conflict || serving === 0 ? 'bad' : serving < servers.length || isFull || isSick ? 'warn' : 'good';
   const leader = servers.find(server => server.state === 'leader');
   find('leader').textContent = leader
     ? `${ownShard === null ? '' : `This is shard ${ownShard}. `}`
       + `Server ${leader.id} is the leader (epoch ${leader.epoch}, for ${duration(leader.time - leader.epochSince)}, `
       + `since ${clock(leader.epochSince)}).${leader.leaderStandby ? " It is a standby until the singleton's server is healthy." : ''}`
     : 'There is no leader.';
-  document.title = `AkkaKv: ${serving} of ${servers.length}`;
+  document.title = conflict ? 'AkkaKv: different clusters' : `AkkaKv: ${serving} of ${servers.length}`;
 }
 
 function showEvents(servers) {
@@ -259,13 +266,16 @@ async function poll() {
   try {
     const response = await fetch('cluster', { signal: AbortSignal.timeout(2000) });
     if (!response.ok) throw new Error(`status ${response.status}`);
-    const { self, servers } = await response.json();
+    const { self, servers, conflict } = await response.json();
     for (const server of servers) server.rates = server.problem ? null : rates(server);
-    for (const server of servers) server.diagnosis = diagnose(server, servers);
+    const ownCluster = servers.find(server => server.id === self)?.cluster;
+    for (const server of servers) server.isForeign = Boolean(ownCluster && server.cluster && server.cluster !== ownCluster);
+    const members = servers.filter(server => !server.isForeign);
+    for (const server of members) server.diagnosis = diagnose(server, members);
     otherServers = servers.filter(server => server.id !== self && server.page);
     ownShard = servers.find(server => server.id === self)?.shard ?? null;
-    showHealth(servers);
-    showProblems(servers);
+    showHealth(members, conflict);
+    showProblems(servers, conflict);
     showServers(servers, self);
     showCharts(servers);
     showEvents(servers);

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Health;
+
+namespace AkkaKv.Hosting;
+
+/// <summary>A gauge with any number of labelled values, for both Prometheus and OpenTelemetry. See <see cref="Figure"/>.</summary>
+/// <param name="Name">The OpenTelemetry name.</param>
+/// <param name="Unit">Empty, or <c>s</c> (seconds).</param>
+/// <param name="Help">A one-sentence description.</param>
+/// <param name="Read">Returns the values.</param>
+internal sealed record LabelledMetric(string Name, string Unit, string Help, Func<KeyValueStore, Moment, IEnumerable<PeerSample>> Read)
+{
+    public static ImmutableArray<LabelledMetric> All { get; } =
+    [
+        .. PeerMetric.All.Select(static peer => new LabelledMetric(
+            peer.Name, peer.Unit, peer.Help, (store, moment) => peer.ReadAll(moment.Status, store.Servers.IdOf))),
+        new("akkakv.cluster.info", "", "1, with the ids of this server's cluster and shard; absent while it has no data.", ReadCluster),
+        new("akkakv.certificate.remaining", "s", "Time until the first certificate of a kind expires; negative afterwards.", ReadExpiry),
+    ];
+
+    public string PrometheusName => Name.Replace('.', '_') + (Unit == "s" ? "_seconds" : "");
+
+    private static IEnumerable<PeerSample> ReadCluster(KeyValueStore _, Moment moment) => moment.Status.ClusterId == ClusterId.None
+        ? []
+        : [new(1, [new("cluster_id", $"{moment.Status.ClusterId}"), new("shard_id", $"{moment.State.Shard?.Id}")])];
+
+    private static IEnumerable<PeerSample> ReadExpiry(KeyValueStore store, Moment _)
+    {
+        var now = DateTimeOffset.UtcNow;
+        return (store.Certificate?.ExpiriesAt(now) ?? []).GroupBy(static expiry => expiry.Kind).Select(kind => new PeerSample(
+            Math.Floor((kind.Min(static expiry => expiry.NotAfter) - now).TotalSeconds), [new("kind", kind.Key)]));
+    }
+}
