@@ -58,6 +58,8 @@ internal sealed class ServerActors
             LogOf(system).Warning("{0}", warning);
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
+        if (store.Certificate is { } certificate)
+            system.ActorOf(CertificateWatchActor.Props(certificate, LogOf(system)), "akkakv-certificates");
         return new ServerActors(store, system);
     }
 

@@ -8,7 +8,7 @@ internal static class InitCommandLine
 {
     public static Command Create()
     {
-        var servers = new ServersOption();
+        var servers = new ServersOption { HasConnectTimeout = false };
         var timeout = CommonOptions.Number("--timeout", 120, "Seconds to wait for servers that are still starting.");
         var force = new Option<bool>("--force")
         {

@@ -163,7 +163,7 @@ internal static class ServerCommandLine
     private static Command CreateRestore()
     {
         var (servers, force) = (new ServersOption(), Force());
-        var file = FileArgument("A file written by `backup`.");
+        var file = FileArgument("A file written by `backup`, or - for standard input.");
         var users = new Option<bool>("--users")
         {
             Description = "Replace the users with those of the backup. This can revive revoked passwords.",

@@ -44,14 +44,11 @@ internal sealed class ServersOption
         CustomParser = ParseSeconds,
     };
 
-    /// <summary>False for <c>serve --join</c>, which keeps trying anyway.</summary>
-    private readonly bool _hasConnectTimeout;
-
     public ServersOption()
         : this(new("--servers", "-s") { Description = "The client addresses of the servers." })
     {
         _servers.DefaultValueFactory = _ => ServerAddress.Local;
-        _hasConnectTimeout = true;
+        HasConnectTimeout = true;
     }
 
     /// <param name="servers">The option that lists the addresses, with its name and description. It has no default.</param>
@@ -68,12 +65,15 @@ internal sealed class ServersOption
         };
     }
 
+    /// <summary>False for <c>serve --join</c> and <c>init</c>, which keep trying anyway.</summary>
+    public bool HasConnectTimeout { get; init; }
+
     /// <summary>Adds the options to a subcommand.</summary>
     public Command AddTo(Command command)
     {
         foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _caFile, _certificate, _key })
             command.Options.Add(option);
-        if (_hasConnectTimeout)
+        if (HasConnectTimeout)
             command.Options.Add(_connectTimeout);
         return command;
     }
@@ -105,7 +105,7 @@ internal sealed class ServersOption
             KeyFile = parsed.GetValue(_key),
         };
         var usesTls = parsed.GetValue(_tls) || uri?.Scheme == "rediss" || tls != new Tls();
-        TimeSpan? timeout = _hasConnectTimeout ? TimeSpan.FromSeconds(parsed.GetValue(_connectTimeout)) : null;
+        TimeSpan? timeout = HasConnectTimeout ? TimeSpan.FromSeconds(parsed.GetValue(_connectTimeout)) : null;
         ServerAddress Complete(ServerAddress server) =>
             server with { Tls = usesTls ? tls : null, Credentials = credentials, ConnectTimeout = timeout };
         return servers.IsDefault ? [] : [.. servers.Select(Complete)];

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AkkaKv.Server.Commands;
+using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 
@@ -30,6 +31,22 @@ public sealed class SecureClusterTests : IDisposable
                 ("kv1.key", withGroup ? Group : Owner), ("kv1.pem", Group | UnixFileMode.OtherRead),
             ],
             Directory.GetFileSystemEntries(folder).Order().Select(static file => (Path.GetFileName(file), File.GetUnixFileMode(file))));
+    }
+
+    [Fact]
+    public async Task Server_logs_that_its_certificate_has_expired_and_that_its_CA_will()
+    {
+        using var certificates = new CertificateFolder();
+        var (certificate, key) = certificates.Write("kv1", isExpired: true);
+        var (config, _) = _folder.Configure(1);
+        File.AppendAllText(config, $$"""
+            akkakv.tls { certificate-file = "{{certificate}}", key-file = "{{key}}", ca-file = "{{certificates.AuthorityFile}}" }
+            """);
+
+        await using var server = new ServerProgram("serve", "--config", config, "--data", _folder.At("1"));
+
+        await server.WaitForOutputAsync($"The certificate CN=kv1 in {certificate} expired at");
+        await server.WaitForOutputAsync($"The CA CN=authority in {certificates.AuthorityFile} expires at");
     }
 
     /// <param name="isPortable">True to use the portable I/O of macOS and Windows.</param>

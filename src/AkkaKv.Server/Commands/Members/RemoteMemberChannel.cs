@@ -23,6 +23,9 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
     private string? _cluster;
     private bool _hasAnswered;
 
+    /// <summary>A server that has answered late when no other did, and is waited for.</summary>
+    private ServerAddress? _busy;
+
     public int? OnlyServer => null;
 
     /// <summary>Returns the listing of a ready server, or else the newest one.</summary>
@@ -52,6 +55,8 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
             }
         }
 
+        if (!_hasAnswered && _busy is null && (_busy = BusyServers.AwaitFirst(_servers)) is not null)
+            return ListAsync(cancellation);
         var message = $"Could not query any server: {string.Join(", ", failures)}.";
         return newest is not null ? Task.FromResult(newest)
             : _hasAnswered ? throw KeyValueStoreException.FromError($"TRYAGAIN {message}")
@@ -75,7 +80,7 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
 
     private RespValue Execute(params string[] arguments)
     {
-        _connection ??= new FailoverConnection([_servers[0]]) { ReplyTimeout = ReplyTimeout };
+        _connection ??= new FailoverConnection([_servers[0]]) { ReplyTimeout = ReplyTimeout, IsPatient = _servers[0] == _busy };
         var reply = _connection.Execute(["MEMBER", .. arguments]);
         _hasAnswered = true;
         return !reply.IsError ? reply
