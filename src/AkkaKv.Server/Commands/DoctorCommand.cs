@@ -41,6 +41,8 @@ internal static class DoctorCommand
 
         // An invalid configuration provides no server addresses.
         var cluster = configuration.IsInvalid ? new([], []) : await CollectAsync(servers, options).ConfigureAwait(false);
+        Print(await configuration.CheckRunningAsync(
+            [.. cluster.Servers.Where(static report => report.IsReady).Select(static report => report.Server)]).ConfigureAwait(false));
         var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
         Print(deployment is null ? CheckCluster(cluster) : CheckDeployment(deployment));
         Print(MachineChecks.Run(data ?? ".", options, cluster.Servers));

@@ -85,6 +85,8 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (StatusCodes.Status200OK, Plain, "ok\n");
             case "/readyz" when store.View.Status.Ready:
                 return (StatusCodes.Status200OK, Plain, "ready\n");
+            case "/readyz" when store.View.Status.OperatorReason is { } needed:
+                return (StatusCodes.Status503ServiceUnavailable, Plain, $"not ready: {needed}\n");
             case "/readyz":
                 return (
                     StatusCodes.Status503ServiceUnavailable, Plain,

@@ -29,6 +29,8 @@ public sealed class InitTests : IDisposable
             await ExpectAsync(two, second, "GET key", "akkakv member add");
             using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
             Assert.Equal("ok\n", await http.GetStringAsync(new Uri($"http://127.0.0.1:{_ports[5]}/healthz")));
+            using var readiness = await http.GetAsync(new Uri($"http://127.0.0.1:{_ports[5]}/readyz"));
+            Assert.Matches("^not ready: .*akkakv member add", await readiness.Content.ReadAsStringAsync());
             Assert.Contains("exists already. Nothing was changed", await RunAsync(["init", "--servers", $"127.0.0.1:{second}"]));
             await RunAsync(
             [
@@ -41,6 +43,12 @@ public sealed class InitTests : IDisposable
         Directory.Delete(_folder.At("2"), recursive: true);
         await using var refilled = Serve(2);
         await ExpectAsync(refilled, second, "EXISTS key", ":1");
+
+        var config = _folder.At("akkakv.conf");
+        await File.WriteAllTextAsync(config, (await File.ReadAllTextAsync(config)).Replace($"http-port = {_ports[5]}", "http-port = 0"));
+        await using var doctor = new ServerProgram(["doctor", "--config", config, .. servers]);
+        await doctor.ExitCodeAsync();
+        Assert.Matches("has no http-port for server 2.*akkakv member replace 2 2 ", doctor.Output);
     }
 
     private static Task ExpectAsync(ServerProgram server, int port, string command, string reply) => server.EventuallyAsync(
