@@ -27,7 +27,7 @@ public sealed class PointInTimeBackupTests : IDisposable
     {
         var (config, ports) = _folder.Configure(1);
         string entry, time;
-        List<string> ids;
+        List<string> ids, tagged;
         await using (var server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1")))
         {
             await server.EventuallyAsync(
@@ -50,6 +50,11 @@ public sealed class PointInTimeBackupTests : IDisposable
             entry = mistake.Items[0].Text.Split('-')[0];
             ids = [.. client.Execute("XRANGE", "akkakv:changes", entry, entry).Items.Select(static change => change.Items[0].Text)];
             await AssertPipesAsync(ports[1]);
+
+            // After a restore, ids have a tag.
+            foreach (var command in (string[])["MULTI", "SET third 1", "DEL third", "EXEC"])
+                client.Execute(command.Split(' '));
+            tagged = [.. client.Execute("XRANGE", "akkakv:changes", "-", "+").Items.TakeLast(2).Select(static last => last.Items[0].Text)];
             var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();
             time = fields[fields.IndexOf("time") + 1];
             server.Terminate();
@@ -63,6 +68,8 @@ public sealed class PointInTimeBackupTests : IDisposable
         Assert.Equal(2, CountKeysInBackup("by-time", (flushedAt - TimeSpan.FromMilliseconds(1)).ToString("O")));
         Assert.Equal([2, 2, 1], ids.Select(id => CountKeysInBackup(id, id)));
         Assert.Contains($"The change {ids[0]} is excluded too: its entry has later changes, up to {ids[2]}", $"{_output}");
+        Assert.Equal(2, CountKeysInBackup("tagged", tagged[0]));
+        Assert.Contains($"The change {tagged[0]} is excluded too: its entry has later changes, up to {tagged[1]}", $"{_output}");
         var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], _folder.At(ids[2])));
         Assert.Contains("--until is before ", inside.Message, StringComparison.Ordinal);
         Assert.Equal(2, CountKeysInBackup("all", null));

@@ -22,7 +22,7 @@ internal readonly struct ChangeIds(KeyValueState state)
     private readonly bool _isTagged = state.Staging.LastCommit.TagsChangeIds;
 
     /// <summary>Returns a command's number within its entry from the second part of an id.</summary>
-    public static ulong NumberIn(ulong idPart) => idPart == ulong.MaxValue ? idPart : idPart % TagUnit;
+    public static ulong NumberIn(ulong idPart) => idPart % TagUnit;
 
     /// <summary>Returns the id of a position. The end of an entry needs no tag, because no reader is ever given it.</summary>
     public StreamId ToId(StreamId position) =>

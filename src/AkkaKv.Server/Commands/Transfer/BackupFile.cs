@@ -145,7 +145,7 @@ internal static class BackupFile
 
     private static BackupContent Verify(string name, Stream backup, bool needsAllSlots)
     {
-        var content = ReadItems(name, backup, onItem: null);
+        var content = Read(name, backup, static _ => SnapshotReader.Verifying(), progress: null);
         return needsAllSlots && !content.HasAllSlots
             ? throw new IOException($"The server sent the data {content.Origin}, so no backup was written. Try again.")
             : content;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -50,8 +52,9 @@ internal sealed class PointInTimeBackup(StoppedStore store)
             next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
         if (next?.Index.Value == end.Index)
         {
+            var last = new ChangeIds(state).ToId(new StreamId((ulong)end.Index, (ulong)state.Outcomes.Last.Number));
             output.WriteLine(
-                $"The change {until} is excluded too: its entry has later changes, up to {end.Index}-{state.Outcomes.Last.Number}, and is "
+                $"The change {until} is excluded too: its entry has later changes, up to {last}, and is "
                 + $"applied as a whole. --until {end.Index} includes all of them.");
         }
 

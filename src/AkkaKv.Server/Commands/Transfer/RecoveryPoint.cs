@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -16,7 +17,8 @@ internal readonly record struct RecoveryPoint(long Index = long.MaxValue, long T
         [var entry] when TryParse(entry, out var index) => new(index),
 
         // This precedes the times, because .NET would read the id 2030-1 as a month.
-        [var entry, var command] when TryParse(entry, out var index) && TryParse(command, out var number) => new(index, Number: number),
+        [var entry, var command] when TryParse(entry, out var index) && TryParse(command, out var number) =>
+            new(index, Number: (long)ChangeIds.NumberIn((ulong)number)),
         _ when DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeLocal, out var time) =>
             new(Timestamp: time.ToUnixTimeMilliseconds()),
         _ => throw new IOException(
