@@ -27,6 +27,12 @@ groups:
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} holds differing data, and no majority agrees
           description: Take a backup from each server, then start any server that is down. See "Diverged data" in docs/operations.md.
+      - alert: AkkaKvUnreadableSnapshot
+        expr: akkakv_snapshot_unreadable == 1
+        labels: { severity: critical }
+        annotations:
+          summary: AkkaKv at {{ $labels.instance }} wrote a snapshot that did not read back, so its log is growing
+          description: No data is lost. See "Unreadable snapshots" in docs/operations.md.
       - alert: AkkaKvOutOfMemory
         expr: max by (job) (akkakv_out_of_memory) == 1
         for: 2m

@@ -125,7 +125,7 @@ internal static class InfoCommand
         Field(text, "rdb_changes_since_last_save", status.Commit.Value - status.Snapshot.Value); // Entries since the snapshot.
         Field(text, "rdb_bgsave_in_progress", 0);
         Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
-        Field(text, "rdb_last_bgsave_status", "ok");
+        Field(text, "rdb_last_bgsave_status", status.IsSnapshotUnreadable ? "err" : "ok");
         Field(text, "aof_enabled", 1);
         Field(text, "aof_rewrite_in_progress", 0);
         Field(text, "aof_rewrite_scheduled", 0);

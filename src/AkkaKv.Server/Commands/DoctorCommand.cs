@@ -98,6 +98,8 @@ internal static class DoctorCommand
                     Severity.Problem, $"{report.Server}: the disk is full", "Delete keys, or add disk space."),
                 _ => new(Severity.Good, $"{report.Server} serves reads and writes"),
             };
+            if (report.UnreadableSnapshot is { } unreadable)
+                yield return unreadable;
             if (report.ClockAhead is { } ahead && ahead.Duration() > ClockSkewMax)
             {
                 yield return new(

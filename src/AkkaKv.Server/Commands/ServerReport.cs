@@ -22,6 +22,11 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>The servers' data differs, and no majority agrees.</summary>
     public bool IsChecksumDisputed => Text("checksum_disputed") == "1";
 
+    /// <summary>The problem that the server's last snapshot did not read back; null if it did.</summary>
+    public Finding? UnreadableSnapshot => Text("rdb_last_bgsave_status") != "err" ? null : new(
+        Severity.Problem, $"{Server}: its last snapshot did not read back, so its log is growing",
+        "No data is lost. Its log has the reason. See \"Unreadable snapshots\" in docs/operations.md.");
+
     /// <summary>The cluster's servers are no longer those with which it was configured.</summary>
     public bool HasRosterChanged => Number("roster_version") > 0;
 

@@ -48,7 +48,8 @@ internal static class StatusCommand
                 .Select(static report => $"{report.Server} is not ready: {report.OperatorReason}\n"))
             .Concat(cluster.Unreached.Select(static server => $"{server.Description}\n"))
             .Concat(cluster.Obsolete.Select(static server => $"{server} is not the address of a member.\n"))
-            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader).OfType<Finding>().Select(Format));
+            .Concat(cluster.Sick.Select(static sick => sick.Finding).Append(cluster.StandbyLeader)
+                .Concat(cluster.Servers.Select(static report => report.UnreadableSnapshot)).OfType<Finding>().Select(Format));
         if (cluster.IsChecksumDisputed)
             notes = notes.Append("The servers' data differs, and no majority agrees.\n");
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";

@@ -36,6 +36,7 @@ internal static class ServerStatus
             ["isBlank"] = status.Mode == StoreMode.Blank,
             ["divergence"] = status.Divergence.ToString().ToLowerInvariant(),
             ["checksumDisputed"] = status.IsChecksumDisputed,
+            ["snapshotUnreadable"] = status.IsSnapshotUnreadable,
             ["refusesGrowth"] = status.RefusesGrowth || status.IsOutOfMemory,
             ["commit"] = status.Commit.Value,
             ["keys"] = statistics.State.Count,

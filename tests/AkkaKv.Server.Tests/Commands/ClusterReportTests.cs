@@ -58,6 +58,19 @@ public sealed class ClusterReportTests
     }
 
     [Fact]
+    public async Task Status_and_doctor_name_a_server_whose_snapshot_did_not_read_back()
+    {
+        SetReplies("a", Info(1) + "rdb_last_bgsave_status:err");
+
+        var cluster = await CollectAsync("a");
+
+        Assert.Contains("a:1: its last snapshot did not read back", StatusCommand.Format(cluster), StringComparison.Ordinal);
+        Assert.Contains(
+            DoctorCommand.CheckServers(cluster.Servers),
+            static finding => finding.Severity == Severity.Problem && finding.Message.Contains("snapshot", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Server_of_another_cluster_does_not_stand_in_for_a_dead_member()
     {
         SetReplies("tunnel", Info(1, "match=100,reachable=0"));

@@ -95,7 +95,6 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
             return;
         }
 
-
         // Nobody is nominated unless all consent, because a nominated store would later vote in the existing cluster without being seeded.
         if (!HaveAllReplied || Replies.Any(static inspected => inspected.DeclinesBootstrap)) return;
         StoreId[] stores = [.. Replies.Select(static inspected => inspected.Store)];

@@ -103,6 +103,7 @@ function describeRole(server) {
   if (server.diagnosis) return withRole(describeCondition(server.diagnosis));
   if (server.problem) return withRole(server.isThere ? ['up, status unavailable', 'muted'] : ['unreachable', 'bad']);
   if (!server.ready) return withRole(['not ready', 'bad']);
+  if (server.snapshotUnreadable) return withRole(['snapshot unreadable', 'bad']);
   return server.refusesGrowth ? withRole(['full', 'warn']) : [role, 'good'];
 }
 
