@@ -14,13 +14,14 @@ internal static class UserArgument
     /// <summary>Bounds the work of decoding. The longest text that is accepted describes a list of less than this size.</summary>
     private const int BytesMax = 4 * UserList.TextBytesMax;
 
-    /// <summary>Uses the text wherever that is exact, because the sender may not know the level of the receiving store.</summary>
-    public static byte[] Encode(UserList users)
-    {
-        var text = users.ToString();
-        var isExact = UserList.Read(text, out var read) is null && read.IsSameAs(users);
-        return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
-    }
+    private delegate string? TextReader(string text, out UserList users);
+
+    /// <summary>Encodes the argument for <see cref="Decode"/>, as text wherever that is exact.</summary>
+    /// <param name="level">That of the receiving store. Below 6, key patterns that grant nothing more are left out.</param>
+    public static byte[] Encode(UserList users, int level) => Encode(users, level, UserList.Read);
+
+    /// <summary>Like <see cref="Encode(UserList, int)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
+    public static byte[] EncodeUntrimmed(UserList users, int level) => Encode(users, level, UserList.ReadUntrimmed);
 
     /// <summary>Decodes an argument whose text is read by <see cref="UserList.Read"/>. Returns an error message, or null.</summary>
     public static string? Decode(ReadOnlySpan<byte> argument, int level, out UserList users) =>
@@ -38,6 +39,14 @@ internal static class UserArgument
             ? DecodeStructured(argument, out users)
             : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), out users);
         return problem is null ? users : null;
+    }
+
+    private static byte[] Encode(UserList users, int level, TextReader reader)
+    {
+        if (level < FeatureLevel.V6) users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
+        var text = users.ToString();
+        var isExact = reader(text, out var read) is null && read.IsSameAs(users);
+        return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
     }
 
     private static bool IsStructured(ReadOnlySpan<byte> argument, int level) => level >= FeatureLevel.V6 && argument is [Marker, ..];

@@ -223,11 +223,14 @@ internal abstract class Operation : CommandSpec
 
     /// <summary>
     /// Runs a request of a log entry. It may have been validated before the level was raised, so a corrected command checks it again.
+    /// Levels 3 to 5 were released together, and share that check.
     /// </summary>
     internal void Apply(ref Execution x)
     {
-        if (_legacy is { MayAcceptMore: true } && !x.IsLegacy && Check(x.Arguments) is { } error) x.Reply.Error(error);
-        else RunAt(x.RulesLevel, ref x);
+        if (_legacy is { MayAcceptMore: true } && !x.IsLegacy && CheckAt(Math.Max(x.RulesLevel, FeatureLevel.V5), x.Arguments) is { } error)
+            x.Reply.Error(error);
+        else
+            RunAt(x.RulesLevel, ref x);
     }
 
     private bool WritesElements =>

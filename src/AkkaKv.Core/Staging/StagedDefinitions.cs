@@ -33,16 +33,12 @@ internal static class StagedDefinitions
     /// <param name="users">The restored users; null to keep the current ones.</param>
     public static bool TryCommit(ref Execution x, StagingArea area, bool holdsExpiry, UserList? users)
     {
-        var ownsDefinitions = x.Shard is not { Id: > 0 };
+        if (!RequireMergeable(ref x, area)) return false;
+        if (MergesCode(x, area)) MergeCode(ref x, area);
         List<byte[]> names = x.Shard?.Id switch { null => [], 0 => [[.. DefinitionTables.Configured]], _ => [.. Copies] };
         if (x.Level >= FeatureLevel.V6)
         {
-            if (area.Mode != StagingMode.Replace)
-            {
-                if (ownsDefinitions && !TryMergeCode(ref x, area)) return false;
-                names.AddRange(Code);
-            }
-
+            if (area.Mode != StagingMode.Replace) names.AddRange(Code);
             if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptStore.LongLimit]);
             names.Add([.. StagedScripts.LimitIsSet]); // The store has no such table, so this removes the area's.
         }
@@ -51,17 +47,18 @@ internal static class StagedDefinitions
         for (var i = 0; i < names.Count; i++) kept[i] = x.GetScriptTable(names[i]);
         x.Log.Staging.Commit(holdsExpiry, x.Now, x.Level);
         for (var i = 0; i < names.Count; i++) x.SetScriptTable(names[i], kept[i]);
-        if (users is not null && ownsDefinitions) x.Log.Users = users;
+        if (users is not null && x.Shard is not { Id: > 0 }) x.Log.Users = users;
         x.RaiseDefinitionVersion();
         return true;
     }
 
-    /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
-    private static bool TryMergeCode(ref Execution x, StagingArea area)
+    /// <summary>Returns false if the area's code cannot join the store's. The command has then failed, or was too large.</summary>
+    public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
+        if (!MergesCode(x, area)) return true;
         var (libraries, functions) = (TableOf(area, Libraries.All), TableOf(area, Libraries.Functions));
-        var (loaded, recent) = (TableOf(area, ScriptStore.Loaded), TableOf(area, ScriptStore.Recent));
-        if (!x.Log.IsOffThread && functions.Count + loaded.Count + recent.Count > InlineMergesMax)
+        var scripts = TableOf(area, ScriptStore.Loaded).Count + TableOf(area, ScriptStore.Recent).Count;
+        if (!x.Log.IsOffThread && functions.Count + scripts > InlineMergesMax)
         {
             x.RefuseAsTooLarge();
             return false;
@@ -77,6 +74,18 @@ internal static class StagedDefinitions
             return false;
         }
 
+        return true;
+    }
+
+    private static bool MergesCode(in Execution x, StagingArea area) =>
+        x.Level >= FeatureLevel.V6 && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
+
+    /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
+    private static void MergeCode(ref Execution x, StagingArea area)
+    {
+        var libraries = TableOf(area, Libraries.All);
+        var (loaded, recent) = (TableOf(area, ScriptStore.Loaded), TableOf(area, ScriptStore.Recent));
+
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
         for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())
             Libraries.Remove(ref x, Encoding.ASCII.GetString(NameTree.At(library)));
@@ -86,7 +95,6 @@ internal static class StagedDefinitions
             x.TryLoad(ScriptId.FromBytes(NameTree.At(script)), script.Value);
         for (var script = recent.Elements.First; script.IsFound; script.MoveNext())
             x.CacheScript(ScriptId.FromBytes(NameTree.At(script)), script.Value);
-        return true;
     }
 
     private static HashValue TableOf(StagingArea area, ReadOnlySpan<byte> name)

@@ -64,6 +64,12 @@ internal sealed class StagingState(Databases live)
 
     public void EndMove() => Area = null;
 
+    /// <summary>Drops the area of a client, but not that of a move.</summary>
+    public void DropRestore()
+    {
+        if (Area is { Id: not MoveId }) Area = null;
+    }
+
     /// <summary>Postpones the deadline of an open area or of its expiry hold. Returns false if the id has neither.</summary>
     public bool Renew(long id, long now)
     {

@@ -55,9 +55,10 @@ internal static class AccessCommands
         "acl|setuser", ConfiguredUsers(context), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
 
-    private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context.Gateway.Settings.Users);
+    private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Gateway.Settings.Users);
 
-    private static string ArgumentOf(UserList users) => Encoding.Latin1.GetString(UserArgument.Encode(users));
+    private static string ArgumentOf(CommandContext context, UserList users) =>
+        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Level));
 
     private static string[] From(RequestArguments arguments, int index)
     {
@@ -95,7 +96,7 @@ internal static class AccessCommands
     }
 
     private static ComposedRequest? Load(CommandContext context, RequestArguments arguments) =>
-        ReadFile(context, out var users) is null ? new("acl|load", ArgumentOf(users)) : null;
+        ReadFile(context, out var users) is null ? new("acl|load", ArgumentOf(context, users)) : null;
 
     private static void ReportLoadError(CommandContext context, RequestArguments arguments) =>
         context.Replies.Error(ReadFile(context, out _) ?? Errors.Syntax);

@@ -98,7 +98,7 @@ internal static class MaintenanceRecorder
         client.Require("FUNCTION", "LOAD", "#!lua name=meanwhile\nredis.register_function('meanwhile', function() return 1 end)");
         client.Require("SCRIPT", "LOAD", "return 'meanwhile'");
         Assert.Null(UserList.Read(Users + " %R~* %W~*", out var users));
-        area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users)));
+        area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users, FeatureLevel.V6)));
 
         client.Require("XADD", "overflowed", "1-1", "f", "v");
         client.Require("XSETID", "overflowed", "1-1", "ENTRIESADDED", $"{long.MaxValue}");

@@ -33,6 +33,23 @@ public sealed class StreamDumpTests
 
     private readonly TestLog _log = new() { Timestamp = 1_797_846_795_000 };
 
+    [Fact]
+    public void An_overflowed_stream_is_restored_from_level_6_and_refused_as_released_below()
+    {
+        var (before, after) = (AtLevel(FeatureLevel.V5), AtLevel(FeatureLevel.V6));
+        after.Do("XADD", "k", "1-1", "f", "v");
+        after.Do("XSETID", "k", "1-1", "ENTRIESADDED", $"{long.MaxValue}");
+        after.Do("XGROUP", "CREATE", "k", "g", "0", "ENTRIESREAD", "7");
+        after.Do("XADD", "k", "1-2", "f", "v");
+        var dump = after.Do("DUMP", "k")[1..^1];
+        before.Do("SET", "copy", "1");
+
+        Assert.Equal("ERR Bad data format", TestCommands.ValidateAt(FeatureLevel.V5, "RESTORE", "copy", "0", dump));
+        Assert.Equal("-ERR Bad data format", before.Do("RESTORE", "copy", "0", dump));
+        Assert.Equal("OK", after.Do("RESTORE", "copy", "0", dump));
+        Assert.Equal(after.Do("XINFO", "GROUPS", "k"), after.Do("XINFO", "GROUPS", "copy"));
+    }
+
     [Theory]
     [InlineData(5, "3 2", 0)]
     [InlineData(7, "nil nil", 0)]

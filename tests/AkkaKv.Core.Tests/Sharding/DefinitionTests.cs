@@ -47,6 +47,21 @@ public sealed class DefinitionTests : IDisposable
         Assert.NotEqual(before, Describe(1));
     }
 
+    [Theory]
+    [InlineData("~voil\u00C3\u00A0", "~voil\u00C3\u00A0")]
+    [InlineData("~app:* %RW~*", "~*")]
+    public void Users_reach_a_shard_that_is_not_upgraded_yet(string rules, string received)
+    {
+        _shards.Add(TestLog.AtLevel(FeatureLevel.V5));
+
+        Assert.Equal("OK", _shards[0].Do(["ACL", "SETUSER", Open, "app", .. rules.Split(' ')]));
+        _shards.RunUntil(() => _shards[1].State.Users is not null && _shards[3].State.Users is not null);
+
+        Assert.True(_shards[1].State.Users!.IsSameAs(_shards[0].State.Users!));
+        Assert.Null(new User("app").Change([received], out var expected));
+        Assert.True(_shards[3].State.Users!.IsSameAs(UserList.Open.With(expected)));
+    }
+
     [Fact]
     public void Repeated_load_and_delete_succeed_only_in_a_deployment()
     {
@@ -242,7 +257,7 @@ public sealed class DefinitionTests : IDisposable
     public void Damaged_parts_are_rejected_or_applied_without_an_exception()
     {
         Define(_shards[0]);
-        var chunk = DefinitionPart.Encode(new DefinitionSet(_shards[0].State).ChangesSince(null), int.MaxValue).Single();
+        var chunk = Encode(shard: 0);
         var replies = new HashSet<string>();
         for (var (i, version) = (0, 2); i < chunk.Length; i++)
         {
@@ -280,7 +295,10 @@ public sealed class DefinitionTests : IDisposable
     private string Describe(int shard) => string.Join(
         '\n', _shards[shard].State.Users, _shards[shard].State.ScriptsKept, _shards[shard].Do("SCRIPT", "LIMIT"),
         Read(shard, "FUNCTION", "LIST"), Read(shard, "SCRIPT", "EXISTS", $"{ScriptId.Of("return 1"u8)}"),
-        Crc32C.Compute(DefinitionPart.Encode(new DefinitionSet(_shards[shard].State).ChangesSince(null), int.MaxValue).Single()));
+        Crc32C.Compute(Encode(shard)));
+
+    private byte[] Encode(int shard) =>
+        DefinitionPart.Encode(new DefinitionSet(_shards[shard].State).ChangesSince(null, FeatureLevel.Current), int.MaxValue).Single();
 
     private void RunFor(int milliseconds) => _shards.RunUntil(() => milliseconds-- == 0);
 

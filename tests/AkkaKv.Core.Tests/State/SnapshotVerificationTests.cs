@@ -50,6 +50,23 @@ public sealed class SnapshotVerificationTests
         var log = TestLog.AtLevel(FeatureLevel.Current);
         for (var first = 0; first < 200_000; first += 10_000)
             log.Do(["SADD", "set", .. Enumerable.Range(first, 10_000).Select(i => $"{i:D20}")]);
+
+        AssertVerifiesInLittleMemory(log);
+    }
+
+    [Fact]
+    public void Verifying_does_not_build_a_large_hash_with_expiries_again()
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        for (var first = 0; first < 100_000; first += 1000)
+            log.Do(["HSET", "hash", .. Enumerable.Range(2 * first, 2000).Select(i => $"{i:D100}")]);
+        Assert.Equal("[1]", log.Do("HEXPIRE", "hash", "1000", "FIELDS", "1", $"{0:D100}"));
+
+        AssertVerifiesInLittleMemory(log);
+    }
+
+    private static void AssertVerifiesInLittleMemory(TestLog log)
+    {
         var snapshot = TestStore.Encode(log.State);
         var verifier = SnapshotReader.Verifying(StateDigest.Of(log.State));
         verifier.Append(snapshot.AsSpan(0, 100_000));

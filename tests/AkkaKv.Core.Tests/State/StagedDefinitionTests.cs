@@ -36,6 +36,20 @@ public sealed class StagedDefinitionTests
     }
 
     [Fact]
+    public void An_area_of_level_5_is_not_committed_at_level_6()
+    {
+        var (store, restore) = (TestLog.AtLevel(FeatureLevel.V5), new TestRestore(1, [], []));
+        Load(store, "old", "old");
+        store.Do(restore.Begin);
+
+        store.RaiseTo(FeatureLevel.V6);
+        store.Do("FUNCTION", "DELETE", "old");
+
+        Assert.StartsWith("-ERR no such staging area", store.Do(restore.Commit), StringComparison.Ordinal);
+        Assert.Equal("-ERR Function not found", store.Do("FCALL", "old", "0"));
+    }
+
+    [Fact]
     public void A_forced_restore_replaces_all_code()
     {
         Load(_source, "restored", "restored");
@@ -57,9 +71,9 @@ public sealed class StagedDefinitionTests
         Load(_store, "rival", "shared");
         var before = RandomHistory.CodeOf(_store.State);
 
-        Assert.Equal(
+        Assert.All([restore.Begin, restore.Commit], command => Assert.Equal(
             "-ERR the function 'shared' of the staged library 'restored' already exists in the library 'rival'; nothing was changed",
-            _store.Do(restore.Commit));
+            _store.Do(command)));
         Assert.Equal((0, before), (_store.State.Count, RandomHistory.CodeOf(_store.State)));
 
         _store.Do("FUNCTION", "DELETE", "rival");

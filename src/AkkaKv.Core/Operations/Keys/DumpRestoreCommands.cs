@@ -22,7 +22,10 @@ internal sealed class Restore() : Operation(
     "Creates a key from a DUMP payload.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.GrowsValue, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => CheckOptions(arguments) ?? DumpFormat.Check(arguments[3]);
+    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
+
+    internal override string? CheckAt(int level, RequestArguments arguments) =>
+        level < FeatureLevel.V3 ? base.CheckAt(level, arguments) : CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], level);
 
     internal static string? CheckOptions(RequestArguments arguments) => RestoreOptions.Read(arguments).Error;
 

@@ -47,7 +47,7 @@ internal static class DumpFormat
     /// Validates a payload sent by a client, and returns the error reply or null. From level 3, a collection is validated only as far as
     /// an ordinary command may decode it; <see cref="Restore"/> reports errors in the rest.
     /// </summary>
-    public static string? Check(ReadOnlySpan<byte> dump, int level = FeatureLevel.Current)
+    public static string? Check(ReadOnlySpan<byte> dump, int level)
     {
         if (dump.Length < 1 + FooterBytes || !HasValidChecksum(dump))
             return "ERR DUMP payload version or checksum are wrong";

@@ -31,11 +31,11 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
         writer.Add(subscribers);
     }
 
-    /// <summary>Encodes a user's permissions. Password hashes are left out.</summary>
+    /// <summary>Encodes a user's permissions. Password hashes are left out, and every feature level reads the result.</summary>
     public static byte[] PermissionsOf(User user)
     {
         Invariant.Holds(user.Change(["resetpass"], out var withoutPasswords) is null);
-        return UserArgument.Encode(UserList.Open.With(withoutPasswords));
+        return UserArgument.Encode(UserList.Open.With(withoutPasswords), FeatureLevel.V5);
     }
 
     internal override string? CheckAt(int level, RequestArguments arguments) =>

@@ -4,7 +4,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
 
-/// <summary>Replies with the largest chunk that the client's server accepts.</summary>
+/// <summary>
+/// Replies with the largest chunk that the client's server accepts. Repeated for an open area, it fails if the store has gained keys or
+/// functions that would fail the commit.
+/// </summary>
 internal sealed class StageBegin() : StageOperation(
     440, "BEGIN id [REPLACE|REPLACEKEYS]", "Opens a hidden staging area for a restore or an import, and drops any other.",
     CommandFlags.GrowsValue)
@@ -25,6 +28,7 @@ internal sealed class StageBegin() : StageOperation(
         }
 
         if (mode == StagingMode.IntoEmpty && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
+        if (id == staging.Area?.Id && !StagedDefinitions.RequireMergeable(ref x, staging.Area)) return;
         staging.Begin(id, mode, x.Index, x.Now, x.Level);
         x.Reply.Integer(Math.Min(ChunkBytes, x.ValueBytesMax));
     }

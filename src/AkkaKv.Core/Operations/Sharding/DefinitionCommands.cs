@@ -33,10 +33,12 @@ internal sealed class ShardRecipients() : ShardOperation(
 internal sealed class ShardOffer() : ShardOperation(
     492, "OFFER version data", "Stores parts of a version of the users, functions and scripts.", CommandFlags.Composed)
 {
+    public const string Invalid = "ERR invalid definitions";
+
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, held) = (x.Integer(2), shard.Definitions);
-        if (shard.Id == 0 || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return "ERR invalid definitions";
+        if (shard.Id == 0 || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return Invalid;
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 

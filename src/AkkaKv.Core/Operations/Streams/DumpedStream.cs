@@ -141,7 +141,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
             var read = type == DumpType.UncountedStream ? stream.AddedUpTo(last) : -1;
             if (type != DumpType.UncountedStream && !TryReadNumber(out read)) return false;
             if ((read < -1 && !AcceptsAnyCounter) || StreamGroup.TryFind(groups, name, out _) || !TryCharge(WorkOfName)) return false;
-            groups = StreamGroup.Create(groups, name, last, Math.Min(read, stream.Metadata.Added));
+            groups = StreamGroup.Create(groups, name, last, stream.Metadata.Added < 0 ? read : Math.Min(read, stream.Metadata.Added));
             StreamGroup.TryFind(groups, name, out var group);
             if (!TryReadPending(out var ids, out var pending) || !TryReadConsumers(ref group, ids, pending)) return false;
             groups = group.All;

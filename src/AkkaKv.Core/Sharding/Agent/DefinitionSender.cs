@@ -43,7 +43,7 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
     {
         // A change that precedes the shard's listing was acknowledged without it, so its first version must include that change.
         var first = context.Shard.Definitions.Version;
-        var (logged, cluster, failures) = (Unknown, default(ClusterId), 0);
+        var (logged, cluster, failures, level) = (Unknown, default(ClusterId), 0, FeatureLevel.Current);
         DefinitionSet? basis = null, sent = null;
         while (true)
         {
@@ -66,7 +66,12 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             {
                 (basis, sent) = (logged == sent?.Version ? sent : logged == basis?.Version ? basis : null, _current);
                 logged = Unknown;
-                foreach (var wait in Send(other, RequestsFor(basis, sent), () => (logged, failures) = (sent.Version, 0))) yield return wait;
+
+                // Only a refusal shows that the shard has yet to be upgraded.
+                var sending = Send(
+                    other, RequestsFor(basis, sent, level), () => (logged, failures, level) = (sent.Version, 0, FeatureLevel.Current),
+                    onInvalid: () => level = FeatureLevel.V5);
+                foreach (var wait in sending) yield return wait;
             }
 
             if (logged == Unknown) yield return context.BackOff(failures++);
@@ -82,20 +87,25 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
         }
 
         if (set.HasUsers) return [];
-        var configured = context.Inputs.ConfiguredUsers is { } users && !users.IsSameAs(UserList.Open) ? UserArgument.Encode(users) : [];
+
+        // The stored form is passed on to shards of any level.
+        var configured = context.Inputs.ConfiguredUsers is { } users && !users.IsSameAs(UserList.Open)
+            ? UserArgument.EncodeUntrimmed(users, FeatureLevel.V5)
+            : [];
         return set.ConfiguredUsers.Span.SequenceEqual(configured) ? [] : [Request<ShardConfigure>(configured)];
     }
 
-    private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set) =>
-        DefinitionPart.Encode(set.ChangesSince(basis), limits.ChunkBytes).Select(chunk => Request<ShardOffer>(set.Version, chunk))
+    private IEnumerable<OwnedRequest> RequestsFor(DefinitionSet? basis, DefinitionSet set, int level) =>
+        DefinitionPart.Encode(set.ChangesSince(basis, level), limits.ChunkBytes).Select(chunk => Request<ShardOffer>(set.Version, chunk))
             .Append(Request<ShardDefine>(set.Version, basis?.Version ?? 0, set.State.FlushedAt));
 
     /// <summary>Makes the calls one at a time, until one of them fails.</summary>
-    private IEnumerable<Suspension> Send(int shard, IEnumerable<OwnedRequest> requests, Action onSuccess)
+    private IEnumerable<Suspension> Send(int shard, IEnumerable<OwnedRequest> requests, Action onSuccess, Action? onInvalid = null)
     {
         foreach (var request in requests)
         {
             yield return context.Call(shard, request, out var call);
+            if (call.Reply is { IsError: true, Text: ShardOffer.Invalid }) onInvalid?.Invoke();
             if (!call.HasSucceeded) yield break;
         }
 

@@ -43,7 +43,10 @@ internal static class ItemValidator
 
     /// <summary>Returns true for an auxiliary element of a hash.</summary>
     public static bool IsFieldExpiry(Tree fields, ReadOnlySpan<byte> key, ReadOnlySpan<byte> time) =>
-        time.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(time) is > 0 and < Item.NoExpiry && fields.TryGet(key, out _);
+        IsExpiryTime(time) && fields.TryGet(key, out _);
+
+    public static bool IsExpiryTime(ReadOnlySpan<byte> time) =>
+        time.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(time) is > 0 and < Item.NoExpiry;
 
     /// <summary>Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.</summary>
     public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, int level) =>

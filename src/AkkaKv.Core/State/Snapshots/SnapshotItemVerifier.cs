@@ -5,17 +5,21 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Checks the items of a snapshot with <see cref="ItemValidator"/>, and adds them to a digest. It runs beside the live state, so it retains
-/// only the elements that later ones refer to: the fields of a hash with expiries, and the groups of a stream.
+/// only the elements that later ones refer to: the field names of a hash with expiries, and the groups of a stream.
 /// </summary>
 internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 {
+    /// <summary>The references within a collection that needs more memory are not checked. Its digest still is.</summary>
+    private const int RetainedBytesMax = 256 * 1024;
+
     private readonly ArrayBufferWriter<byte> _previousKey = new();
     private int _database;
     private CollectionHeader _header;
     private ulong _hash;
     private bool _isInAuxiliary;
     private TreeBuilder? _retained;
-    private Tree _fields;
+    private long _retainedBytes;
+    private Tree? _fields;
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
@@ -27,7 +31,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 
     public void BeginCollection(int database, in CollectionHeader header)
     {
-        (_database, _header, _isInAuxiliary) = (database, header, false);
+        (_database, _header, _isInAuxiliary, _retainedBytes) = (database, header, false, 0);
         _hash = StateDigest.HashOf(header.Type, header.Key, header.Version, header.ExpireAt);
         _retained = header is { Type: ItemType.Hash, AuxiliaryCount: > 0 } ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
@@ -37,7 +41,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     {
         if (isAuxiliary && !_isInAuxiliary) BeginAuxiliary();
         var isValid = isAuxiliary
-            ? _header.Type == ItemType.Stream || ItemValidator.IsFieldExpiry(_fields, key, value)
+            ? _header.Type == ItemType.Stream || (ItemValidator.IsExpiryTime(value) && _fields?.TryGet(key, out _) != false)
             : ItemValidator.IsElement(_header.Type, key, value)
                 && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, FeatureLevel.Current));
         if (!isValid || (_header.Type != ItemType.List && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
@@ -45,7 +49,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 
         _previousKey.ResetWrittenCount();
         _previousKey.Write(key);
-        _retained?.TryAdd(key, value, isOrdered: false);
+        Retain(key, isAuxiliary ? value : default);
         _hash = StateDigest.Append(StateDigest.Append(_hash, key), value);
         return null;
     }
@@ -55,16 +59,24 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         digest.AddItem(_database, _hash);
 
         // The last collection of a staging area may still lack elements.
-        var isValid = _header.Type != ItemType.Stream
-            || StreamValidator.IsMetadata(_retained!.Complete(), isComplete: _database < Databases.FirstStaged);
-        (_retained, _fields) = (null, default);
+        var isValid = _header.Type != ItemType.Stream || _retained is null
+            || StreamValidator.IsMetadata(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
+        (_retained, _fields) = (null, null);
         return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);
+    }
+
+    private void Retain(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (_retained is null) return;
+        _retainedBytes += key.Length + value.Length;
+        if (_retainedBytes > RetainedBytesMax) _retained = null;
+        else _retained.TryAdd(key, value, isOrdered: false);
     }
 
     private void BeginAuxiliary()
     {
         _isInAuxiliary = true;
-        _fields = _retained?.Complete() ?? default;
+        _fields = _retained?.Complete();
         _retained = _header.Type == ItemType.Stream ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
     }

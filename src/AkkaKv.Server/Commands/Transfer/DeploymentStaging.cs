@@ -61,7 +61,11 @@ internal sealed class DeploymentStaging : IDisposable
     public long Commit(bool holdExpiry = false) => Commit(area => area.Commit(holdExpiry));
 
     /// <inheritdoc cref="StagingClient.Commit(UserList)"/>
-    public long Commit(UserList users) => Commit(area => area.Commit(users));
+    public long Commit(UserList users)
+    {
+        ForEachShard(shard => _areas[shard].EncodeUsers(users));
+        return Commit(area => area.Commit(users));
+    }
 
     /// <inheritdoc cref="StagingClient.ThrowIfLost"/>
     public void ThrowIfLost() => ForEachShard(shard => _areas[shard].ThrowIfLost());

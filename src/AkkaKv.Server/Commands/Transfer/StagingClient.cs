@@ -35,6 +35,7 @@ internal sealed class StagingClient : IDisposable
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
     private readonly int _chunkBytes;
+    private readonly int? _level;
     private readonly ManualResetEventSlim _stop = new();
     private volatile string? _lost;
     private long _chunkWork;
@@ -51,7 +52,8 @@ internal sealed class StagingClient : IDisposable
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = _connection.Send(ShortTimeout, "SHARD", "STATE");
-        _records = new RecordWriter(Append) { Level = report.IsError ? FeatureLevel.V3 : ShardReport.Parse(report).Level };
+        _level = report.IsError ? null : ShardReport.Parse(report).Level;
+        _records = new RecordWriter(Append) { Level = _level ?? FeatureLevel.V3 };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
 
@@ -94,7 +96,7 @@ internal sealed class StagingClient : IDisposable
         return ShardReport.Parse(Require(replies[1])).State;
     }
 
-    /// <summary>Throws if the servers would refuse a commit now, because the area is gone or clients have filled an empty store.</summary>
+    /// <summary>Throws if the servers would refuse a commit now: the area is gone, or clients have added keys or functions.</summary>
     public void RequireCommittable()
     {
         SendBeforeCommit("STAGE", "RENEW", _id);
@@ -126,10 +128,18 @@ internal sealed class StagingClient : IDisposable
         return keys;
     }
 
+    /// <summary>Returns users as the commit sends them. Throws if the servers are known to refuse them.</summary>
+    public byte[] EncodeUsers(UserList users)
+    {
+        var encoded = UserArgument.Encode(users, _level ?? FeatureLevel.V5);
+        return _level is not { } level || UserArgument.Decode(encoded, level, out _) is null ? encoded : throw new IOException(
+            $"A server runs an earlier release, which would misread one of the backup's users. {Unchanged} Upgrade all servers first.");
+    }
+
     /// <summary>Replaces the users in the same step as the data.</summary>
     public long Commit(UserList users)
     {
-        var keys = Commit(["USERS", new ReadOnlyMemory<byte>(UserArgument.Encode(users))]);
+        var keys = Commit(["USERS", new ReadOnlyMemory<byte>(EncodeUsers(users))]);
         _needsEnd = false;
         return keys;
     }
@@ -165,6 +175,8 @@ internal sealed class StagingClient : IDisposable
             $"The servers run a release without staging. {Unchanged} Upgrade them first, or use the program of their release.",
         ["ERR", "syntax", "error"] =>
             $"A server runs an earlier release. {Unchanged} Upgrade all servers first, or use the program of their release.",
+        ["ERR", "no", "such", "staging", ..] =>
+            $"The servers have dropped the staged data after a timeout, for another restore or import, or at an upgrade. {Unchanged}",
         ["OOM", ..] => $"The old and the new data do not fit into max-memory together. {Unchanged} {RestoreCommand.MemoryAdvice}",
         _ => $"{reply.Text.TrimEnd('.')}. {Unchanged}",
     });
