@@ -32,6 +32,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     /// <summary>Whether the test, and not the server, reports that a large entry has been executed.</summary>
     public bool HoldsLargeEntries { get; set; }
 
+    /// <summary>Whether the leader's timer always fires between a message and the flush that follows it.</summary>
+    public bool TicksBeforeFlush { get; set; }
+
     public List<Notice> Notices { get; } = [];
 
     public bool IsRunning => Replica is not null;
@@ -89,6 +92,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     public void Flush()
     {
         Replica?.Flush();
+        if (TicksBeforeFlush) Leader?.Tick();
         Leader?.Flush();
         ProcessReady();
     }

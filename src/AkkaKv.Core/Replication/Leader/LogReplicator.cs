@@ -88,9 +88,11 @@ internal sealed class LogReplicator(
             else if (progress.HasPromised && replicas.IsAlive(progress, now))
             {
                 progress.Retries++;
+
+                // A probe that has yet to be sent stays: the match index is zero until the replica's first acknowledgement.
                 if (progress.Probing is { } probed) progress.Rewind(probed.Next);
                 else if (progress.Fetching) progress.Rewind(progress.Next);
-                else if (progress.Match.Next < progress.Next) progress.Rewind(progress.Match.Next);
+                else if (progress.Mode == ProgressMode.Stream && progress.Match.Next < progress.Next) progress.Rewind(progress.Match.Next);
                 progress.LastProgressAt = now;
             }
         }
@@ -248,7 +250,7 @@ internal sealed class LogReplicator(
         var source = replicas.Own;
         foreach (var other in replicas.All)
         {
-            if (other != progress && (source == progress || other.Match > source.Match)) source = other;
+            if (other != progress && other.HasPromised && (source == progress || other.Match > source.Match)) source = other;
         }
 
         return source.Id;
