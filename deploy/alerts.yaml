@@ -10,12 +10,9 @@ groups:
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} has no ready server
           description: No majority of the servers is running and connected, or none can be scraped. Run `akkakv doctor`.
-      # Each shard of a deployment is a cluster of its own. A new store that shares a deployment's job fires this until `shard add`.
+      # Each shard of a deployment is a cluster of its own, and needs its own job.
       - alert: AkkaKvDifferentClusters
-        expr: >-
-          count by (job) (count by (job, cluster_id) (akkakv_cluster_info)) > 1
-          unless on (job) count by (job) (count by (job, cluster_id) (akkakv_cluster_info))
-          == count by (job) (count by (job, shard_id) (akkakv_cluster_info{shard_id!=""}))
+        expr: count by (job) (count by (job, cluster_id) (akkakv_cluster_info)) > 1
         for: 1m
         labels: { severity: critical }
         annotations:

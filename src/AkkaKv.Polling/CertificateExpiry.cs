@@ -10,13 +10,13 @@ internal sealed record CertificateExpiry(string Kind, string File, string Subjec
 {
     public const string Server = "server";
 
-    /// <summary>A further certificate in the server's file.</summary>
+    /// <summary>A further certificate in the server's file that the server's own chains to.</summary>
     public const string Intermediate = "intermediate";
 
     /// <summary>A CA that the server's certificate chains to.</summary>
     public const string Authority = "ca";
 
-    /// <summary>Another trusted CA, from which peers or clients may have their certificates.</summary>
+    /// <summary>Any other CA in the files, from which peers or clients may have their certificates.</summary>
     public const string OtherAuthority = "other_ca";
 
     /// <summary>How long before the expiry the log and <c>doctor</c> warn. deploy/alerts.yaml has the same time.</summary>
@@ -36,12 +36,15 @@ internal sealed record CertificateExpiry(string Kind, string File, string Subjec
     public static List<CertificateExpiry> Of(
         X509Certificate2Collection chain, string chainFile, X509Certificate2Collection authorities, string authorityFile)
     {
-        var expiries = chain.Select((certificate, i) => Of(certificate, i == 0 ? Server : Intermediate, chainFile)).ToList();
+        var path = FindPath(chain, authorities);
+        var expiries = chain.Select((certificate, i) => Of(
+            certificate, i == 0 ? Server : path.Exists(step => step.Thumbprint == certificate.Thumbprint) ? Intermediate : OtherAuthority,
+            chainFile)).ToList();
 
         // A new CA often has the name of the old one, so the key tells them apart. A self-signed certificate may be its own CA.
         var others = authorities.Except(chain).OrderByDescending(static authority => authority.NotAfter)
             .DistinctBy(static authority => (authority.Subject, authority.GetPublicKeyString())).ToList();
-        var issuers = FindIssuers(chain, authorities);
+        var issuers = path.Select(static step => step.PublicKey).ToHashSet();
         expiries.AddRange(others.Select(authority =>
             Of(authority, issuers.Contains(authority.GetPublicKeyString()) ? Authority : OtherAuthority, authorityFile)));
         return expiries;
@@ -56,18 +59,17 @@ internal sealed record CertificateExpiry(string Kind, string File, string Subjec
     private static CertificateExpiry Of(X509Certificate2 certificate, string kind, string file) =>
         new(kind, file, certificate.Subject, certificate.NotAfter);
 
-    /// <summary>Returns the public keys of the certificates that the first one chains to, whether or not they are still valid.</summary>
-    private static HashSet<string> FindIssuers(X509Certificate2Collection chain, X509Certificate2Collection authorities)
+    /// <summary>Returns the certificates that the first one chains to, whether or not they are still valid.</summary>
+    private static List<(string Thumbprint, string PublicKey)> FindPath(
+        X509Certificate2Collection chain, X509Certificate2Collection authorities)
     {
-        if (authorities.Count == 0)
-            return [];
         using var builder = new X509Chain();
         builder.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         builder.ChainPolicy.DisableCertificateDownloads = true;
-        builder.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        builder.ChainPolicy.TrustMode = authorities.Count == 0 ? X509ChainTrustMode.System : X509ChainTrustMode.CustomRootTrust;
         builder.ChainPolicy.CustomTrustStore.AddRange(authorities);
         builder.ChainPolicy.ExtraStore.AddRange(chain);
         builder.Build(chain[0]);
-        return [.. builder.ChainElements.Select(static element => element.Certificate.GetPublicKeyString())];
+        return [.. builder.ChainElements.Select(static step => (step.Certificate.Thumbprint, step.Certificate.GetPublicKeyString()))];
     }
 }

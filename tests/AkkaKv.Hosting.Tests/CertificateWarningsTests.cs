@@ -42,12 +42,13 @@ public sealed class CertificateWarningsTests
         using CertificateFolder folder = new(), other = new();
         var (chain, key) = folder.WriteChain("kv1");
         File.WriteAllLines(folder.At("bundle.pem"), [File.ReadAllText(other.AuthorityFile), File.ReadAllText(folder.AuthorityFile)]);
+        File.AppendAllText(chain, File.ReadAllText(other.Write("unneeded").Certificate));
         var certificate = new ServerCertificate(chain, key, folder.At("bundle.pem"));
 
         IEnumerable<string> KindsAfter(int days) =>
             certificate.ExpiriesAt(DateTimeOffset.UtcNow.AddDays(days)).Select(static expiry => expiry.Kind).Order(StringComparer.Ordinal);
 
-        Assert.Equal(["ca", "intermediate", "other_ca", "server"], KindsAfter(0));
+        Assert.Equal(["ca", "intermediate", "other_ca", "other_ca", "server"], KindsAfter(0));
         Assert.Equal(["ca", "intermediate", "server"], KindsAfter(30));
     }
 }

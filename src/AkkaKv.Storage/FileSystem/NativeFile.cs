@@ -25,6 +25,8 @@ internal static partial class NativeFile
     public const int Truncate = 0x200;
     public const int CloseOnExec = 0x80000;
     public const int NonBlocking = 0x800;
+    public const int MacNonBlocking = 4;
+    public const int GetStatusFlags = 3;
     public const short PollIn = 1;
 
     public const int DontNeed = 4;

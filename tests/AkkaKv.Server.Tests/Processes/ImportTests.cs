@@ -25,8 +25,8 @@ public sealed class ImportTests : IDisposable
         var (otherConfig, otherPorts) = _otherFolder.Configure(1);
         await using var second = new ServerProgram("--config", otherConfig, "--server", "1", "--data", _otherFolder.At("second"));
         var (source, target) = ($"127.0.0.1:{ports[1]}", $"127.0.0.1:{otherPorts[1]}");
-        await first.EventuallyAsync(
-            async () => await RunAsync("status", "--servers", $"{source},{target}") is (ExitCode.Success, _), "both serve");
+        foreach (var server in (string[])[source, target])
+            await first.EventuallyAsync(async () => await RunAsync("status", "--servers", server) is (ExitCode.Success, _), "both serve");
         using (var filled = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]))
             Assert.DoesNotContain(BackupCommandTests.Writes.Select(line => filled.Execute(line.Split(' '))), static reply => reply.IsError);
         var before = ReadContent(ports[1]);

@@ -70,6 +70,8 @@ public sealed class PointInTimeBackupTests : IDisposable
         Assert.Contains($"The change {ids[0]} is excluded too: its entry has later changes, up to {ids[2]}", $"{_output}");
         Assert.Equal(2, CountKeysInBackup("tagged", tagged[0]));
         Assert.Contains($"The change {tagged[0]} is excluded too: its entry has later changes, up to {tagged[1]}", $"{_output}");
+        var foreign = $"{entry}-{(tagged[0].Contains("-100000", StringComparison.Ordinal) ? 100_001 : 100_000)}0000000000";
+        Assert.Contains("another cluster", Assert.Throws<IOException>(() => CountKeysInBackup("foreign", foreign)).Message);
         var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], _folder.At(ids[2])));
         Assert.Contains("--until is before ", inside.Message, StringComparison.Ordinal);
         Assert.Equal(2, CountKeysInBackup("all", null));
@@ -78,6 +80,7 @@ public sealed class PointInTimeBackupTests : IDisposable
         var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", _folder.At("early")));
         Assert.Contains("--until is before ", tooEarly.Message, StringComparison.Ordinal);
         Assert.Throws<IOException>(() => CountKeysInBackup("before-all", "1999-12-31"));
+        Assert.Throws<IOException>(() => CountKeysInBackup("a-month", "1999-01"));
         Assert.Throws<IOException>(() => CountKeysInBackup("nonsense", "yesterday"));
         Assert.Throws<StoreRefusedException>(
             () => PointInTimeBackup.Run(_folder.At("none"), null, null, _folder.At("none.backup"), _output));

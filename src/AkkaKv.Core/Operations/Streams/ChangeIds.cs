@@ -41,9 +41,11 @@ internal readonly struct ChangeIds(KeyValueState state)
     public bool IsForeign(ReadOnlySpan<byte> text)
     {
         if (!StreamId.TryParse(text.TrimStart((byte)'('), ulong.MaxValue, out var id) || id == StreamId.Zero) return false;
-        var tag = id.Number / TagUnit;
-        return tag == 0 ? _isTagged : tag != _ownTag && tag is >= TagMin and < TagMin + TagCount;
+        return id.Number < TagUnit ? _isTagged : HasForeignTag(id.Number);
     }
+
+    /// <summary>Returns true if the second part of an id has the tag of another cluster.</summary>
+    public bool HasForeignTag(ulong idPart) => idPart / TagUnit is >= TagMin and < TagMin + TagCount and var tag && tag != _ownTag;
 
     private static ulong TagOf(ClusterId cluster)
     {

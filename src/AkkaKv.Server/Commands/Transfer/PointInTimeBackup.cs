@@ -30,6 +30,8 @@ internal sealed class PointInTimeBackup(StoppedStore store)
         using var store = StoppedStore.Open(LocalFiles.In(directory));
         var recovery = new PointInTimeBackup(store);
         var state = recovery.LoadBase(directory, backup);
+        if (end.IsForeignTo(state))
+            throw new IOException($"--until: {until} is the id of a change in another cluster than that of {directory}.");
         if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
         {
             throw new IOException(

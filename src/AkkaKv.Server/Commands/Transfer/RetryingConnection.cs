@@ -32,7 +32,11 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
             string failure;
             try
             {
-                _connection ??= new FailoverConnection([.. servers[_first..], .. servers[.._first]]) { ReplyTimeout = ReplyTimeout };
+                _connection ??= new FailoverConnection([.. servers[_first..], .. servers[.._first]])
+                {
+                    ReplyTimeout = ReplyTimeout,
+                    IsPatient = true,
+                };
                 var reply = _connection.Execute(arguments);
                 if (!IsTransient(reply))
                     return reply;
