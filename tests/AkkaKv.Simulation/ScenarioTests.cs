@@ -39,6 +39,7 @@ public sealed class ScenarioTests
         ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
         ["an empty server bootstraps without listening"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
         ["an empty server bootstraps despite a claim"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
+        ["matching slots hide a claim"] = (BootstrapScenarios.ReachedWithMatchingSlots, GuardedPlan, "R15: an empty"),
         ["bootstrap = off is ignored"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
         ["the permission of init lingers"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
         ["a second store never yields"] = (BootstrapScenarios.ClaimedAfterTheBootstrap, ChangingPlan(1), "R15: a second"),
@@ -46,7 +47,7 @@ public sealed class ScenarioTests
         ["a store yields to a typing error"] =
             (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), ChangingPlan(1), "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
-            (BootstrapScenarios.StartedBeforeItIsAdded, ChangingPlan(1) with { Bootstrap = BootstrapMode.Automatic }, "M9"),
+            (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -54,6 +55,8 @@ public sealed class ScenarioTests
 
     /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
     private static Plan Figure8Plan => Plan.ForScenario(5) with { MessageBytes = 1 };
+
+    private static Plan GuardedPlan => ChangingPlan(1) with { Bootstrap = BootstrapMode.Automatic };
 
     /// <summary>Returns whether a scenario covers the mutant.</summary>
     internal static bool HasScenario(Mutant mutant) => Cases.ContainsKey(mutant.Name);
@@ -151,12 +154,22 @@ public sealed class ScenarioTests
     [Theory]
     [InlineData("an empty server bootstraps without listening")]
     [InlineData("an empty server bootstraps despite a claim")]
+    [InlineData("matching slots hide a claim")]
     [InlineData("bootstrap = off is ignored")]
     [InlineData("the permission of init lingers")]
     [InlineData("a second store never yields")]
     [InlineData("a confirmed store yields")]
     [InlineData("a store yields to a typing error")]
     public void Broken_guard_against_a_second_store_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Fact]
+    public void Second_store_with_matching_slots_yields() =>
+        AssertCaught("matching slots hide a claim", BootstrapScenarios.ClaimedLateWithMatchingSlots, GuardedPlan, "R15: a second");
+
+    [Fact]
+    public void Cluster_of_the_same_servers_only_delays_a_bootstrap_and_stops_no_store() => Run(
+        Mutant.None, BootstrapScenarios.TwoUnconfirmedStoresOfTheSameServers,
+        Plan.ForScenario(3) with { Bootstrap = BootstrapMode.Automatic });
 
     [Fact]
     public void Voter_that_is_moved_to_a_mistyped_address_stops_no_store() => AssertCaught(

@@ -29,6 +29,8 @@ internal static class ClaimFormat
         ];
     }
 
+    public static bool IsOneWord(string text) => !text.Any(static c => char.IsWhiteSpace(c) || char.IsControl(c));
+
     /// <param name="bytes">The bytes received so far.</param>
     /// <param name="claim">The claim; null if the sender makes none, or one of a kind that a later release has added.</param>
     public static OperationStatus Read(ReadOnlySpan<byte> bytes, out Claim? claim)
@@ -39,7 +41,7 @@ internal static class ClaimFormat
 
         // The host appears in logs and in error replies.
         var host = Encoding.UTF8.GetString(bytes.Slice(HeaderBytes, bytes[HeaderBytes - 1]));
-        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || host.Any(static c => char.IsWhiteSpace(c) || char.IsControl(c)))
+        if (Uri.CheckHostName(host) == UriHostNameType.Unknown || !IsOneWord(host))
             return OperationStatus.InvalidData;
         var port = BinaryPrimitives.ReadUInt16LittleEndian(bytes[18..]);
         var claimant = host.Contains(':', StringComparison.Ordinal) ? $"[{host}]:{port}" : $"{host}:{port}";

@@ -117,11 +117,18 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
 
-    /// <summary>Refuses a greeting whose sender has another roster, in which this server's address is that of another member.</summary>
+    /// <summary>Refuses a greeting whose sender has another roster: its slots or its certificate are not those of a known peer.</summary>
     /// <returns>True if it has done so. The sender may then follow up with a claim.</returns>
     public bool TryRefuse(StreamFormat.Greeting greeting, PolledConnection connection)
     {
         var isKnown = _addresses[greeting.From] is not null && greeting.From != _self;
+        if (isKnown && greeting.To == _self && connection is TlsConnection secure
+            && !PeerCertificate.MatchesHost(secure.PeerCertificate, _addresses[greeting.From]!.Host))
+        {
+            Warn(greeting.From, "presented a certificate for another host");
+            isKnown = false;
+        }
+
         if (isKnown && greeting.To == _self)
             return false;
 
@@ -140,15 +147,10 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     }
 
     /// <summary>Validates a known server's greeting. Its new stream replaces its previous one, which may be half-open.</summary>
-    /// <returns>True if the sender has the right certificate and the same stream version.</returns>
+    /// <returns>True if the sender has the same stream version.</returns>
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
-        var (slot, address) = (greeting.From.Slot, _addresses[greeting.From]!);
-        if (connection is TlsConnection secure && !PeerCertificate.MatchesHost(secure.PeerCertificate, address.Host))
-        {
-            Warn(greeting.From, "presented a certificate for another host");
-            return false;
-        }
+        var slot = greeting.From.Slot;
 
         // Reply even to a peer that is about to be rejected, so that it can log the reason.
         Span<byte> reply = stackalloc byte[StreamFormat.GreetingBytes];

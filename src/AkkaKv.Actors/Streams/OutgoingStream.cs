@@ -257,7 +257,8 @@ internal sealed class OutgoingStream(
         }
 
         Warn(problem ?? (greeting.To == StreamFormat.NoMember
-            ? "does not list this server as a member (it was recovered into a new cluster, or one of the two has missed a change)"
+            ? "does not list this server as a member (it was recovered into a new cluster, one of the two has missed a change, or this "
+                + "server's certificate is for another host)"
             : "is not the server that akkakv.servers lists for this address"));
     }
 

@@ -13,12 +13,19 @@ internal static class MembershipCodec
     /// <summary>The id, the voter flag and the length of the address.</summary>
     private const int MemberBytesMin = 9;
 
+    /// <summary>The longest host name, with a port.</summary>
+    private const int ClaimantLengthMax = 260;
+
     public static void Write(WireWriter writer, Message message)
     {
         switch (message)
         {
             case Message.AnnounceRoster m:
                 writer.Guid(m.Cluster.Value).Block(RosterCodec.Encode(m.Roster));
+                break;
+            case Message.ClaimMember m:
+                writer.Block(Encoding.UTF8.GetBytes(m.Claimant)).Guid(m.Cluster.Value).Bool(m.IsProven).UInt64(m.Configuration)
+                    .Bool(m.IsConfirmed);
                 break;
             case Message.ChangeRoster { Change: var change }:
                 writer.Int64(change.Version).Int32(change.Members.Length);
@@ -37,8 +44,14 @@ internal static class MembershipCodec
             epoch, new ClusterId(reader.Guid()),
             RosterCodec.Decode(reader.Block().Span) ?? throw new SerializationException("The roster is malformed.")),
         MessageKind.ChangeRoster => new Message.ChangeRoster(epoch, new MembershipChange(reader.Int64(), ReadMembers(ref reader))),
+        MessageKind.ClaimMember => new Message.ClaimMember(
+            epoch, ReadClaimant(ref reader), new ClusterId(reader.Guid()), reader.Bool(), reader.UInt64(), reader.Bool()),
         _ => null,
     };
+
+    /// <summary>The address appears in logs, in error replies and in the origin file, so one that could break a line is dropped.</summary>
+    private static string ReadClaimant(ref WireReader reader) =>
+        Encoding.UTF8.GetString(reader.Block().Span) is { Length: <= ClaimantLengthMax } text && ClaimFormat.IsOneWord(text) ? text : "";
 
     private static ImmutableArray<DesiredMember> ReadMembers(ref WireReader reader)
     {

@@ -44,4 +44,5 @@ internal enum MessageKind : byte
     HandOver = 46,
     ChangeRoster = 47,
     AnnounceRoster = 48,
+    ClaimMember = 49,
 }

@@ -69,6 +69,7 @@ internal static class PeerMessageCodec
         Message.HandOver => MessageKind.HandOver,
         Message.ChangeRoster => MessageKind.ChangeRoster,
         Message.AnnounceRoster => MessageKind.AnnounceRoster,
+        Message.ClaimMember => MessageKind.ClaimMember,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -87,7 +88,7 @@ internal static class PeerMessageCodec
             case Message.SendSnapshot or Message.SnapshotChunk or Message.SnapshotAcknowledged or Message.RequestSnapshot:
                 WriteSnapshot(writer, message);
                 break;
-            case Message.ChangeRoster or Message.AnnounceRoster:
+            case Message.ChangeRoster or Message.AnnounceRoster or Message.ClaimMember:
                 MembershipCodec.Write(writer, message);
                 break;
             default:

@@ -252,6 +252,16 @@ internal abstract record Message(Epoch Epoch)
 
     // Replica to replica.
 
+    /// <summary>Tells whichever server has a silent member's address and slot that this cluster lists it (R15). It has no epoch.</summary>
+    /// <param name="Epoch">Not used.</param>
+    /// <param name="Claimant">See <see cref="Claim.Claimant"/>.</param>
+    /// <param name="Cluster">The sender's cluster.</param>
+    /// <param name="IsProven">See <see cref="Claim.IsProven"/>.</param>
+    /// <param name="Configuration">The hash with which the sender identifies its configuration (R17).</param>
+    /// <param name="IsConfirmed">Whether the sender's own store is confirmed.</param>
+    public sealed record ClaimMember(Epoch Epoch, string Claimant, ClusterId Cluster, bool IsProven, ulong Configuration, bool IsConfirmed)
+        : Message(Epoch);
+
     /// <summary>Tells a server that has missed a change the committed roster (M10). It belongs to no epoch.</summary>
     public sealed record AnnounceRoster(Epoch Epoch, ClusterId Cluster, Roster Roster) : Message(Epoch);
 

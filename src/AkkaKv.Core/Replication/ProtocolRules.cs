@@ -79,6 +79,9 @@ internal class ProtocolRules
     /// <summary>R15: any claim keeps an empty server from bootstrapping, because waiting loses nothing.</summary>
     public virtual bool PreventsBootstrap(Claim? claim) => claim is not null;
 
+    /// <summary>R15: a member of an existing cluster claims a server also if their slots happen to match.</summary>
+    public virtual bool HeedsAcceptedStreams => true;
+
     /// <summary>R15: another cluster's claim stops a store only if that store may be an accident, and the claim cannot be one.</summary>
     public virtual bool Yields(StoreOrigin origin, Claim claim) => !origin.IsConfirmed && claim.IsProven && claim.Cluster != ClusterId.None;
 

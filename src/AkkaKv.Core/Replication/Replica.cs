@@ -35,6 +35,7 @@ internal sealed class Replica : IReplicaView
     private readonly RosterView _rosters;
     private readonly BootstrapGuard _guard;
     private readonly ProvenMembers _proven;
+    private readonly MemberClaims _claims;
     private readonly LeaderView _leader;
     private readonly LeaderWatch _watch;
     private readonly LogApplier _applier;
@@ -92,6 +93,7 @@ internal sealed class Replica : IReplicaView
         _rosters = new RosterView(settings, Ready, _acceptor);
         _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin);
         _proven = new ProvenMembers(settings.Roster);
+        _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
@@ -215,7 +217,7 @@ internal sealed class Replica : IReplicaView
     public void Step(ReplicaId from, Message message)
     {
         if (from.Slot >= Limits.ReplicasMax || _stopped || _guard.HasYielded) return;
-        _contacts.OnHeard(from);
+        if (message is not Message.ClaimMember) _contacts.OnHeard(from);
         switch (message)
         {
             case Message.Replicate replicate: OnReplicate(replicate); break;
@@ -234,6 +236,7 @@ internal sealed class Replica : IReplicaView
             case Message.SnapshotAcknowledged acknowledged: _snapshots.Sender.OnAcknowledged(from, acknowledged, _clock.Now); break;
             case Message.Inspect inspect: OnInspect(from, inspect); break;
             case Message.AnnounceRoster announced: _rosters.OnAnnounced(announced); break;
+            case Message.ClaimMember claim: OnClaim(claim); break;
             case Message.Nominate nominate: OnNominate(nominate); break;
             case Message.Promote promote: OnPromote(promote); break;
             default: throw new UnreachableException($"{message.GetType().Name} is not for a replica.");
@@ -317,6 +320,7 @@ internal sealed class Replica : IReplicaView
         _reads.Expire(RefusalOfRead(reachable), serviceTime);
         if (_statusDue <= now || !ReferenceEquals(_status.Roster, _rosters.Committed) || IsOutOfMemory() != _status.IsOutOfMemory)
             Publish(now);
+        _claims.Send(_status);
         NextWake = Wake(now);
         TryLeave(now);
     }
@@ -446,8 +450,14 @@ internal sealed class Replica : IReplicaView
 
     // Starting an epoch (R1, R15).
 
+    private void OnClaim(Message.ClaimMember claim)
+    {
+        if (_guard.OnClaim(claim)) StopServing(ReplyStatus.Loading);
+    }
+
     private void OnPrepare(Message.Prepare prepare)
     {
+        _guard.OnContact(prepare.Cluster, prepare.Configuration);
         if (_acceptor.RefuseIdentity(prepare.Epoch, prepare.Cluster, prepare.Configuration)) return;
         OnLeader(prepare.Configuration);
         if (_acceptor.RejectIfUninitialized(prepare.Epoch)) return;
@@ -498,6 +508,7 @@ internal sealed class Replica : IReplicaView
     private void OnInspect(ReplicaId from, Message.Inspect inspect)
     {
         if (from != _settings.Self) _rosters.OnInspect(from, inspect);
+        _guard.OnContact(inspect.Cluster, inspect.Configuration);
         if (_acceptor.RefuseIdentity(inspect.Epoch, inspect.Cluster, inspect.Configuration)) return;
         if (!_acceptor.IsSettled || _disk.IsStalled) return;
         var standing = new Standing(_acceptor.Promised, _watch.LedFor, Fitness, _leader.IsStandby)
@@ -564,6 +575,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnHeartbeat(Message.Heartbeat heartbeat)
     {
+        _guard.OnContact(heartbeat.Cluster, heartbeat.Configuration);
         if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
         OnLeader(heartbeat.Configuration);
         _acceptor.ThrowIfStoreRolledBack(heartbeat, _log.Last);

@@ -39,6 +39,12 @@ internal sealed record ReplicationSettings
     /// <summary>How long a server without data listens for claims before it bootstraps (rule R15).</summary>
     public TimeSpan BootstrapDelay { get; init; }
 
+    /// <summary>How often a member that does not answer the leader is claimed (rule R15); null to send no such message.</summary>
+    public TimeSpan? ClaimInterval { get; init; }
+
+    /// <summary>This server's <c>host:port</c> for clients, which its claims name; empty if it is unknown.</summary>
+    public string ClientAddress { get; init; } = "";
+
     /// <summary>The time from which the host has collected claims; null for the start of the replica.</summary>
     public Instant? ListeningSince { get; init; }
 

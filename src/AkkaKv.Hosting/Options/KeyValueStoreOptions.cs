@@ -299,6 +299,8 @@ public sealed record KeyValueStoreOptions
         Configuration = ConfigurationHash,
         Bootstrap = BootstrapMode,
         BootstrapDelay = BootstrapDelay,
+        ClaimInterval = TimeSpan.FromMilliseconds(500),
+        ClientAddress = Self.FormatAddress(Self.ClientPort),
         Lease = Lease,
         HeartbeatInterval = HeartbeatInterval,
         Reads = Reads,

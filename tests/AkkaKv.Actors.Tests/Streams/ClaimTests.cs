@@ -33,6 +33,25 @@ public sealed class ClaimTests
     }
 
     [Fact]
+    public void Member_with_matching_slots_and_the_certificate_of_its_new_host_claims_the_server()
+    {
+        using var folder = new CertificateFolder();
+        var endpoints = StreamServer.CreateEndpoints(3);
+        using var listener = new StreamServer(0, endpoints, CertificateFor("127.0.0.1"), claims: ClaimsOf(0, New));
+        using var sender = new StreamServer(2, endpoints, CertificateFor("127.0.0.9"), claims: ClaimsOf(2, Old, isProven: true));
+
+        sender.PingUntil(0, () => _received.Any(static claim => claim.IsProven));
+
+        Assert.Contains(new Claim(ClaimKind.Member, "127.0.0.1:0", Old, IsProven: true), _received);
+
+        PeerCertificate CertificateFor(string host)
+        {
+            var (certificate, key) = folder.Write(host, address: IPAddress.Parse(host));
+            return new PeerCertificate(new ServerCertificate(certificate, key, folder.AuthorityFile), LoopbackPeers.Of(3));
+        }
+    }
+
+    [Fact]
     public void Greeting_of_a_release_without_claims_implies_an_unproven_one()
     {
         var endpoints = StreamServer.CreateEndpoints(3);

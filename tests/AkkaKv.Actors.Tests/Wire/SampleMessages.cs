@@ -34,6 +34,7 @@ internal sealed class SampleMessages
             _ when type == typeof(int) => n << 17,
             _ when type == typeof(long) => (long)n << 33,
             _ when type == typeof(ulong) => (ulong)n << 56,
+            _ when type == typeof(string) => $"kv{n}:6379",
             _ when type == typeof(TimeSpan) => TimeSpan.FromTicks(n),
             _ when type == typeof(Epoch) => new Epoch((ulong)n, 2, ulong.MaxValue - (ulong)n),
             _ when type == typeof(LogIndex) => new LogIndex(n),

@@ -10,6 +10,7 @@ internal static class BootstrapMutants
     [
         With("an empty server bootstraps without listening", new Rules { SkipsListening = true }),
         With("an empty server bootstraps despite a claim", new Rules { IgnoresClaims = true }),
+        With("matching slots hide a claim", new Rules { IgnoresAcceptedStreams = true }),
         With("bootstrap = off is ignored", new Rules { NeedsNoInit = true }),
         With("the permission of init lingers", new Rules { StaysPermitted = true }),
         With("a second store never yields", new Rules { Yielding = static (_, _) => false }),
@@ -26,6 +27,8 @@ internal static class BootstrapMutants
 
         public bool IgnoresClaims { get; init; }
 
+        public bool IgnoresAcceptedStreams { get; init; }
+
         public bool NeedsNoInit { get; init; }
 
         public bool StaysPermitted { get; init; }
@@ -33,6 +36,8 @@ internal static class BootstrapMutants
         public bool AcceptsAnySnapshot { get; init; }
 
         public Func<StoreOrigin, Claim, bool>? Yielding { get; init; }
+
+        public override bool HeedsAcceptedStreams => !IgnoresAcceptedStreams;
 
         public override bool HasListened(Instant now, Instant listensUntil) => SkipsListening || base.HasListened(now, listensUntil);
 

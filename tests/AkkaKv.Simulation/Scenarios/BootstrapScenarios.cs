@@ -69,6 +69,39 @@ internal static class BootstrapScenarios
         second.ExpectServing(true);
     }
 
+    /// <summary>The empty servers have the slots of the existing ones, which run a release that sends no claims.</summary>
+    public static void ReachedWithMatchingSlots(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
+        second.Accepts = static message => message is not Message.ClaimMember;
+        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        second.ExpectNoBootstrap();
+    }
+
+    /// <summary>The second store has the slots of the existing one, which reaches it only after its bootstrap.</summary>
+    public static void ClaimedLateWithMatchingSlots(ScenarioDriver driver)
+    {
+        var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
+        (second.Accepts, second.IsReachable) = (static _ => true, false);
+        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        second.AwaitServing();
+        second.IsReachable = true;
+        second.ExpectServing(false);
+    }
+
+    /// <summary>Two clusters have bootstrapped with the same configuration, so nobody can tell which is intended.</summary>
+    public static void TwoUnconfirmedStoresOfTheSameServers(ScenarioDriver driver)
+    {
+        driver.Begin(1);
+        var second = new SecondStore(driver, address: 0, servers: 3, BootstrapMode.Automatic) { Accepts = static _ => true };
+        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        second.ExpectNoBootstrap();
+        second.IsReachable = false;
+        driver.RunUntil(() => second.Serves, "the claim lapses", 15_000);
+        second.IsReachable = true;
+        second.ExpectServing(true);
+    }
+
     /// <summary>An operator gives the address of an unrelated store to a new member, or moves a voter there.</summary>
     public static void TypingError(ScenarioDriver driver, bool movesVoter)
     {

@@ -7,7 +7,7 @@ namespace AkkaKv.Simulation.Scenarios;
 
 /// <summary>
 /// Empty servers with a configuration of their own. The first runs at an address that a scenario's cluster lists, so that whatever the
-/// cluster sends there arrives as a claim, as it does at a stream port.
+/// cluster sends there arrives as a claim, as it does at a stream port that refuses it.
 /// </summary>
 internal sealed class SecondStore
 {
@@ -26,7 +26,15 @@ internal sealed class SecondStore
         driver.Filter = envelope =>
         {
             if (!envelope.IsTo(address)) return Delivery.Normal;
-            if (IsReachable) SendClaim(driver.Servers[envelope.From.Slot].Replica!.Status, envelope.Sent.To);
+            if (IsReachable && Accepts is { } accepts)
+            {
+                if (accepts(envelope.Message)) Servers[0].Deliver(envelope.From, envelope.Sent.Part, envelope.Message);
+            }
+            else if (IsReachable)
+            {
+                SendClaim(driver.Servers[envelope.From.Slot].Replica!.Status, envelope.Sent.To);
+            }
+
             return Delivery.Lost;
         };
     }
@@ -35,6 +43,9 @@ internal sealed class SecondStore
 
     /// <summary>Whether the existing cluster reaches the first server.</summary>
     public bool IsReachable { get; set; } = true;
+
+    /// <summary>If the slots match, so that the first server accepts the streams, selects the messages that arrive.</summary>
+    public Func<Message, bool>? Accepts { get; set; }
 
     public bool Serves => Servers[0].Replica!.Status.Ready;
 

@@ -332,6 +332,7 @@ internal sealed class SimulatedCluster
         SharedSettings = Plan.Bootstrap is null ? null : 2,
         Bootstrap = Plan.Bootstrap ?? BootstrapMode.Automatic,
         BootstrapDelay = Plan.Bootstrap is null ? TimeSpan.Zero : TimeSpan.FromSeconds(1),
+        ClaimInterval = Plan.Bootstrap is null ? null : TimeSpan.FromMilliseconds(500),
         CountReceived = Plan.CountReceived,
         Reads = Plan.ReadMode,
         LogTailBytes = Plan.EffectiveLogTailBytes,

@@ -12,7 +12,7 @@ internal sealed class BootstrapGuard(
     /// <summary>How long one request of <c>init</c> permits a bootstrap. The subcommand repeats it for as long as it runs.</summary>
     public static readonly TimeSpan PermitDuration = TimeSpan.FromSeconds(3);
 
-    /// <summary>A store that a leader has contacted this recently is being refilled, and needs no operator.</summary>
+    /// <summary>A store that its cluster has contacted this recently is being refilled. It needs no operator, and no bootstrap.</summary>
     private static readonly TimeSpan RefillTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The minimum interval between notices of claims that change nothing. A claimant repeats itself every second.</summary>
@@ -31,6 +31,8 @@ internal sealed class BootstrapGuard(
 
     public bool HasYielded => origin.YieldedTo is not null;
 
+    public bool IsConfirmed => origin.IsConfirmed;
+
     /// <summary>Whether this server now agrees to the bootstrap of a new cluster.</summary>
     public bool Consents
     {
@@ -38,7 +40,8 @@ internal sealed class BootstrapGuard(
         {
             var now = clock.Now;
             var isAllowed = rules.BootstrapsWithoutInit(settings.Bootstrap) || rules.IsPermitted(now, _permittedUntil);
-            return now < _forcedUntil || (isAllowed && rules.HasListened(now, _listensUntil) && !rules.PreventsBootstrap(_claim));
+            var isClaimed = rules.PreventsBootstrap(_claim) || now < _refilledUntil;
+            return now < _forcedUntil || (isAllowed && rules.HasListened(now, _listensUntil) && !isClaimed);
         }
     }
 
@@ -80,6 +83,31 @@ internal sealed class BootstrapGuard(
         _nextNoticeAt = clock.Now + NoticeInterval;
         ready.Notices.Add(new Notice.ClaimIgnored(claim));
         return false;
+    }
+
+    /// <summary>Processes a claim that has arrived on an accepted stream.</summary>
+    /// <returns>True if the store has just yielded.</returns>
+    public bool OnClaim(Message.ClaimMember message)
+    {
+        if (!rules.HeedsAcceptedStreams) return false;
+        var hasSameServers = message.Configuration == settings.Configuration;
+        if (acceptor.Mode != StoreMode.Voter && hasSameServers)
+        {
+            // A bootstrap needs the claimant's consent too, so this need not outlast it. An interrupted one can then be retried.
+            OnLeader();
+            return false;
+        }
+
+        // Of two unconfirmed stores with the same servers, either may be the older. Only one can have a majority, so neither stops.
+        var isProven = message.IsProven && (message.IsConfirmed || !hasSameServers);
+        return OnClaim(new Claim(ClaimKind.Member, message.Claimant, message.Cluster, isProven));
+    }
+
+    /// <summary>Takes a message that names a cluster as an unproven claim on an empty store. Older releases make no other.</summary>
+    public void OnContact(ClusterId cluster, ulong configuration)
+    {
+        if (acceptor.Mode == StoreMode.Voter || cluster == ClusterId.None) return;
+        OnClaim(new Message.ClaimMember(Epoch.None, Claimant: "", cluster, IsProven: false, configuration, IsConfirmed: false));
     }
 
     /// <summary>Processes an operator's <c>init</c>. Returns the reason for a refusal; null if there is none.</summary>
@@ -131,7 +159,7 @@ internal sealed class BootstrapGuard(
     private static int Rank(Claim claim) => claim.Kind switch
     {
         ClaimKind.Join => 0,
-        ClaimKind.Member => claim.Cluster != ClusterId.None ? 1 : 2,
+        ClaimKind.Member => claim.NamesMember ? 1 : 2,
         _ => 3,
     };
 

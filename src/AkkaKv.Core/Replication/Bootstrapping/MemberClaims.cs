@@ -1,0 +1,30 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Claims the members that do not answer the leader (R15). A stream port refuses only a caller whose slots it does not expect, so the
+/// server of another store may accept the stream. Its replies then go to its own peers, and the claimant cannot wait for them.
+/// </summary>
+internal sealed class MemberClaims(ReplicationSettings settings, Ready ready, Acceptor acceptor, RosterView rosters, BootstrapGuard guard)
+{
+    private Instant _nextAt = Instant.LongAgo;
+
+    /// <param name="status">The replica's current status.</param>
+    public void Send(ReplicaStatus status)
+    {
+        if (settings.ClaimInterval is not { } interval || status.AsOf < _nextAt) return;
+        if (acceptor.Mode != StoreMode.Voter || guard.HasYielded || !acceptor.IsSettled) return;
+        _nextAt = status.AsOf + interval;
+        var configuration = settings.ConfigurationOf(rosters.Newest);
+        foreach (var slot in rosters.Newest.Slots.Without(settings.Self) - Answering(status.Peers))
+        {
+            var isProven = status.ProvenMembers.Contains(slot);
+            ready.ToReplica(slot, new Message.ClaimMember(
+                Epoch.None, settings.ClientAddress, acceptor.Cluster, isProven, configuration, guard.IsConfirmed));
+        }
+    }
+
+    private static ReplicaSet Answering(ImmutableArray<PeerStatus> peers) =>
+        ReplicaSet.Of(peers.Where(static peer => peer.Reachable).Select(static peer => peer.Id));
+}
