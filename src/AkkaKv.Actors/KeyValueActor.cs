@@ -282,6 +282,8 @@ internal sealed class KeyValueActor : ReplicationShell
                 _schedule.Members = Options.Peers.Roster.Slots;
             if (ready.Notices.FindLast(static notice => notice is Notice.OriginChanged) is Notice.OriginChanged changed)
                 Options.Store.Origins.Write(changed.Origin, Log);
+            if (ready.Notices.FindLast(static notice => notice is Notice.ProofChanged) is Notice.ProofChanged proof)
+                Options.Store.Proofs.Write(proof.Members, Log);
             Send(ready.Send);
             foreach (var effect in ready.Effects)
                 Start(effect);

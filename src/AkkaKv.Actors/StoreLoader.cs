@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
@@ -21,6 +22,7 @@ internal sealed class StoreLoader : IAsyncDisposable
     {
         Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
         Origins = new("the origin of the store", origin => OriginFile.Write(files, _store!.Identity.StoreId, origin));
+        Proofs = new("the list of servers that have run", members => ProofFile.Write(files, members));
         _recovered = Task.Factory.StartNew(
             () => Open(files, options, mayBootstrapItself), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
@@ -31,6 +33,9 @@ internal sealed class StoreLoader : IAsyncDisposable
 
     /// <summary>Writes the origin file of the store's directory, once the store is open.</summary>
     public SideFileWriter<StoreOrigin> Origins { get; }
+
+    /// <summary>Writes the proof file of the store's directory.</summary>
+    public SideFileWriter<ImmutableArray<RosterMember>> Proofs { get; }
 
     /// <summary>Starts opening the store in a directory. Failures are reported through <see cref="Take"/>.</summary>
     /// <param name="files">The directory.</param>
@@ -66,6 +71,7 @@ internal sealed class StoreLoader : IAsyncDisposable
         await _done.ConfigureAwait(false);
         await Rosters.DisposeAsync().ConfigureAwait(false);
         await Origins.DisposeAsync().ConfigureAwait(false);
+        await Proofs.DisposeAsync().ConfigureAwait(false);
         _store?.Dispose();
     }
 
@@ -77,7 +83,7 @@ internal sealed class StoreLoader : IAsyncDisposable
             var content = store.Load(file => SnapshotFiles.Load(file, store.Identity.ClusterId));
             var origin = OriginFile.Prepare(files, content.StoreId, content.Mode, mayBootstrapItself);
             _store = store;
-            return (store, content with { Origin = origin });
+            return (store, content with { Origin = origin, Proven = ProofFile.Read(files) });
         }
         catch
         {

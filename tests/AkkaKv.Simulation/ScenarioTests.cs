@@ -45,7 +45,12 @@ public sealed class ScenarioTests
         ["a second store never yields"] = (BootstrapScenarios.ClaimedAfterTheBootstrap, ChangingPlan(1), "R15: a second"),
         ["a confirmed store yields"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: a claim"),
         ["a store yields to a typing error"] =
-            (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), ChangingPlan(1), "R15: a claim"),
+            (static driver => BootstrapScenarios.TypingError(driver, movesVoter: false), GuardedPlan, "R15: a claim"),
+        ["a restart forgets which members have run"] =
+            (static driver => BootstrapScenarios.TypingError(driver, movesVoter: true), GuardedPlan, "R15: a claim"),
+        ["a moved member is proven at once"] =
+            (static driver => BootstrapScenarios.TypingError(driver, movesVoter: true), GuardedPlan, "R15: a claim"),
+        ["a store yields to an old roster"] = (BootstrapScenarios.RemovedWhileAMemberWasDown, GuardedPlan, "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
@@ -160,6 +165,9 @@ public sealed class ScenarioTests
     [InlineData("a second store never yields")]
     [InlineData("a confirmed store yields")]
     [InlineData("a store yields to a typing error")]
+    [InlineData("a moved member is proven at once")]
+    [InlineData("a store yields to an old roster")]
+    [InlineData("a restart forgets which members have run")]
     public void Broken_guard_against_a_second_store_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
@@ -173,8 +181,12 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Voter_that_is_moved_to_a_mistyped_address_stops_no_store() => AssertCaught(
-        "a store yields to a typing error", static driver => BootstrapScenarios.TypingError(driver, movesVoter: true), ChangingPlan(1),
+        "a store yields to a typing error", static driver => BootstrapScenarios.TypingError(driver, movesVoter: true), GuardedPlan,
         "R15: a claim");
+
+    [Fact]
+    public void Emptied_read_replica_yields_to_a_member_without_a_majority() =>
+        AssertCaught("a second store never yields", BootstrapScenarios.ReadReplicaAfterAPowerFailure, GuardedPlan, "R15: a second");
 
     [Fact]
     public void Hand_over_that_cuts_a_server_off_is_caught() => AssertCaught("a hand-over ignores which servers answer the singleton");

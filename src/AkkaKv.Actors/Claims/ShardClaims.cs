@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
@@ -44,9 +45,9 @@ internal sealed class ShardClaims(IReplicaView view, LinkConnector connector, Ca
         foreach (var (target, server) in targets.Where(target => !_watches.ContainsKey(target.Key)))
         {
             // An address that is listed later may be a typing error, until a link to it has been open.
-            var isProven = !_hasBeenReady && !server.IsDown;
+            var hasRun = !_hasBeenReady && !server.IsDown;
             var ended = (_watches[target] = CancellationTokenSource.CreateLinkedTokenSource(stopping)).Token;
-            _ = Task.Run(() => WatchAsync(target.Hello, server, isProven, ended), CancellationToken.None);
+            _ = Task.Run(() => WatchAsync(target.Hello, server, hasRun, ended), CancellationToken.None);
         }
 
         (_directory, _hasBeenReady) = (own?.Directory, true);
@@ -72,10 +73,13 @@ internal sealed class ShardClaims(IReplicaView view, LinkConnector connector, Ca
         watch.Dispose();
     }
 
-    private async Task WatchAsync(LinkHello hello, ShardServer server, bool isProven, CancellationToken ended)
+    private async Task WatchAsync(LinkHello hello, ShardServer server, bool hasRun, CancellationToken ended)
     {
+        var (started, isProven) = (Stopwatch.GetTimestamp(), false);
         while (!ended.IsCancellationRequested)
         {
+            // A shard that has been down may list an address that another has since given up. A newer directory ends this watch.
+            isProven |= hasRun && Stopwatch.GetElapsedTime(started) >= ProvenMembers.ProofDelay;
             try
             {
                 using var link = await connector.OpenAsync(server, hello, ClaimOn(view, hello.To, isProven)).ConfigureAwait(false);

@@ -108,7 +108,7 @@ internal static class NoticeLog
                     + "`akkakv member`. If this server has lost its data, stop it, move its data directory aside, and start it with {1}",
                     n.Claim, n.Claim.JoinArguments);
                 break;
-            case Notice.OriginChanged:
+            case Notice.OriginChanged or Notice.ProofChanged:
                 break; // A store that yields is logged as OperatorNeeded.
             case Notice.OwnStoreUninitialized:
                 log.Warning("This server cannot lead because its store is uninitialized and the cluster already has data");

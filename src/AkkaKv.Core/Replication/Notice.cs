@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace AkkaKv.Core.Replication;
 
 /// <summary>An event for the operator's log. Safety does not depend on notices.</summary>
@@ -18,6 +20,9 @@ internal abstract record Notice
 
     /// <summary>The store was confirmed, or has yielded (rule R15). The host must store the origin for the next start.</summary>
     public sealed record OriginChanged(StoreOrigin Origin) : Notice;
+
+    /// <summary>The <see cref="ProvenMembers"/> have changed (rule R15). The host must store them for the next start.</summary>
+    public sealed record ProofChanged(ImmutableArray<RosterMember> Members) : Notice;
 
     /// <summary>This server's uninitialized store was seeded from a snapshot and is now a voter (rule R12).</summary>
     public sealed record StoreSeeded(LogPosition Position) : Notice;

@@ -82,6 +82,15 @@ internal class ProtocolRules
     /// <summary>R15: a member of an existing cluster claims a server also if their slots happen to match.</summary>
     public virtual bool HeedsAcceptedStreams => true;
 
+    /// <summary>R15: a restart does not prove an address that may be a typing error.</summary>
+    public virtual bool RemembersProof => true;
+
+    /// <summary>R15: just after a move, a leader reports the health of a member at its previous address.</summary>
+    public virtual bool TrustsReport(Instant now, Instant countsFrom) => countsFrom <= now;
+
+    /// <summary>R15: a server that has been down may list an address that has since been given to another store.</summary>
+    public virtual bool TrustsRoster(Instant now, Instant trustedFrom) => trustedFrom <= now;
+
     /// <summary>R15: another cluster's claim stops a store only if that store may be an accident, and the claim cannot be one.</summary>
     public virtual bool Yields(StoreOrigin origin, Claim claim) => !origin.IsConfirmed && claim.IsProven && claim.Cluster != ClusterId.None;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -32,6 +33,9 @@ internal sealed record RecoveredReplica
 
     /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the store.</summary>
     public StoreOrigin Origin { get; init; } = StoreOrigin.Confirmed;
+
+    /// <summary>The members of the last <see cref="Notice.ProofChanged"/>; null to take all members but learners as proven.</summary>
+    public ImmutableArray<RosterMember>? Proven { get; init; }
 
     /// <summary>The state in the snapshot; empty if there is no snapshot.</summary>
     public required KeyValueState State { get; init; }

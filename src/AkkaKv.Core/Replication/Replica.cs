@@ -92,7 +92,7 @@ internal sealed class Replica : IReplicaView
         _acceptor = new Acceptor(settings, rules, clock, Ready, _disk);
         _rosters = new RosterView(settings, Ready, _acceptor);
         _guard = new BootstrapGuard(settings, rules, clock, Ready, _acceptor, _rosters, recovered.Origin);
-        _proven = new ProvenMembers(settings.Roster);
+        _proven = new ProvenMembers(settings, recovered.Proven, rules, Ready, clock.Now);
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
@@ -202,6 +202,10 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
     private bool IsMajorityReachable => _leader.IsServing || _rosters.Newest.Quorum.IsMetBy(_contacts.Recent);
+
+    /// <summary>Each epoch has one roster, so the leader's is known once an entry of its epoch has been applied.</summary>
+    private bool IsRosterCurrent =>
+        State.Applied.Epoch == _acceptor.Promised && (State.Stores.Roster?.Version ?? 0) == _rosters.Newest.Version && _leader.IsServing;
 
     private Fitness Fitness => _leavesBy is not null ? Fitness.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Fitness.Impaired
@@ -318,7 +322,9 @@ internal sealed class Replica : IReplicaView
         var reachable = IsMajorityReachable;
         _forwarder.Expire(reachable, serviceTime);
         _reads.Expire(RefusalOfRead(reachable), serviceTime);
-        if (_statusDue <= now || !ReferenceEquals(_status.Roster, _rosters.Committed) || IsOutOfMemory() != _status.IsOutOfMemory)
+        if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
+        var haveMembersChanged = !ReferenceEquals(_status.Roster, _rosters.Committed) || _status.ProvenMembers != _proven.Claimable;
+        if (_statusDue <= now || haveMembersChanged || IsOutOfMemory() != _status.IsOutOfMemory)
             Publish(now);
         _claims.Send(_status);
         NextWake = Wake(now);
@@ -848,7 +854,7 @@ internal sealed class Replica : IReplicaView
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
             Roster = _rosters.Committed,
-            ProvenMembers = _proven.Observe(_rosters, isLeaderActive ? _leader.Peers : []),
+            ProvenMembers = _proven.Claimable,
             Stage = _guard.Stage,
             OperatorReason = _guard.Reason,
             Room = DiskRoom,

@@ -19,6 +19,9 @@ internal static class FileNames
     /// <summary>See <see cref="OriginFile"/>.</summary>
     public const string Origin = "unconfirmed";
 
+    /// <summary>See <see cref="ProofFile"/>.</summary>
+    public const string Proof = "proven";
+
     /// <summary>See <see cref="StoreReplacement"/>.</summary>
     public const string Recovering = "recovering";
 
@@ -59,7 +62,7 @@ internal static class FileNames
 
     /// <summary>Returns whether a file belongs to the store, and not merely to its directory.</summary>
     public static bool IsPartOfStore(string name) =>
-        name is Identity or Roster or Origin or Distrusted or NextSegment || IsSegment(name, out _) || IsSnapshot(name, out _);
+        name is Identity or Roster or Origin or Proof or Distrusted or NextSegment || IsSegment(name, out _) || IsSnapshot(name, out _);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -39,6 +40,7 @@ public sealed class SecondStoreTests
         Assert.False(cluster[1].Servers.Roster.IsLogged);
 
         await cluster.StopAsync(2);
+        Assert.Contains($"0 1 {RosterAddress.Format(cluster.First)}", File.ReadLines(Path.Combine(cluster.DirectoryOf(2), "proven")));
         await cluster.StopAsync(1);
         await cluster.StartAsync(settings.For(1));
         await cluster.SettledAsync(1);
@@ -69,6 +71,26 @@ public sealed class SecondStoreTests
         await Eventually(() => deployment[1].View.Status.OperatorReason?.Contains($"another shard (cluster {lost})") == true);
         await deployment.EmptyAsync(1, TimeSpan.Zero);
         await Eventually(() => deployment[1].View.Status.Stage is StoreStage.Claimed or StoreStage.Yielded);
+    }
+
+    [Fact]
+    public async Task Restarted_shard_waits_for_a_newer_directory_before_it_stops_a_store()
+    {
+        await using var deployment = new EmbeddedDeployment();
+        await deployment.StartAsync(2);
+        await deployment.PlanAsync("REBALANCE");
+        var sinceRestart = new Stopwatch();
+
+        await deployment.RestartAsync(0, async options =>
+        {
+            await deployment.EmptyAsync(1, TimeSpan.Zero);
+            await Eventually(() => deployment[1].View.Status.Ready);
+            sinceRestart.Start();
+            return options;
+        });
+
+        await Eventually(() => deployment[1].View.Status.Stage == StoreStage.Yielded);
+        Assert.True(sinceRestart.Elapsed >= ProvenMembers.ProofDelay);
     }
 
     [Fact]

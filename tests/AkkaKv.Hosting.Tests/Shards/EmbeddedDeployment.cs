@@ -47,12 +47,18 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
     }
 
     /// <summary>Restarts a shard's server on an empty directory.</summary>
-    public async Task EmptyAsync(int shard, TimeSpan bootstrapDelay)
+    public Task EmptyAsync(int shard, TimeSpan bootstrapDelay) => RestartAsync(shard, options =>
+    {
+        Directory.Delete(options.DataDirectory, recursive: true);
+        return Task.FromResult(options with { BootstrapDelay = bootstrapDelay });
+    });
+
+    /// <summary>Stops a shard's server, and starts it with the options that a step returns meanwhile.</summary>
+    public async Task RestartAsync(int shard, Func<KeyValueStoreOptions, Task<KeyValueStoreOptions>> whileDown)
     {
         var options = this[shard].Options;
         await StopAsync(_hosts[shard]);
-        Directory.Delete(options.DataDirectory, recursive: true);
-        _hosts[shard] = ApplicationFixture.Build(options with { BootstrapDelay = bootstrapDelay }, null);
+        _hosts[shard] = ApplicationFixture.Build(await whileDown(options), null);
         await _hosts[shard].StartAsync();
     }
 

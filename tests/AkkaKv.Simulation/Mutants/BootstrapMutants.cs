@@ -15,6 +15,9 @@ internal static class BootstrapMutants
         With("the permission of init lingers", new Rules { StaysPermitted = true }),
         With("a second store never yields", new Rules { Yielding = static (_, _) => false }),
         With("a store yields to a typing error", new Rules { Yielding = static (origin, _) => !origin.IsConfirmed }),
+        With("a restart forgets which members have run", new Rules { ForgetsProof = true }),
+        With("a moved member is proven at once", new Rules { TrustsAnyReport = true }),
+        With("a store yields to an old roster", new Rules { TrustsAnyRoster = true }),
         With("a confirmed store yields", new Rules { Yielding = static (_, claim) => claim.IsProven }),
         With("a server is seeded before it knows the roster", new Rules { AcceptsAnySnapshot = true }),
     ];
@@ -29,6 +32,12 @@ internal static class BootstrapMutants
 
         public bool IgnoresAcceptedStreams { get; init; }
 
+        public bool ForgetsProof { get; init; }
+
+        public bool TrustsAnyReport { get; init; }
+
+        public bool TrustsAnyRoster { get; init; }
+
         public bool NeedsNoInit { get; init; }
 
         public bool StaysPermitted { get; init; }
@@ -38,6 +47,12 @@ internal static class BootstrapMutants
         public Func<StoreOrigin, Claim, bool>? Yielding { get; init; }
 
         public override bool HeedsAcceptedStreams => !IgnoresAcceptedStreams;
+
+        public override bool RemembersProof => !ForgetsProof;
+
+        public override bool TrustsReport(Instant now, Instant countsFrom) => TrustsAnyReport || base.TrustsReport(now, countsFrom);
+
+        public override bool TrustsRoster(Instant now, Instant trustedFrom) => TrustsAnyRoster || base.TrustsRoster(now, trustedFrom);
 
         public override bool HasListened(Instant now, Instant listensUntil) => SkipsListening || base.HasListened(now, listensUntil);
 

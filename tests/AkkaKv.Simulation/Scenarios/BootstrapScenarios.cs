@@ -106,17 +106,55 @@ internal static class BootstrapScenarios
     public static void TypingError(ScenarioDriver driver, bool movesVoter)
     {
         Grow(driver);
-        var second = new SecondStore(driver, address: movesVoter ? 2 : 3, servers: 1, BootstrapMode.Automatic) { IsReachable = false };
-        second.Start(0);
-        second.AwaitServing();
-
         var (leader, version) = (driver.Servers[0], driver.Cluster.Roster.Version);
         DesiredMember[] mistaken = movesVoter ? [new(3, "mistyped", true)] : [new(3, "", true), new(4, "mistyped", true)];
         var change = new MembershipChange(version, [new(1, "", true), new(2, "", true), .. mistaken]);
         leader.PostToReplica(() => leader.Replica!.ChangeMembers(new ChangeMembers(change, Assert.Null)));
         driver.RunUntil(() => driver.Cluster.Roster.Version > version, "the address is listed");
         driver.Run(100);
+
+        // Until here, the moved voter has answered what was sent to its old address.
+        var second = new SecondStore(driver, address: movesVoter ? 2 : 3, servers: 1, BootstrapMode.Automatic) { IsReachable = false };
+        second.Start(0);
+        second.AwaitServing();
         second.IsReachable = true;
+        second.ExpectServing(true);
+
+        Restart(driver, 1);
+        driver.Run(11_000);
+        second.ExpectServing(true);
+    }
+
+    /// <summary>Server 3 has become a read replica. It loses its disk, and is up before the only server that returns.</summary>
+    public static void ReadReplicaAfterAPowerFailure(ScenarioDriver driver)
+    {
+        Grow(driver);
+        Settle(driver, voters: [1, 2], readReplicas: [3]);
+        var second = new SecondStore(driver, address: 2, servers: 1, BootstrapMode.Automatic);
+        driver.Kill(0);
+        driver.Kill(1);
+        second.Start(0);
+        second.AwaitServing();
+
+        Restart(driver, 1);
+        driver.Run(10_000);
+        second.ExpectServing(false);
+    }
+
+    /// <summary>Server 3 is removed while server 4 is down, and its machine gets a new store. Server 4 then returns.</summary>
+    public static void RemovedWhileAMemberWasDown(ScenarioDriver driver)
+    {
+        Grow(driver);
+        Settle(driver, voters: [1, 2, 3], readReplicas: [4]);
+        driver.Kill(3);
+        Settle(driver, voters: [1, 2], readReplicas: [4]);
+        var second = new SecondStore(driver, address: 2, servers: 1, BootstrapMode.Automatic) { IsReachable = false };
+        second.Start(0);
+        second.AwaitServing();
+
+        second.IsReachable = true;
+        Restart(driver, 3);
+        driver.Run(11_000);
         second.ExpectServing(true);
     }
 
@@ -148,9 +186,22 @@ internal static class BootstrapScenarios
     private static void Grow(ScenarioDriver driver)
     {
         driver.Begin(0);
-        MembershipScenarios.Change(driver, voters: [1, 2, 3]);
-        driver.RunUntil(() => driver.Cluster.Roster.IsStable, "there are three voters", 15_000);
+        Settle(driver, voters: [1, 2, 3]);
         MembershipScenarios.AwaitReady(driver);
-        driver.Run(200);
+    }
+
+    private static void Settle(ScenarioDriver driver, int[] voters, int[]? readReplicas = null)
+    {
+        MembershipScenarios.Change(driver, voters, readReplicas);
+        driver.RunUntil(() => driver.Cluster.Roster.IsStable, "the change is complete", 15_000);
+        driver.Run(2_000);
+    }
+
+    /// <summary>Restarts a server with the last roster that it knew to be committed.</summary>
+    private static void Restart(ScenarioDriver driver, int slot)
+    {
+        var server = driver.Servers[slot];
+        server.Rejoin(server.Replica?.Status.Roster ?? server.Membership.Hint);
+        server.StartLeader();
     }
 }

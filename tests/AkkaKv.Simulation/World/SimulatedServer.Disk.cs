@@ -150,7 +150,7 @@ internal sealed partial class SimulatedServer
         if (_cluster.Plan.Bootstrap is { } mode)
         {
             var origin = OriginFile.Prepare(Disk, recovered.StoreId, recovered.Mode, mayBootstrapItself: mode == BootstrapMode.Automatic);
-            recovered = recovered with { Origin = origin };
+            recovered = recovered with { Origin = origin, Proven = ProofFile.Read(Disk) };
         }
 
         Replica = new Replica(_cluster.SettingsOf(Id), recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };

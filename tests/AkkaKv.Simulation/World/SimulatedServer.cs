@@ -341,6 +341,7 @@ internal sealed partial class SimulatedServer
             _cluster.Availability?.OnNotice(this, notice);
             if (notice is Notice.RosterChanged changed) Membership.OnChanged(changed);
             if (notice is Notice.OriginChanged origin) OriginFile.Write(Disk, _store!.Identity.StoreId, origin.Origin);
+            if (notice is Notice.ProofChanged proof && _cluster.Plan.Bootstrap is not null) ProofFile.Write(Disk, proof.Members);
             if (notice is Notice.Removed) StopWhenRunning(Generation);
         }
 

@@ -4,34 +4,85 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The members that have really run at their addresses, and so may be the subject of a proven <see cref="Claim"/> (R15). They are the
-/// voters at this server's start, and the members that a leader has since reported as healthy. The address of any other member is only an
-/// operator's word.
+/// configured servers, and the members that a leader has reported as healthy. The address of any other member is only an operator's word.
+/// The host stores them, because the roles of the members do not tell.
 /// </summary>
 internal sealed class ProvenMembers
 {
-    private readonly RosterMember?[] _bySlot = new RosterMember?[Limits.ReplicasMax];
+    /// <summary>How long a server that finds no leader waits for a newer roster, which may no longer list an address.</summary>
+    public static readonly TimeSpan ProofDelay = TimeSpan.FromSeconds(10);
 
-    public ProvenMembers(Roster starting)
+    /// <summary>
+    /// A moved member promises at its old address, and then counts as healthy for a lease. That report may be a lease old, and one more
+    /// covers the messages in flight.
+    /// </summary>
+    private const int StaleReportLeases = 3;
+
+    private readonly TimeSpan _staleReportTime;
+    private readonly ProtocolRules _rules;
+    private readonly Ready _ready;
+    private ImmutableArray<RosterMember> _proven;
+    private bool _isStored;
+    private Roster _roster;
+    private ReplicaSet _slots;
+    private Instant _trustedFrom;
+    private Instant _reportsCountFrom = Instant.Never;
+
+    /// <param name="stored">See <see cref="RecoveredReplica.Proven"/>.</param>
+    public ProvenMembers(ReplicationSettings settings, ImmutableArray<RosterMember>? stored, ProtocolRules rules, Ready ready, Instant now)
     {
-        foreach (var voter in starting.Voters) _bySlot[voter.Slot] = starting.Find(voter);
+        var starting = settings.Roster;
+        _staleReportTime = settings.Lease * StaleReportLeases;
+        (_rules, _ready, _roster, _trustedFrom) = (rules, ready, starting, now + ProofDelay);
+        _isStored = stored is not null && rules.RemembersProof;
+        _proven = _isStored ? stored!.Value : starting.Members.RemoveAll(member => starting.RoleOf(member.Slot) == RosterRole.Learner);
+        _slots = SlotsIn(starting);
     }
 
-    /// <summary>Takes in the leader's last report, and returns the proven members of the newest roster.</summary>
-    public ReplicaSet Observe(RosterView rosters, ImmutableArray<PeerStatus> peers)
+    /// <summary>The proven members of the newest roster; none while that roster may be out of date.</summary>
+    public ReplicaSet Claimable { get; private set; }
+
+    /// <summary>Takes in the roster and the leader's last report.</summary>
+    /// <param name="newest">The newest roster.</param>
+    /// <param name="isCurrent">Whether the barrier of an active leader has been applied, so that it has this roster.</param>
+    /// <param name="peers">The leader's report.</param>
+    public void Observe(Roster newest, bool isCurrent, ImmutableArray<PeerStatus> peers, Instant now)
     {
-        // A report that precedes the commit of a roster may describe a member at its previous address.
-        var isReportCurrent = ReferenceEquals(rosters.Committed, rosters.Newest);
-        var proven = ReplicaSet.Empty;
-        foreach (var member in rosters.Newest.Members)
+        if (!ReferenceEquals(newest, _roster))
         {
-            ref var known = ref _bySlot[member.Slot.Slot];
-            if (known != member && isReportCurrent && IsHealthy(member.Slot, peers)) known = member;
-            if (known == member) proven = proven.With(member.Slot);
+            (_roster, _slots, _reportsCountFrom) = (newest, SlotsIn(newest), Instant.Never);
+            if (now < _trustedFrom) _trustedFrom = now + ProofDelay;
         }
 
-        return proven;
+        if (isCurrent)
+        {
+            _trustedFrom = Instant.LongAgo;
+            _reportsCountFrom = Instant.Min(_reportsCountFrom, now + _staleReportTime);
+            if (_rules.TrustsReport(now, _reportsCountFrom)) ProveHealthy(peers);
+        }
+
+        Claimable = _rules.TrustsRoster(now, _trustedFrom) ? _slots : ReplicaSet.Empty;
+
+        // The configured servers need no record.
+        if (_isStored || !newest.IsLogged) return;
+        _isStored = true;
+        _ready.Notices.Add(new Notice.ProofChanged(_proven));
     }
 
-    private static bool IsHealthy(ReplicaId slot, ImmutableArray<PeerStatus> peers) =>
-        peers.Any(peer => peer.Id == slot && peer.Condition == PeerCondition.Healthy);
+    private void ProveHealthy(ImmutableArray<PeerStatus> peers)
+    {
+        foreach (var peer in peers)
+        {
+            if (peer.Condition == PeerCondition.Healthy && !_slots.Contains(peer.Id) && _roster.Find(peer.Id) is { } member) Prove(member);
+        }
+    }
+
+    private void Prove(RosterMember member)
+    {
+        _proven = _proven.RemoveAll(known => known.Slot == member.Slot).Add(member);
+        (_slots, _isStored) = (_slots.With(member.Slot), false);
+    }
+
+    private ReplicaSet SlotsIn(Roster roster) =>
+        ReplicaSet.Of(roster.Members.Where(member => _proven.Contains(member)).Select(static member => member.Slot));
 }
