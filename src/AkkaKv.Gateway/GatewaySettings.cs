@@ -44,6 +44,9 @@ internal sealed record GatewaySettings
     /// <summary>Returns what is wrong with the addresses in a membership change, or null. Only the host knows their format.</summary>
     public Func<MemberListing, MembershipChange, string?> FindAddressProblem { get; init; } = static (_, _) => null;
 
+    /// <summary>See <see cref="MemberListing.Join"/>.</summary>
+    public IReadOnlyList<string> Join { get; init; } = [];
+
     /// <summary>Why the configured servers cannot become a new cluster; null if they can.</summary>
     public string? BootstrapProblem { get; init; }
 

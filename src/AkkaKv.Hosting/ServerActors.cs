@@ -108,6 +108,7 @@ internal sealed class ServerActors
             SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
             FindAddressProblem = MemberAddressRules.FindProblem,
             BootstrapProblem = options.FindBootstrapProblem(),
+            Join = [.. options.Join.Select(ServerClient.NameOf)],
             MaxClients = options.MaxClients,
             MaxClientsPerAddress = options.MaxClientsPerAddress,
             Threads = options.ClientThreads,

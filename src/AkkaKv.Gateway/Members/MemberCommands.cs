@@ -67,5 +67,7 @@ internal static class MemberCommands
     }
 
     private static MemberListing? ReadListing(GatewayContext gateway) =>
-        gateway.View.Status is { Roster: { } roster } status ? MemberListing.Of(roster, status) : null;
+        gateway.View.Status is { Roster: { } roster } status
+            ? MemberListing.Of(roster, status) with { Join = gateway.Settings.Join }
+            : null;
 }

@@ -51,6 +51,9 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     /// <summary>See <see cref="ReplicaStatus.OperatorReason"/>.</summary>
     public string? OperatorReason { get; init; }
 
+    /// <summary>The addresses, as <c>host:port</c>, at which the listing server looks for its cluster while it has no data.</summary>
+    public IReadOnlyList<string> Join { get; init; } = [];
+
     /// <summary>Whether a request can begin a change, or amend the current one.</summary>
     public bool AcceptsChange => !IsJoint && !Members.Any(static member => member.IsDismissed);
 
@@ -105,6 +108,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
             Server = (int)(FindField(reply, "server")?.Integer ?? 0),
             Stage = Enum.TryParse<StoreStage>(FindField(reply, "store")?.Text, ignoreCase: true, out var stage) ? stage : null,
             OperatorReason = FindField(reply, "needs-operator")?.Text is { Length: > 0 } reason ? reason : null,
+            Join = [.. FindField(reply, "join")?.Items.Select(static address => address.Text) ?? []],
         };
     }
 
@@ -112,7 +116,7 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
 
     public void Write(ReplyWriter reply)
     {
-        reply.Map(10);
+        reply.Map(11);
         Text("cluster", Cluster);
         Number("version", Version);
         Number("ready", IsReady ? 1 : 0);
@@ -139,6 +143,10 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
         reply.Array(Former?.Count ?? 0);
         foreach (var id in Former ?? [])
             reply.Integer(id);
+        reply.Bulk("join");
+        reply.Array(Join.Count);
+        foreach (var address in Join)
+            reply.Bulk(address);
 
         void Text(string name, string value)
         {

@@ -13,6 +13,9 @@ internal sealed record SurveyedServer(DnsEndPoint Address, MemberListing Listing
     /// <summary>Whether the server shows that the cluster exists. An older release reports no stage.</summary>
     public bool HasStore => Listing.Stage is { } stage ? stage is StoreStage.Initialized or StoreStage.Yielded : HasCluster;
 
+    /// <summary>Whether the server has no data, and knows of no cluster.</summary>
+    public bool IsEmpty => !HasStore && Listing.Stage != StoreStage.Claimed;
+
     public override string ToString() => ServerClient.NameOf(Address);
 }
 
@@ -21,11 +24,26 @@ internal sealed record SurveyedServer(DnsEndPoint Address, MemberListing Listing
 /// <param name="Missing">The addresses that have not, each with the cause.</param>
 internal sealed record InitSurvey(IReadOnlyList<SurveyedServer> Servers, IReadOnlyList<string> Missing)
 {
+    /// <summary>The addresses in the servers' <c>join</c> that have not answered as an empty server, each with the cause.</summary>
+    public IReadOnlyList<string> Unverified { get; init; } = [];
+
     public IEnumerable<SurveyedServer> Stores => Servers.Where(static server => server.HasStore);
 
     /// <summary>The configured servers that have not answered at any address. They must consent too.</summary>
     public IEnumerable<ServerEndpoint> Unasked => Servers.Take(1).SelectMany(static server => server.Listing.Members)
         .Where(member => !Servers.Any(server => server.Listing.Server == member.Id)).Select(static member => member.ToEndpoint());
+
+    /// <summary>The addresses in the servers' <c>join</c> at which no server has answered yet. The cluster may be there.</summary>
+    public IEnumerable<DnsEndPoint> UnaskedJoinAddresses
+    {
+        get
+        {
+            var answered = Servers.SelectMany(static server => server.Listing.Members.Where(member => member.Id == server.Listing.Server))
+                .Select(static member => member.ToEndpoint().ClientAddress).Concat(Servers.Select(static server => server.Address));
+            return Servers.SelectMany(static server => server.Listing.Join).Except(answered.Select(ServerClient.NameOf))
+                .Select(ServerClient.AddressOf).OfType<DnsEndPoint>();
+        }
+    }
 
     /// <summary>Returns why <c>init</c> must fail; null if it need not.</summary>
     public string? FindProblem(bool isForced)

@@ -5,14 +5,17 @@ using AkkaKv.Gateway.Members;
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// Creates a cluster unless it exists (R15). Once all configured servers have answered and none has data, it keeps renewing their
-/// permission to bootstrap, which therefore ends with it. The subcommand and the library share it.
+/// Creates a cluster unless it exists (R15). Once all configured servers and their <c>join</c> addresses have answered and none has data,
+/// it keeps renewing their permission to bootstrap, which therefore ends with it. The subcommand and the library share it.
 /// </summary>
 /// <param name="login">The servers to ask first, and how to log in. Its progress receives what is done or awaited.</param>
 /// <param name="isForced">See <see cref="InitOptions.Force"/>.</param>
 /// <param name="timeout">How long to wait for all servers, and for the new cluster to become ready.</param>
 internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpan timeout)
 {
+    private const string JoinAdvice = "The cluster may exist at an address in join, so each must answer as an empty server. Start those "
+        + "servers, or pass a login that they accept. If the cluster is new, remove the addresses from join, or use --force";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly ServerClient _client = new(login);
@@ -29,7 +32,7 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
             var survey = await SurveyAsync(cancellation).ConfigureAwait(false);
             if (survey.FindProblem(isForced) is { } problem) throw new KeyValueStoreException($"ERR {problem}");
 
-            var awaited = survey.Missing;
+            IReadOnlyList<string> awaited = [.. survey.Missing, .. survey.Unverified];
             if (!survey.Stores.Any())
             {
                 _hasPermitted |= awaited.Count == 0;
@@ -52,6 +55,7 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
 
             if (Stopwatch.GetElapsedTime(started) >= timeout) throw TimedOut(survey, awaited);
             foreach (var server in awaited) Report($"Waiting for {server}");
+            if (survey.Unverified.Count > 0) Report($"{JoinAdvice}.");
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }
@@ -62,10 +66,23 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
         if (named.Stores.Any() && !isForced && !_hasPermitted) return named;
         var others = named.Unasked.Select(static server => server.ClientAddress).Except(login.Servers);
         var listed = await AskAsync(others, cancellation).ConfigureAwait(false);
-        return new InitSurvey([.. named.Servers, .. listed.Servers], [.. named.Missing, .. listed.Missing]);
+        var survey = new InitSurvey([.. named.Servers, .. listed.Servers], [.. named.Missing, .. listed.Missing]);
+        return isForced || survey.Missing.Count > 0 || survey.Stores.Any()
+            ? survey
+            : await AskJoinAddressesAsync(survey, cancellation).ConfigureAwait(false);
     }
 
-    private async Task<InitSurvey> AskAsync(IEnumerable<DnsEndPoint> servers, CancellationToken cancellation)
+    /// <summary>A cluster that has grown may live on at these addresses, although its first servers have lost their data.</summary>
+    private async Task<InitSurvey> AskJoinAddressesAsync(InitSurvey survey, CancellationToken cancellation)
+    {
+        var joined = await AskAsync(survey.UnaskedJoinAddresses, cancellation, toleratesRefusal: true).ConfigureAwait(false);
+        var claimed = joined.Servers.Where(static server => !server.IsEmpty).Select(static server => $"{server}: another store lists it");
+        return joined.Stores.Any()
+            ? survey with { Servers = [.. survey.Servers, .. joined.Stores] }
+            : survey with { Unverified = [.. joined.Missing, .. claimed] };
+    }
+
+    private async Task<InitSurvey> AskAsync(IEnumerable<DnsEndPoint> servers, CancellationToken cancellation, bool toleratesRefusal = false)
     {
         var answers = await Task.WhenAll(servers.Select(AskOneAsync)).ConfigureAwait(false);
         return new InitSurvey([.. answers.OfType<SurveyedServer>()], [.. answers.OfType<string>()]);
@@ -77,7 +94,7 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
                 var reply = await _client.ExecuteAsync(server, ["MEMBER", "LIST"], cancellation).ConfigureAwait(false);
                 return new SurveyedServer(server, MemberListing.Parse(reply));
             }
-            catch (IOException failure)
+            catch (Exception failure) when (failure is IOException || (toleratesRefusal && failure is KeyValueStoreException))
             {
                 return failure.Message;
             }
@@ -125,7 +142,8 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
     private KeyValueStoreException TimedOut(InitSurvey survey, IReadOnlyList<string> awaited)
     {
         var unready = survey.Servers.Where(static server => !server.Listing.IsReady);
-        var cause = awaited.Count > 0
+        var cause = survey.Unverified.Count > 0 ? $"these addresses are missing: {string.Join("; ", survey.Unverified)}. {JoinAdvice}"
+            : awaited.Count > 0
             ? $"these servers are missing: {string.Join("; ", awaited)}. Start them, or name the addresses at which they can be reached"
             : $"these servers are not ready: {string.Join(", ", unready)}. They must reach each other's cluster-port and "
                 + "stream-port, and have the same lease and count-received; see their logs";

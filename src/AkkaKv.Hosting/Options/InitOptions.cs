@@ -4,8 +4,9 @@ namespace AkkaKv.Hosting;
 public sealed record InitOptions
 {
     /// <summary>
-    /// Whether to create the cluster although an existing store lists one of its servers. If the cluster exists, this confirms it: it no
-    /// longer stops serving for such a store, and serves again if it has.
+    /// Whether to create the cluster although an existing store lists one of its servers, or an address in
+    /// <see cref="KeyValueStoreOptions.Join"/> does not answer. If the cluster exists, this confirms it: it no longer stops serving for
+    /// such a store, and serves again if it has.
     /// </summary>
     public bool Force { get; init; }
 

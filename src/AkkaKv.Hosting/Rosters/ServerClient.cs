@@ -27,6 +27,13 @@ internal sealed class ServerClient(JoinOptions login)
 
     public static string NameOf(DnsEndPoint server) => ServerEndpoint.Format(server.Host, server.Port);
 
+    /// <summary>Reverses <see cref="NameOf"/>. Returns null for any other text.</summary>
+    public static DnsEndPoint? AddressOf(string name) =>
+        name.LastIndexOf(':') is var colon and > 0 && ushort.TryParse(name.AsSpan(colon + 1), out var port)
+        && name[..colon].Trim('[', ']') is { Length: > 0 } host
+            ? new DnsEndPoint(host, port)
+            : null;
+
     /// <exception cref="IOException">The server is unreachable or not ready. A later attempt may succeed.</exception>
     /// <exception cref="KeyValueStoreException">The server refuses the login or the command.</exception>
     public async Task<RespValue> ExecuteAsync(DnsEndPoint server, string[] command, CancellationToken cancellation)

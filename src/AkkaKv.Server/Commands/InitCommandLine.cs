@@ -12,8 +12,8 @@ internal static class InitCommandLine
         var timeout = CommonOptions.Number("--timeout", 120, "Seconds to wait for servers that are still starting.");
         var force = new Option<bool>("--force")
         {
-            Description = "Create the cluster although an existing store lists one of its servers, or keep a cluster that has stopped "
-                + "serving for that reason. It never deletes data.",
+            Description = "Create the cluster although an existing store lists one of its servers or an address in join does not "
+                + "answer, or keep a cluster that has stopped serving for such a store. It never deletes data.",
         };
         var command = new Command("init", "Creates a new cluster of servers that have bootstrap = off. If it exists, nothing changes.")
         {

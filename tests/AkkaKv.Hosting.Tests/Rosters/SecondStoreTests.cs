@@ -126,6 +126,34 @@ public sealed class SecondStoreTests
     }
 
     [Fact]
+    public async Task Init_creates_nothing_while_the_cluster_may_be_at_a_join_address()
+    {
+        await using var cluster = new ChangingCluster();
+        var (other, once) = (NewEndpoint(2), new InitOptions { Timeout = TimeSpan.Zero });
+        var settings = cluster.Settings with { Servers = [cluster.First], Join = [cluster.First.ClientAddress, other.ClientAddress] };
+        await cluster.StartAsync(await settings.ForAsync(1));
+        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Empty && cluster[1].Gateway.Gateway is not null);
+
+        await ExpectInitErrorAsync($"no cluster was created.* missing: 127.0.0.1:{other.ClientPort}: .*join, or use --force");
+        await cluster.StartAsync((cluster.Settings with { Servers = [other], Requirepass = "secret" }).For(2));
+        await cluster.SettledAsync(2);
+        await ExpectInitErrorAsync("no cluster was created.*NOAUTH");
+        await cluster[2].ExecuteAsync("ACL", ["SETUSER", "default", "nopass"]);
+        Assert.False(await cluster[1].InitAsync());
+        Assert.Equal(StoreStage.Empty, cluster[1].View.Status.Stage);
+        Assert.True(await cluster[1].InitAsync(new InitOptions { Force = true }));
+
+        // A server that has just started may not answer in time.
+        async Task ExpectInitErrorAsync(string pattern)
+        {
+            var error = await ErrorAsync(() => cluster[1].InitAsync(once));
+            for (var attempts = 0; attempts < 10 && error.Contains("no reply within"); attempts++)
+                error = await ErrorAsync(() => cluster[1].InitAsync(once));
+            Assert.Matches(pattern, error);
+        }
+    }
+
+    [Fact]
     public async Task Start_without_join_does_not_spoil_the_empty_directory()
     {
         await using var cluster = new ChangingCluster();
