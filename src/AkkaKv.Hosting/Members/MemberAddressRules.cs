@@ -31,7 +31,8 @@ internal static class MemberAddressRules
 
     /// <summary>Tells an operator how to give a real host to a member that has a wildcard.</summary>
     private static string WildcardRemedy(ServerEndpoint server) =>
-        $"Run `{RosterAddress.FormatMoveCommand(server.MovedTo("HOST"))}` with an address of that server that the others can connect to, "
+        $"Run `{RosterAddress.FormatMoveCommand(server with { Host = "HOST" })}` with an address of that server that the others can "
+        + "connect to, "
         + $"and restart it with bind-host = \"{server.Host}\"";
 
     private static string? FindConflict(ServerEndpoint server, ServerEndpoint? before, IEnumerable<ServerEndpoint> all)

@@ -66,7 +66,7 @@ internal static class RosterAddress
         (string Key, object? Value)[] pairs =
         [
             ("host", server.Host), ("cluster-port", server.ClusterPort), ("stream-port", server.StreamPort),
-            ("client-port", server.ClientPort), ("http-host", server.HttpHost == server.Host ? null : server.HttpHost),
+            ("client-port", server.ClientPort), ("http-host", server.OwnHttpHost),
             ("http-port", server.HttpPort), ("sentinel-port", server.SentinelPort), ("announce-host", server.AnnounceHost),
             ("announce-client-port", server.AnnounceClientPort), ("announce-sentinel-port", server.AnnounceSentinelPort),
         ];
@@ -91,7 +91,7 @@ internal static class RosterAddress
             throw ConfigurationProblemException.ForKey($"{Path}.host", $"invalid host '{host}'");
         var server = new ServerEndpoint(id, host, Port("cluster-port"), Port("client-port"))
         {
-            HttpHost = values.GetValueOrDefault("http-host", host),
+            OwnHttpHost = values.GetValueOrDefault("http-host"),
             HttpPort = Port("http-port"),
             SentinelPort = Port("sentinel-port"),
             AnnounceHost = values.GetValueOrDefault("announce-host"),

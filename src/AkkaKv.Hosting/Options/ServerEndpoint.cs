@@ -26,7 +26,14 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <summary>
     /// The address that <see cref="HttpPort"/> binds. The default is that of the other ports; <c>127.0.0.1</c> allows local access only.
     /// </summary>
-    public string HttpHost { get; init; } = Host;
+    public string HttpHost
+    {
+        get => OwnHttpHost ?? Host;
+        init => OwnHttpHost = value;
+    }
+
+    /// <summary>The <see cref="HttpHost"/> if it was set; otherwise null. It overrides a bind host even if it equals the host.</summary>
+    internal string? OwnHttpHost { get; init; }
 
     /// <summary>The port for the Redis Sentinel protocol; 0 disables it.</summary>
     public int SentinelPort { get; init; }
@@ -86,7 +93,7 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <exception cref="ConfigurationProblemException">The host cannot be resolved.</exception>
     public IPEndPoint ResolveEndpoint(int port)
     {
-        var host = port == HttpPort && HttpHost != Host ? HttpHost : BindHost ?? Host;
+        var host = (port == HttpPort ? OwnHttpHost : null) ?? BindHost ?? Host;
         var key = host == BindHost ? "akkakv.bind-host" : "akkakv.servers";
         if (IPAddress.TryParse(host, out var address))
             return new IPEndPoint(address, port);
@@ -105,9 +112,6 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     /// <summary>The former name of <see cref="ResolveEndpoint"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public IPEndPoint Listening(int port) => ResolveEndpoint(port);
-
-    /// <summary>Returns the same server on another host. An HTTP host of its own stays.</summary>
-    internal ServerEndpoint MovedTo(string host) => this with { Host = host, HttpHost = HttpHost == Host ? host : HttpHost };
 
     /// <inheritdoc cref="ServerListing.IsWildcard"/>
     internal static bool IsWildcard(string host) => ServerListing.IsWildcard(host);

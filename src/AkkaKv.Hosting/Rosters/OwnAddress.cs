@@ -22,11 +22,11 @@ internal sealed record OwnAddress(ServerEndpoint Listed, ServerEndpoint Entry, I
             if (server.SentinelPort == 0 && IsFree(Entry.SentinelPort, server)) server = server with { SentinelPort = Entry.SentinelPort };
 
             // The hosts in the entry of a server that has moved are those of its previous machine.
-            var (hasMoved, hasHttpHost) = (Wanted.Host != Listed.Host, Entry.HttpHost != Entry.Host);
+            var (hasMoved, hasHttpHost) = (Wanted.Host != Listed.Host, Entry.OwnHttpHost is not null);
             if (!hasMoved || !hasHttpHost || IsOnEveryMachine(Entry.HttpHost))
             {
                 if (server.HttpPort == 0 && IsFree(Entry.HttpPort, server)) server = server with { HttpPort = Entry.HttpPort };
-                if (server.HttpHost == server.Host && hasHttpHost) server = server with { HttpHost = Entry.HttpHost };
+                if (server.OwnHttpHost is null && hasHttpHost) server = server with { HttpHost = Entry.HttpHost };
             }
 
             var announcesSentinel = server.AnnounceSentinelPort == 0 && server.SentinelPort == Entry.SentinelPort;
@@ -47,7 +47,7 @@ internal sealed record OwnAddress(ServerEndpoint Listed, ServerEndpoint Entry, I
         : null;
 
     /// <summary>The entry. A wildcard host agrees with any host in the roster, which cannot have one beside other members.</summary>
-    private ServerEndpoint Wanted => ServerEndpoint.IsWildcard(Entry.Host) ? Entry.MovedTo(Listed.Host) : Entry;
+    private ServerEndpoint Wanted => ServerEndpoint.IsWildcard(Entry.Host) ? Entry with { Host = Listed.Host } : Entry;
 
     /// <summary>Returns the address of each server that both lists have.</summary>
     public static IEnumerable<OwnAddress> Of(IReadOnlyList<ServerEndpoint> members, IEnumerable<ServerEndpoint> configured) =>

@@ -32,6 +32,20 @@ public sealed class OwnAddressTests
         Assert.Matches(conflict ?? "^$", own.Conflict ?? "");
     }
 
+    [Theory]
+    [InlineData("", "0.0.0.0")]
+    [InlineData("http-host=127.0.0.1", "127.0.0.1")]
+    [InlineData("http-host=127.0.0.2", "127.0.0.2")]
+    public void Explicit_HTTP_host_wins_over_the_bind_host(string httpHost, string bound)
+    {
+        var entry = Parse($"host=127.0.0.1 {Ports} http-port=8080 {httpHost}");
+        var configured = new KeyValueStoreOptions { Servers = [entry], ServerId = 1, BindHost = "0.0.0.0" };
+        var listed = configured with { Servers = [], StoredRoster = configured.Roster };
+
+        Assert.All([configured, listed], options => Assert.Equal($"{bound}:8080", $"{options.Self.ResolveEndpoint(8080)}"));
+        Assert.Equal(IPAddress.Any, configured.Self.ResolveEndpoint(6379).Address);
+    }
+
     [Fact]
     public void Entry_of_a_former_server_with_the_same_id_supplies_nothing()
     {
