@@ -263,8 +263,15 @@ public sealed record KeyValueStoreOptions
 
     /// <summary>This server's address in <see cref="StoredRoster"/> and its configured entry; null unless it has both.</summary>
     internal OwnAddress? OwnAddress => StoredRoster is { } roster
-        ? OwnAddress.Of([.. roster.Members.Select(RosterAddress.ToEndpoint)], _servers).FirstOrDefault(own => own.Listed.Id == ServerId)
+        ? OwnAddress.Of([.. roster.Members.Select(RosterAddress.ToEndpoint)], _servers).Where(own => own.Listed.Id == ServerId)
+            .Select(own => own with { IsJoining = IsJoining, UnusablePorts = UnusablePorts }).FirstOrDefault()
         : null;
+
+    /// <summary>See <see cref="OwnAddress.IsJoining"/>.</summary>
+    internal bool IsJoining { get; init; }
+
+    /// <summary>See <see cref="OwnAddress.UnusablePorts"/>.</summary>
+    internal ImmutableDictionary<int, string> UnusablePorts { get; init; } = ImmutableDictionary<int, string>.Empty;
 
     /// <summary>The warning to log if the configured servers differ from the actual ones; otherwise null.</summary>
     internal string? StaleServersWarning =>

@@ -19,8 +19,10 @@ internal static class StartingRoster
     /// <exception cref="ConfigurationProblemException">The server is unknown or was removed, or the directory is another's.</exception>
     public static KeyValueStoreOptions Apply(KeyValueStoreOptions options)
     {
-        options = options with { StoredRoster = null };
-        return Read(options) is var (roster, slot) ? Apply(options, roster, slot) : options with { ServerId = options.Self.Id };
+        options = options with { StoredRoster = null, UnusablePorts = options.UnusablePorts.Clear() };
+        return Read(options) is var (roster, slot)
+            ? OwnPortProbe.Apply(Apply(options, roster, slot))
+            : options with { ServerId = options.Self.Id };
     }
 
     /// <summary>Returns the options with a roster.</summary>
@@ -31,7 +33,7 @@ internal static class StartingRoster
     public static KeyValueStoreOptions Apply(KeyValueStoreOptions options, Roster roster, ReplicaId? slot) =>
         FindProblem(roster, slot, options) is { } problem
             ? throw new ConfigurationProblemException(problem)
-            : options with { StoredRoster = roster };
+            : options with { StoredRoster = roster, IsJoining = IsJoining(roster, options.ServerId, hasStore: slot is not null) };
 
     /// <summary>Returns false if a directory is known to have no roster, without reading any file.</summary>
     public static bool MayExistIn(string directory) =>
@@ -71,6 +73,10 @@ internal static class StartingRoster
     private static RosterMember? FindRemaining(Roster roster, int id) =>
         roster.Members.FirstOrDefault(member => member.Id == id && !roster.Excludes(member));
 
+    /// <summary>A read replica is never a learner, so only its empty directory shows that it is new.</summary>
+    private static bool IsJoining(Roster roster, int id, bool hasStore) => FindRemaining(roster, id) is { } member
+        && roster.RoleOf(member.Slot) is var role && (role == RosterRole.Learner || (role == RosterRole.ReadReplica && !hasStore));
+
     private static string? FindProblem(Roster roster, ReplicaId? slot, KeyValueStoreOptions options)
     {
         var (id, directory) = (options.ServerId, options.DataDirectory);
@@ -109,8 +115,8 @@ internal static class StartingRoster
             if (roster is null && slot is { } owner && (RosterFile.ExistsIn(options.DataDirectory) || !isConfigured))
                 roster = Rebuild(files, owner);
             if (roster is null) return null;
-            var hasOtherSlot = FindRemaining(roster, options.ServerId)?.Slot != slot;
-            return (roster, hasOtherSlot && identity is not null && EmptyStore.IsIn(files, identity) ? null : slot);
+            var mayBeNew = FindRemaining(roster, options.ServerId)?.Slot != slot || IsJoining(roster, options.ServerId, hasStore: false);
+            return (roster, mayBeNew && identity is not null && EmptyStore.IsIn(files, identity) ? null : slot);
         }
         catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Tests.Shards;
 using AkkaKv.TestSupport;
@@ -19,14 +20,14 @@ public sealed class OwnAddressTests
     [InlineData("kv1", "sentinel-port=1", "sentinel-port=2", "sentinel-port=1", "has sentinel-port = 2 .* has sentinel-port = 1")]
     [InlineData("kv1", "http-port=8080", "", "http-port=8080", "has no http-port for server 1")]
     [InlineData("kv1", "", "sentinel-port=6380", "", "because the cluster has no sentinel-port")]
-    [InlineData("old", "", "http-port=8080 announce-host=old", "http-port=8080", "host = old, announce-host = old")]
+    [InlineData("old", "", "http-port=8080 announce-host=old", "http-port=8080", "host = old, announce-host = old.*update the file[^-]*$")]
     [InlineData("old", "", "http-host=10.0.0.1 http-port=8080", "", "no http-host, no http-port")]
     [InlineData("old", "", "http-host=127.0.0.1 http-port=8080", "http-host=127.0.0.1 http-port=8080", "has host = old for")]
-    public void Entry_supplies_what_the_roster_lacks(string entryHost, string listed, string entry, string combined, string? conflict)
+    public void Joining_server_takes_what_the_roster_lacks(string entryHost, string listed, string entry, string combined, string? conflict)
     {
         var (member, neighbour) = (Parse($"host=kv1 {Ports} {listed}"), new ServerEndpoint(2, "kv1", 4051, 6380));
 
-        var own = new OwnAddress(member, Parse($"host={entryHost} {Ports} {entry}"), [member, neighbour]);
+        var own = new OwnAddress(member, Parse($"host={entryHost} {Ports} {entry}"), [member, neighbour]) { IsJoining = true };
 
         Assert.Equal($"host=kv1 {Ports} {combined}".TrimEnd(), RosterAddress.Format(own.Combined));
         Assert.Matches(conflict ?? "^$", own.Conflict ?? "");
@@ -54,10 +55,43 @@ public sealed class OwnAddressTests
         var own = new OwnAddress(member, Parse($"host=kv1 {Ports} http-port=8080"), [member]);
 
         Assert.Equal(member, own.Combined);
-        Assert.EndsWith(
-            "akkakv member replace 1 1 --host kv1 --cluster-port 4050 --stream-port 4150 --client-port 6379 --http-port 8080 "
-            + "--servers kv1:6390",
-            own.Conflict);
+        Assert.EndsWith("If the server has moved, update the file. To move it, use `akkakv member replace`", own.Conflict);
+    }
+
+    [Theory]
+    [InlineData("sentinel-port=1", "http-port=2 sentinel-port=1 announce-host=a", "http-port=2 sentinel-port=1")]
+    [InlineData("", "announce-client-port=7", "")]
+    [InlineData("http-port=2", "http-host=::1 http-port=2", "http-port=2")]
+    [InlineData("http-port=2", "http-host=kv1 http-port=2", "http-host=kv1 http-port=2")]
+    [InlineData("", "sentinel-port=1 announce-host=a announce-sentinel-port=3", "sentinel-port=1 announce-host=a announce-sentinel-port=3")]
+    public void Established_member_redirects_clients_only_for_a_new_port(string listed, string entry, string combined)
+    {
+        var (member, configured) = (Parse($"host=kv1 {Ports} {listed}"), Parse($"host=kv1 {Ports} {entry}"));
+
+        var own = new OwnAddress(member, configured, [member]);
+
+        Assert.Equal($"host=kv1 {Ports} {combined}".TrimEnd(), RosterAddress.Format(own.Combined));
+        var command = $"{RosterAddress.FormatMoveCommand(configured)} --servers kv1:6379$";
+        Assert.Matches(entry == combined ? "^$" : command, own.Conflict ?? "");
+    }
+
+    [Fact]
+    public async Task Busy_port_that_only_the_file_has_is_left_out_with_a_warning()
+    {
+        await using var cluster = new ChangingCluster();
+        await cluster.StartAsync((cluster.Settings with { Servers = [cluster.First] }).For(1));
+        await cluster.RequestAsync(1, Voter(cluster.First), ReadReplica(NewEndpoint(2)));
+        await cluster.StopAsync(1);
+        var (ports, listed) = (FreePorts.Take(2), cluster.First);
+        using var other = new TcpListener(IPAddress.Loopback, ports[0]);
+        other.Start();
+
+        var entry = listed with { SentinelPort = ports[0], HttpPort = ports[1], AnnounceHost = "old" };
+        await cluster.StartAsync((cluster.Settings with { Servers = [entry] }).For(1));
+
+        await Eventually(() => cluster[1].Servers.Endpoints.First().HttpPort == ports[1]);
+        Assert.Equal(listed with { HttpPort = ports[1] }, cluster[1].Servers.Endpoints.First());
+        Assert.Contains($"Port {ports[0]} cannot be bound", cluster[1].Options.OwnAddress!.Conflict);
     }
 
     [Theory]
