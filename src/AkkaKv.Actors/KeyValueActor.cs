@@ -142,6 +142,9 @@ internal sealed class KeyValueActor : ReplicationShell
             case Claim claim:
                 replica.OnClaim(claim);
                 return true;
+            case JoinAttempted attempt:
+                replica.OnJoinProblem(attempt.Problem);
+                return true;
             case InitStore init:
                 OnInit(replica, init);
                 return true;
@@ -437,6 +440,8 @@ internal sealed class KeyValueActor : ReplicationShell
     private static long RandomNonce() => 1 + (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) & (long.MaxValue >> 1));
 
     internal sealed record Failed(Exception Failure);
+
+    internal sealed record JoinAttempted(string? Problem);
 
     internal sealed record Persisted(long Ticket);
 

@@ -280,6 +280,10 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// <summary>Passes a claim to the replica, if one is running.</summary>
     internal void OnClaim(Claim claim) => _startup.Actors?.Replica.Tell(claim, ActorRefs.NoSender);
 
+    /// <summary>Passes on <see cref="ClusterJoin.Problem"/>, which the server then gives as the reason why it is not ready.</summary>
+    internal void OnJoinProblem(string? problem) =>
+        _startup.Actors?.Replica.Tell(new KeyValueActor.JoinAttempted(problem), ActorRefs.NoSender);
+
     internal void Attach(IActorRef replica, IActorRef gateway) => _startup.OnStarted(new StoreActors(replica, gateway));
 
     /// <summary>

@@ -31,6 +31,14 @@ internal static class RosterFile
         files.Replace(FileNames.Roster, bytes);
     }
 
+    /// <summary>Deletes the file of an empty store. The caller must hold the directory's lock.</summary>
+    /// <exception cref="StorageFailureException">A disk operation failed.</exception>
+    public static void Delete(IFileSystem files)
+    {
+        files.Delete(FileNames.Roster);
+        files.SyncDirectory();
+    }
+
     /// <summary>Returns the stored roster; null if the file is missing or damaged.</summary>
     public static Roster? Read(IFileSystem files)
     {

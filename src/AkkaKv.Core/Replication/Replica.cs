@@ -283,6 +283,9 @@ internal sealed class Replica : IReplicaView
         if (!_stopped && _guard.OnClaim(claim)) StopServing(ReplyStatus.Loading);
     }
 
+    /// <summary>Records the <see cref="BootstrapGuard.JoinProblem"/>.</summary>
+    public void OnJoinProblem(string? problem) => _guard.JoinProblem = problem;
+
     /// <summary>Processes an operator's <c>init</c> (R15). Returns the reason for a refusal; null if there is none.</summary>
     public string? Init(bool isForced)
     {

@@ -39,6 +39,9 @@ internal sealed record ReplicationSettings
     /// <summary>How long a server without data listens for claims before it bootstraps (rule R15).</summary>
     public TimeSpan BootstrapDelay { get; init; }
 
+    /// <summary>The <see cref="BootstrapGuard.JoinProblem"/> at the start.</summary>
+    public string? JoinProblem { get; init; }
+
     /// <summary>How often a member that does not answer the leader is claimed (rule R15); null to send no such message.</summary>
     public TimeSpan? ClaimInterval { get; init; }
 

@@ -28,15 +28,22 @@ internal static class RosterCommand
             return;
         }
 
-        replies.Map(2 + settings.Length);
+        replies.Map(3 + settings.Length);
         replies.Bulk("cluster"u8);
         replies.Bulk(status.ClusterId.ToString());
         replies.Bulk("roster"u8);
         replies.Bulk(roster.IsLogged ? Convert.ToBase64String(RosterCodec.Encode(roster)) : "");
+        replies.Bulk("running"u8);
+        replies.Bulk(string.Join(',', RunningSlots(status).Select(roster.IdOf)));
         foreach (var (name, value) in settings)
         {
             replies.Bulk(name);
             replies.Bulk(value);
         }
     }
+
+    /// <summary>This server, and the members with data that the leader knows to be up.</summary>
+    private static IEnumerable<ReplicaId> RunningSlots(ReplicaStatus status) => status.Peers
+        .Where(static peer => peer.Condition is not (PeerCondition.Unreachable or PeerCondition.Uninitialized))
+        .Select(static peer => peer.Id).Union([status.Id]);
 }

@@ -224,7 +224,7 @@ public sealed record KeyValueStoreOptions
         var join = new ClusterJoin(Select(id, directory), new JoinOptions { Servers = Join }) { IsFromSetting = true };
         return await join.TryAsync(cancellation).ConfigureAwait(false) switch
         {
-            JoinResult.NoCluster when join.CanStartUnjoined => For(id, directory),
+            JoinResult.NoCluster when join.CanStartUnjoined => For(id, directory) with { JoinProblem = join.Problem },
             JoinResult.Joined => For(id, directory),
             _ => await join.RunAsync(cancellation).ConfigureAwait(false),
         };
@@ -267,6 +267,9 @@ public sealed record KeyValueStoreOptions
             .Select(own => own with { IsJoining = IsJoining, UnusablePorts = UnusablePorts }).FirstOrDefault()
         : null;
 
+    /// <summary>See <see cref="ClusterJoin.Problem"/>.</summary>
+    internal string? JoinProblem { get; init; }
+
     /// <summary>See <see cref="OwnAddress.IsJoining"/>.</summary>
     internal bool IsJoining { get; init; }
 
@@ -306,6 +309,7 @@ public sealed record KeyValueStoreOptions
         Configuration = ConfigurationHash,
         Bootstrap = BootstrapMode,
         BootstrapDelay = BootstrapDelay,
+        JoinProblem = JoinProblem,
         ClaimInterval = TimeSpan.FromMilliseconds(500),
         ClientAddress = Self.FormatAddress(Self.ClientPort),
         Lease = Lease,

@@ -48,6 +48,9 @@ internal sealed class ClusterJoin
     /// </summary>
     public bool IsFromSetting { get; init; }
 
+    /// <summary>Why the last attempt could not use a cluster that has answered, and what to do; otherwise null.</summary>
+    public string? Problem { get; private set; }
+
     /// <summary>Whether the server has addresses of its own, at which it can wait for <c>init</c> or for its cluster.</summary>
     public bool CanStartUnjoined => IsConfigured && !RosterFile.ExistsIn(Options.DataDirectory);
 
@@ -97,6 +100,7 @@ internal sealed class ClusterJoin
             var (admitting, other) = await AskAsync(hasJoined: false, cancellation).ConfigureAwait(false);
             if (admitting?.Roster is not null) return;
             if (admitting is null && other is not null) store.OnClaim(other);
+            store.OnJoinProblem(Problem);
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
 
@@ -106,6 +110,14 @@ internal sealed class ClusterJoin
 
     private async Task<JoinResult> TryEnterAsync(Roster? stored, CancellationToken cancellation)
     {
+        // The roster may come from a wrong cluster, which the setting no longer names. The right one sends it again.
+        if (stored is not null && FindOtherAddress(stored) is not null)
+        {
+            var files = Files;
+            using (files.Lock(FileNames.Lock)) RosterFile.Delete(files);
+            stored = null;
+        }
+
         // All servers may be restarting, so a server that has joined before must be able to start without the others.
         var hasJoined = stored is not null && Lists(stored);
         var (admitting, other) = await AskAsync(hasJoined, cancellation).ConfigureAwait(false);
@@ -126,12 +138,24 @@ internal sealed class ClusterJoin
     private async Task<(FetchedRoster? Admitting, Claim? Other)> AskAsync(bool hasJoined, CancellationToken cancellation)
     {
         Claim? other = null;
+        Problem = null;
         foreach (var server in _join.Servers)
         {
             try
             {
                 var fetched = await FetchAsync(server, cancellation).ConfigureAwait(false);
-                if (Admits(fetched)) return (fetched, other);
+                if (FindRunningTwin(fetched, server) is { } twin)
+                {
+                    Report($"Waiting, because {Problem = twin}");
+                    return (null, null);
+                }
+
+                if (Admits(fetched))
+                {
+                    Problem = null;
+                    return (fetched, other);
+                }
+
                 other = new Claim(ClaimKind.Join, ServerClient.NameOf(server), fetched.Cluster, IsProven: false);
                 Report($"Waiting for server {Options.ServerId} to be added to the cluster (akkakv member add)");
                 if (fetched.Roster is null && IsConfigured)
@@ -159,6 +183,20 @@ internal sealed class ClusterJoin
             : IsConfigured && fetched.Settings.GetValueOrDefault(SharedSettings.ConfigurationHash) == SharedSettings.HashOf(Options);
     }
 
+    /// <summary>A file that was copied from another cluster may still have that cluster's <c>join</c>, and the same ids.</summary>
+    private string? FindRunningTwin(FetchedRoster fetched, DnsEndPoint server) =>
+        fetched.Roster is { } roster && fetched.Running.Contains($"{Options.ServerId}") && FindOtherAddress(roster) is { } address
+            ? $"cluster {fetched.Cluster} at {ServerClient.NameOf(server)} has a running server {Options.ServerId} at {address}, which is "
+                + "not this server's address. If that is another cluster, correct join and restart this server"
+            : null;
+
+    /// <summary>With the setting, returns the client address that a roster has for this id if the configured server is elsewhere.</summary>
+    private string? FindOtherAddress(Roster roster) =>
+        IsFromSetting && IsConfigured && roster.Members.FirstOrDefault(member => member.Id == Options.ServerId)?.ToEndpoint() is { } listed
+        && listed.ClusterAddress != Options.Self.ClusterAddress
+            ? listed.FormatAddress(listed.ClientPort)
+            : null;
+
     private bool Lists(Roster roster) =>
         roster.Members.Any(member => member.Id == Options.ServerId && !roster.Leaving.Contains(member.Slot));
 
@@ -170,7 +208,7 @@ internal sealed class ClusterJoin
         }
         catch (KeyValueStoreException refusal)
         {
-            if (IsFromSetting) throw new IOException($"{refusal.Message}. Pass a login with --user and AKKAKV_AUTH", refusal);
+            if (IsFromSetting) throw new IOException(Problem = $"{refusal.Message}. Pass a login with --user and AKKAKV_AUTH", refusal);
             throw new ConfigurationProblemException($"Cannot join: {refusal.Message}", refusal);
         }
     }

@@ -138,6 +138,9 @@ public sealed class SecondStoreTests
         await cluster.StartAsync((cluster.Settings with { Servers = [other], Requirepass = "secret" }).For(2));
         await cluster.SettledAsync(2);
         await ExpectInitErrorAsync("no cluster was created.*NOAUTH");
+        await cluster.StopAsync(1);
+        await cluster.StartAsync(await settings.ForAsync(1));
+        await Eventually(() => cluster[1].View.Status.OperatorReason?.Contains("NOAUTH") == true);
         await cluster[2].ExecuteAsync("ACL", ["SETUSER", "default", "nopass"]);
         Assert.False(await cluster[1].InitAsync());
         Assert.Equal(StoreStage.Empty, cluster[1].View.Status.Stage);
@@ -151,6 +154,27 @@ public sealed class SecondStoreTests
                 error = await ErrorAsync(() => cluster[1].InitAsync(once));
             Assert.Matches(pattern, error);
         }
+    }
+
+    [Fact]
+    public async Task Join_that_names_another_cluster_takes_no_running_member_s_place_and_can_be_corrected()
+    {
+        await using ChangingCluster other = new(), own = new();
+        await other.StartAsync((other.Settings with { Servers = [other.First] }).For(1));
+        await other.RequestAsync(1, Voter(other.First), ReadReplica(NewEndpoint(2)));
+        await other.SettledAsync(1);
+        var mistaken = own.Settings with { Servers = [own.First], Join = [other.First.ClientAddress] };
+
+        await own.StartAsync(await mistaken.ForAsync(1));
+        await Eventually(() => own[1].View.Status.OperatorReason is not null);
+        Assert.Matches($"running server 1 at 127.0.0.1:{other.First.ClientPort}.*correct join", own[1].View.Status.OperatorReason);
+        await own.StopAsync(1);
+
+        // Nothing shows the mistake while the member with that id is down.
+        var second = mistaken with { Servers = [NewEndpoint(2)] };
+        Assert.NotNull((await second.ForAsync(2)).StoredRoster);
+        await own.StartAsync(await (second with { Join = [second.Server(2).ClientAddress] }).ForAsync(2));
+        Assert.True(await own[2].InitAsync());
     }
 
     [Fact]

@@ -31,6 +31,9 @@ internal sealed class BootstrapGuard(
 
     public bool HasYielded => origin.YieldedTo is not null;
 
+    /// <summary>Why the host cannot join a cluster that has answered it, and what to do; otherwise null.</summary>
+    public string? JoinProblem { get; set; } = settings.JoinProblem;
+
     public bool IsConfirmed => origin.IsConfirmed;
 
     /// <summary>Whether this server now agrees to the bootstrap of a new cluster.</summary>
@@ -56,7 +59,8 @@ internal sealed class BootstrapGuard(
     {
         StoreStage.Yielded => BootstrapReasons.Yielded(origin.YieldedTo!),
         _ when clock.Now < _refilledUntil => null,
-        StoreStage.Claimed => BootstrapReasons.Claimed(_claim!),
+        StoreStage.Claimed or StoreStage.Empty when JoinProblem is { } problem => BootstrapReasons.CannotJoin(problem, _claim),
+        StoreStage.Claimed => BootstrapReasons.Claimed(_claim!, settings.Bootstrap),
         StoreStage.Empty => BootstrapReasons.Empty(settings.Bootstrap),
         _ => null,
     };
@@ -119,7 +123,7 @@ internal sealed class BootstrapGuard(
             return Reason;
         }
 
-        if (_claim is not null && !isForced) return BootstrapReasons.Claimed(_claim);
+        if (_claim is not null && !isForced) return BootstrapReasons.Claimed(_claim, settings.Bootstrap);
         _permittedUntil = clock.Now + PermitDuration;
         if (isForced) _forcedUntil = _permittedUntil;
         return null;

@@ -16,10 +16,14 @@ internal static class BootstrapReasons
         _ => null,
     };
 
-    public static string Claimed(Claim claim) => claim.Kind == ClaimKind.Join
+    public static string CannotJoin(string problem, Claim? claim) => $"this server has no data, and cannot join its cluster: {problem}"
+        + (claim is null ? ". For a new cluster, run `akkakv init`" : "");
+
+    public static string Claimed(Claim claim, BootstrapMode mode) => claim.Kind == ClaimKind.Join
         ? $"this server has no data, and waits to be added: {claim}. Run `akkakv member add`"
         : $"this server has no data, and does not bootstrap a new cluster because {claim}. To refill it from that cluster, restart it "
-            + $"with {claim.JoinArguments}, or set join. To create a separate, empty cluster, {Force}";
+            + $"with {claim.JoinArguments}, or {(mode == BootstrapMode.Joining ? "check the addresses in" : "set")} join. To create a "
+            + $"separate, empty cluster, {Force}";
 
     public static string Yielded(Claim claim) =>
         $"this server has stopped serving: it bootstrapped a new cluster on an empty directory, but {claim}. Its data is kept. "
