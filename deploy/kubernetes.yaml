@@ -1,4 +1,7 @@
 # Three servers, each with its own volume: kubectl apply -f deploy/kubernetes.yaml. Clients in the cluster connect to akkakv:6379.
+# Then create the cluster, once. That is not part of this file, so that applying it again can never create a second one:
+#   kubectl run akkakv-init --rm --attach --restart=Never --image=akkakv:latest --image-pull-policy=IfNotPresent \
+#     -- init --servers akkakv-1.akkakv-servers:6379 --timeout 600
 # Pods are numbered from 1, like server ids. This requires Kubernetes 1.31.
 apiVersion: v1
 kind: ConfigMap
@@ -12,7 +15,7 @@ data:
         { id = 2, host = "akkakv-2.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
         { id = 3, host = "akkakv-3.akkakv-servers", cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
       ]
-      # A pod with an empty volume never starts a cluster by itself. It joins the others, or waits for the Job below.
+      # A pod with an empty volume never starts a cluster by itself. It joins the others, or waits for `init`.
       bootstrap = off
       join = ["akkakv-1.akkakv-servers:6379", "akkakv-2.akkakv-servers:6379", "akkakv-3.akkakv-servers:6379"]
       # Safe only if the network plugin enforces the NetworkPolicy below.
@@ -134,18 +137,3 @@ spec:
         accessModes: [ReadWriteOnce]
         resources:
           requests: { storage: 10Gi }
----
-# Creates the cluster once all pods run. It changes nothing if the cluster exists.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  name: akkakv-init
-spec:
-  template:
-    spec:
-      restartPolicy: OnFailure
-      containers:
-        - name: init
-          image: akkakv:latest
-          imagePullPolicy: IfNotPresent
-          args: [init, --servers, "akkakv-1.akkakv-servers:6379", --timeout, "600"]

@@ -68,10 +68,16 @@ internal static class NoticeLog
     {
         switch (notice)
         {
-            case Notice.ConfigurationRefused n when n.TheirConfiguration == n.OurConfiguration:
+            case Notice.ConfigurationRefused n when n.TheirConfiguration == n.OurConfiguration && n.TheirCluster != n.OurCluster:
                 log.Error(
                     "Server {0} is ignored because its data belongs to cluster {1}, not to cluster {2}. Check its data directory",
                     roster.IdOf(n.Other), n.TheirCluster, n.OurCluster);
+                break;
+            case Notice.ConfigurationRefused n when roster.IsLogged && n.TheirCluster == ClusterId.None:
+                log.Error(
+                    "A server without data is ignored because its configuration differs. It acts as server {0}, but may be another. "
+                    + "Start it with --join, and with the same lease and count-received settings as the others",
+                    roster.IdOf(n.Other));
                 break;
             case Notice.ConfigurationRefused n:
                 log.Error(

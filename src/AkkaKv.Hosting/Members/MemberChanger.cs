@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Members;
 
@@ -28,9 +29,12 @@ internal sealed class MemberChanger(IMemberChannel channel)
     public static string ExplainNotReady(MemberListing listing)
     {
         var voters = listing.Members.Where(static member => member.Votes).Select(static member => member.Id).ToList();
-        return listing.OperatorReason
-            ?? $"the cluster needs a majority, which is {Quorum.Size(voters.Count)} of the voters {string.Join(", ", voters)}. "
-                + "`akkakv status` shows which are down; if they are lost for good, see `akkakv recover`";
+        var up = listing.Members.Count(member => member.Votes
+            && (member.Id == listing.Server || member.Condition is not (null or PeerCondition.Unreachable or PeerCondition.Uninitialized)));
+        return listing.OperatorReason ?? (up >= Quorum.Size(voters.Count)
+            ? "enough voters are up, but the server is still starting, catching up or overloaded. If that lasts, run `akkakv doctor`"
+            : $"the server has no leader. A leader needs a majority, which is {Quorum.Size(voters.Count)} of the voters "
+                + $"{string.Join(", ", voters)}. `akkakv status` shows whether any are down");
     }
 
     /// <summary>Returns the listing once the roster leads to the goal.</summary>

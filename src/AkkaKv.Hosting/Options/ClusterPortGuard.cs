@@ -19,9 +19,8 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
     private static string Remedy =>
         "Give the servers certificates (akkakv.tls), or set insecure-cluster = on if only the servers can reach these ports";
 
-    private string Problem =>
-        $"anyone who can reach {options.Self.FormatAddress(options.Self.ClusterPort)} "
-        + $"or {options.Self.FormatAddress(options.Self.StreamPort)} can read and change all data";
+    private string Problem => $"anyone who can reach {Bound(options.Self.ClusterPort)} or {Bound(options.Self.StreamPort)}"
+        + $"{(options.Self.BindHost is null ? "" : " (bind-host)")} can read and change all data";
 
     private bool IsConfigured => options.InsecureCluster || options.UsesPeerTls;
 
@@ -43,4 +42,6 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
         InspectData();
         if (_isExempt == false) throw ConfigurationProblemException.ForKey(Setting, $"{Problem}. {Remedy}");
     }
+
+    private string Bound(int port) => ServerEndpoint.Format(options.Self.BindHost ?? options.Self.Host, port);
 }

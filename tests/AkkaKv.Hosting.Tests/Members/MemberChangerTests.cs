@@ -1,3 +1,6 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Members;
 using static AkkaKv.Hosting.Tests.Members.ScriptedCluster;
 
 namespace AkkaKv.Hosting.Tests.Members;
@@ -100,6 +103,19 @@ public sealed class MemberChangerTests
         await AssertRefusedAsync(MemberGoal.Remove(7), "The members are 1, 2, 3");
         await AssertRefusedAsync(MemberGoal.Add(Server(2) with { ClientPort = 1 }, isReadReplica: false), "at another address");
         Assert.Equal(0, _cluster.Roster.Version);
+    }
+
+    [Theory]
+    [InlineData(1, null, false)]
+    [InlineData(3, PeerCondition.DiskStalled, false)]
+    [InlineData(3, PeerCondition.Unreachable, true)]
+    [InlineData(3, null, true)]
+    public void Unready_server_blames_the_majority_only_if_none_is_known_to_be_up(int voters, PeerCondition? condition, bool blames)
+    {
+        var members = Enumerable.Range(1, voters).Select(id => new ListedMember(id, "", RosterRole.Voter, true, true));
+        var listing = new MemberListing("", 1, [.. members.Select(member => member with { Condition = condition })]) { Server = 1 };
+
+        Assert.Equal(blames, MemberChanger.ExplainNotReady(listing).Contains("majority", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -48,6 +48,17 @@ public sealed class OwnAddressTests
     }
 
     [Fact]
+    public async Task Exposed_cluster_ports_are_named_by_the_bind_host()
+    {
+        await using var cluster = new ChangingCluster();
+        var options = (cluster.Settings with { Servers = [cluster.First], BindHost = "0.0.0.0" }).For(1);
+
+        var refusal = Assert.Throws<ConfigurationProblemException>(new ClusterPortGuard(options).Enforce);
+
+        Assert.Contains($"or 0.0.0.0:{cluster.First.StreamPort} (bind-host)", refusal.Message);
+    }
+
+    [Fact]
     public void Entry_of_a_former_server_with_the_same_id_supplies_nothing()
     {
         var member = new ServerEndpoint(1, "kv1", 4060, 6390);

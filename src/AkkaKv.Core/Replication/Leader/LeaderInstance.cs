@@ -175,7 +175,9 @@ internal sealed class LeaderInstance
         {
             case Message.StandDown: _standby.InspectOwn(); break;
             case Message.HandOver handOver: _standby.OnHandOver(handOver); break;
-            case Message.Misconfigured misconfigured: OnMisconfigured(from, misconfigured); break;
+
+            // A reply to another server that has assumed this one's slot arrives here too, and says nothing about this one.
+            case Message.Misconfigured refusal when refusal.Epoch.Nonce == _nonce: OnMisconfigured(from, refusal); break;
             case Message.Inspected inspected when inspected.Epoch == _standby.Id:
                 var action = _standby.OnInspected(from, inspected);
                 if (action == StandbyAction.Bootstrap) StartBootstrap(seen: [], _clock.Now);
