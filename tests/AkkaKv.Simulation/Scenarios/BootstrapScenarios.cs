@@ -87,6 +87,10 @@ internal static class BootstrapScenarios
         second.AwaitServing();
         second.IsReachable = true;
         second.ExpectServing(false);
+
+        for (var slot = 0; slot < 3; slot++) second.Init(slot, isForced: true);
+        second.AwaitServing();
+        second.ExpectServing(true);
     }
 
     /// <summary>Two clusters have bootstrapped with the same configuration, so nobody can tell which is intended.</summary>

@@ -73,7 +73,7 @@ internal sealed class SecondStore
     public void ExpectServing(bool serves)
     {
         _driver.Run(1_500);
-        if (Serves != serves)
+        if (Servers.Any(server => server.Replica!.Status.Ready != serves))
             throw new SafetyViolationException(serves ? "R15: a claim stops an intended store" : "R15: a second store keeps serving");
     }
 

@@ -29,7 +29,9 @@ internal sealed class BootstrapGuard(
     private Instant _nextNoticeAt = Instant.LongAgo;
     private string? _reportedReason;
 
-    public bool HasYielded => origin.YieldedTo is not null;
+    public bool HasYielded => YieldedTo is not null;
+
+    public Claim? YieldedTo => origin.YieldedTo;
 
     /// <summary>Why the host cannot join a cluster that has answered it, and what to do; otherwise null.</summary>
     public string? JoinProblem { get; set; } = settings.JoinProblem;

@@ -26,7 +26,8 @@ internal static class BootstrapReasons
             + $"separate, empty cluster, {Force}";
 
     public static string Yielded(Claim claim) =>
-        $"this server has stopped serving: it bootstrapped a new cluster on an empty directory, but {claim}. Its data is kept. "
+        "this server has stopped serving: it bootstrapped a new cluster on an empty directory, but "
+        + $"{claim.Describe("it or one of its peers")}. Its data is kept. "
         + $"To return it to that cluster, stop it, move its data directory aside, and start it with {claim.JoinArguments}. "
         + $"To serve its own data again, {Force}";
 }

@@ -28,14 +28,17 @@ internal sealed record Claim(ClaimKind Kind, string Claimant, ClusterId Cluster,
     /// <summary>Whether the claimant is the client address of a member of the expected cluster.</summary>
     public bool NamesMember => Kind == ClaimKind.Member && Cluster != ClusterId.None && Claimant.Length > 0;
 
-    public override string ToString()
+    public override string ToString() => Describe("it");
+
+    /// <param name="claimed">The words for the server that is claimed.</param>
+    public string Describe(string claimed)
     {
         var cluster = Cluster == ClusterId.None ? "an existing cluster" : $"cluster {Cluster}";
         return Kind switch
         {
-            ClaimKind.Member when Claimant.Length == 0 => $"another server lists it as a member of {cluster}",
-            ClaimKind.Member => $"the server at {Claimant} lists it as a member of {cluster}",
-            ClaimKind.Shard => $"the shard at {Claimant} lists it as a server of another shard ({cluster})",
+            ClaimKind.Member when Claimant.Length == 0 => $"another server lists {claimed} as a member of {cluster}",
+            ClaimKind.Member => $"the server at {Claimant} lists {claimed} as a member of {cluster}",
+            ClaimKind.Shard => $"the shard at {Claimant} lists {claimed} as a server of another shard ({cluster})",
             _ => $"{cluster} exists at {Claimant}",
         };
     }

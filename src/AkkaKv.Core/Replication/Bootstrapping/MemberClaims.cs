@@ -5,6 +5,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// Claims the members that do not answer the leader (R15). A stream port refuses only a caller whose slots it does not expect, so the
 /// server of another store may accept the stream. Its replies then go to its own peers, and the claimant cannot wait for them.
+/// A server that has yielded passes the claim on instead, because its peers may be a majority that no claimant reaches.
 /// </summary>
 internal sealed class MemberClaims(ReplicationSettings settings, Ready ready, Acceptor acceptor, RosterView rosters, BootstrapGuard guard)
 {
@@ -14,9 +15,17 @@ internal sealed class MemberClaims(ReplicationSettings settings, Ready ready, Ac
     public void Send(ReplicaStatus status)
     {
         if (settings.ClaimInterval is not { } interval || status.AsOf < _nextAt) return;
-        if (acceptor.Mode != StoreMode.Voter || guard.HasYielded || !acceptor.IsSettled) return;
+        if (acceptor.Mode != StoreMode.Voter || !acceptor.IsSettled) return;
         _nextAt = status.AsOf + interval;
         var configuration = settings.ConfigurationOf(rosters.Newest);
+        if (guard.YieldedTo is { } claim)
+        {
+            var passed = new Message.ClaimMember(
+                Epoch.None, claim.NamesMember ? claim.Claimant : "", claim.Cluster, IsProven: true, configuration, IsConfirmed: true);
+            foreach (var peer in rosters.Newest.Slots.Without(settings.Self)) ready.ToReplica(peer, passed);
+            return;
+        }
+
         foreach (var slot in rosters.Newest.Slots.Without(settings.Self) - Answering(status.Peers))
         {
             var isProven = status.ProvenMembers.Contains(slot);
