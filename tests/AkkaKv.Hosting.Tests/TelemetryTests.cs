@@ -30,6 +30,7 @@ public sealed partial class TelemetryTests(ApplicationFixture application) : ICl
 
         var names = Figure.All.Select(metric => metric.Name).Concat(PeerMetric.All.Select(metric => metric.Name))
             .Append("akkakv.cluster.info");
+        values.Remove("akkakv.certificate.remaining"); // The listener also hears the servers of other tests, some of which use TLS.
         Assert.Equal(names.Order(), values.Keys.Order());
         Assert.Equal(1, values["akkakv.ready"]);
         Assert.True(values["akkakv.log.syncs"] > 0);

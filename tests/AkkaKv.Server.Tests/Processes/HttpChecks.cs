@@ -120,6 +120,6 @@ internal static partial class HttpChecks
     [GeneratedRegex("(_bucket|_sum|_count)?\\{.*$")]
     private static partial Regex HistogramSuffix();
 
-    [GeneratedRegex("^([a-z_]+(?:\\{[a-z]+=[^ ]+\\})?) ([-+0-9.eE]+)$")]
+    [GeneratedRegex("^([a-z_]+(?:\\{[a-z_]+=[^ ]+\\})?) ([-+0-9.eE]+)$")]
     private static partial Regex Value();
 }

@@ -155,6 +155,10 @@ internal static class SlowServerScenarios
 
         cluster.MoveAway(slot, 0);
         cluster.Servers[slot].DiskSlowness = 1;
+
+        // The recovery begins when the last slow sync has ended. One in fifty takes ten times as long as the others.
+        var durable = cluster.Servers[slot].Durable!.Last;
+        for (var i = 0; i < 600 && cluster.Servers[slot].Durable!.Last == durable; i++) cluster.Write(load, 10);
         cluster.Write(load, load == Heavy ? 1_000 : 4_000);
         Expect(cluster.HoldsLease(slot), "the server is not readmitted after its recovery");
         cluster.Finish();
