@@ -16,6 +16,9 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class PointInTimeView : IDisposable
 {
+    /// <summary>The most empty partitions that are skipped while the lock is held, which takes about a microsecond.</summary>
+    private const int SkipsMax = 1024;
+
     private readonly object _gate = new();
     private List<DatabaseView>? _databases = [];
     private int _databaseIndex;
@@ -94,7 +97,7 @@ internal sealed class PointInTimeView : IDisposable
         items = default;
         while (true)
         {
-            // The lock is released between partitions, so that the writer never waits for a scan of many empty ones.
+            // The lock is released in between, so that the writer never waits for a scan of all empty partitions.
             lock (_gate)
             {
                 if (_databases is null) return false;
@@ -105,7 +108,9 @@ internal sealed class PointInTimeView : IDisposable
                 }
 
                 var (database, partitions, preserved) = _databases[_databaseIndex];
-                var number = _nextPartition++;
+                var (number, last) = (_nextPartition, Math.Min(_nextPartition + SkipsMax, KeyTable.PartitionCount - 1));
+                while (number < last && partitions[number] is null && preserved[number] is null) number++;
+                _nextPartition = number + 1;
                 if (_nextPartition == KeyTable.PartitionCount) (_databaseIndex, _nextPartition) = (_databaseIndex + 1, 0);
                 var found = preserved[number] ?? partitions[number]?.ToArray() ?? [];
                 preserved[number] = null;
