@@ -210,15 +210,16 @@ public sealed class SharedLoopTests
     private static RespValue DoWhileServing(RawClient slow, string request, Action serveAnother)
     {
         const int Tries = 100;
+        const int Enough = 10;
 
         for (var tries = 1; ; tries++)
         {
             slow.Send(request);
             var served = 0;
-            for (; slow.Socket.Available == 0; served++)
+            for (; served < Enough && slow.Socket.Available == 0; served++)
                 serveAnother();
             var reply = slow.Read();
-            if (served >= 10)
+            if (served == Enough)
                 return reply;
             Assert.InRange(tries, 1, Tries);
         }
