@@ -2,37 +2,61 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Sharding;
 
-/// <summary>Identifies a key of a shard.</summary>
-internal readonly record struct KeyName(int Database, byte[] Key);
+/// <summary>What a write does to the existence of its key.</summary>
+internal enum WriteKind
+{
+    Creation,
+    Change,
+    Removal,
+}
 
 /// <summary>
-/// Collects the keys of some slots that are written or removed. It belongs to one server and is not replicated. Used by the thread that
-/// applies entries, except for <see cref="Dispose"/>.
+/// Collects the keys of some slots that are written or removed. A key that is created and removed again is forgotten, so the tracker holds
+/// at most the keys that exist, and those that existed when it was attached or when they were last copied. It belongs to one server and is
+/// not replicated. Used by the thread that applies entries, except for <see cref="Dispose"/>.
 /// </summary>
 internal sealed class WriteTracker(SlotSet slots) : IDisposable
 {
-    private readonly Dictionary<int, SlotWrites> _bySlot = [];
+    /// <summary>
+    /// The written keys of each slot, with their first write. The order of such a dictionary depends only on its insertions and removals.
+    /// </summary>
+    private readonly Dictionary<int, Dictionary<KeyName, WriteKind>> _bySlot = [];
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
 
-    /// <summary>Records a write. Returns false if the tracker is closed and needs no further calls.</summary>
-    public bool Add(int database, Item item)
+    /// <summary>The number of keys that the tracker holds.</summary>
+    public int Count => _bySlot.Values.Sum(static writes => writes.Count);
+
+    /// <summary>
+    /// Records a write. A rollback is recorded as the opposite write. Returns false if the tracker is closed and needs no further calls.
+    /// </summary>
+    public bool Add(int database, Item item, WriteKind kind)
     {
         if (_isClosed) return false;
         var slot = HashSlot.Of(item.Key);
         if (!slots.Contains(slot)) return true;
-        if (!_bySlot.TryGetValue(slot, out var writes)) _bySlot[slot] = writes = new SlotWrites([], []);
-        if (!writes.Seen.TryGetValue((database, item.Hash), out var seen) || !item.Key.SequenceEqual(seen))
-            writes.Keys.Add(new KeyName(database, writes.Seen[(database, item.Hash)] = item.Key.ToArray()));
+        if (!_bySlot.TryGetValue(slot, out var writes)) _bySlot[slot] = writes = new(KeyName.Comparer);
+        var byItem = writes.GetAlternateLookup<(int, Item)>();
+        if (!byItem.TryGetValue((database, item), out var first)) byItem[(database, item)] = kind;
+        else if (first == WriteKind.Creation && kind == WriteKind.Removal) byItem.Remove((database, item));
         return true;
     }
 
-    /// <summary>Returns the keys of some slots that were written since the previous call for those slots.</summary>
-    public List<KeyName> Take(SlotSet taken) => [.. taken.SelectMany(slot => _bySlot.Remove(slot, out var writes) ? writes.Keys : [])];
+    /// <summary>
+    /// Forgets the writes of a key whose current state is being copied. Otherwise the removal of a new key would cancel its creation,
+    /// although the copy has it.
+    /// </summary>
+    public void OnCopied(KeyName name) => _bySlot.GetValueOrDefault(HashSlot.Of(name.Key))?.Remove(name);
+
+    /// <summary>Removes the written keys of some slots, and returns them. The time does not depend on their number.</summary>
+    public IEnumerable<KeyName> Take(SlotSet taken)
+    {
+        var all = new List<Dictionary<KeyName, WriteKind>>();
+        foreach (var slot in taken)
+            if (_bySlot.Remove(slot, out var writes)) all.Add(writes);
+        return all.SelectMany(static writes => writes.Keys);
+    }
 
     public void Dispose() => _isClosed = true;
-
-    /// <param name="Seen">The last recorded key for each hash. Two keys with one hash may be recorded repeatedly, without harm.</param>
-    internal sealed record SlotWrites(List<KeyName> Keys, Dictionary<(int Database, ulong Hash), byte[]> Seen);
 }

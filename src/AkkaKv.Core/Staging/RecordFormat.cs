@@ -13,6 +13,7 @@ namespace AkkaKv.Core.Staging;
 /// Elements   the next fragment of the collection that the last Item began
 /// Command    one write command, as <see cref="OperationWriter"/> encodes it
 /// Library    name length, name, <see cref="Operations.Scripts.LibraryRecord"/>; from feature level 6
+/// Patch      <see cref="ItemHeader"/> with the new expiry and no counts, <see cref="PatchEdit"/>...; from feature level 6
 ///
 /// fragment   (key length, value length, key, value)...
 /// </code>
@@ -23,7 +24,7 @@ internal static class RecordFormat
 {
     public const int LengthBytes = sizeof(uint);
 
-    /// <summary>The most elements in one fragment. A record is applied as a whole, and this many take a few milliseconds.</summary>
+    /// <summary>The most elements or edits in one record. It is applied as a whole, and this many take a few milliseconds.</summary>
     public const int FragmentElementsMax = 4096;
 
     /// <summary>The fixed cost of a record, in addition to its bytes and elements, in the units of <see cref="EntryBudget"/>.</summary>
@@ -52,6 +53,7 @@ internal enum RecordKind : byte
     Elements = 2,
     Command = 3,
     Library = 4,
+    Patch = 5,
 }
 
 /// <summary>Describes a staged key. Its encoding is one varint for each number, then the length and the bytes of the key.</summary>

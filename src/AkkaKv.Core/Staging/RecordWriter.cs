@@ -22,14 +22,17 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <summary>The next element of the collection that is being written, and the auxiliary elements that follow its own.</summary>
     private (TreeCursor Next, Tree Auxiliary) _open;
 
+    /// <summary>The patch that is being written, at its next edit.</summary>
+    private (ItemHeader Header, IEnumerator<PatchEdit> Edits)? _patch;
+
     /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
     public delegate void Sink(ReadOnlySpan<byte> record, long work);
 
     /// <summary>A feature level that the receiving store has reached.</summary>
     public int Level { get; init; } = FeatureLevel.Current;
 
-    /// <summary>True until <see cref="WriteFragment"/> has written all elements of the collection that was begun last.</summary>
-    public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0;
+    /// <summary>True until <see cref="WriteFragment"/> has written all of the collection or patch that was begun last.</summary>
+    public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0 || _patch is not null;
 
     /// <summary>Writes a key of any size. It replaces an earlier key of the same name.</summary>
     public void Write(int database, Item item)
@@ -57,8 +60,21 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         End(elements: 0);
     }
 
+    /// <summary>Begins a patch that turns a staged key into this item, see <see cref="ItemDiff"/>. It needs feature level 6.</summary>
+    public void BeginPatch(int database, Item item, IEnumerable<PatchEdit> edits)
+    {
+        _patch = (new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), 0, 0, item.Key.ToArray()), edits.GetEnumerator());
+        Invariant.Holds(_patch.Value.Edits.MoveNext());
+    }
+
     public void WriteFragment()
     {
+        if (_patch is var (header, edits))
+        {
+            WriteEdits(header, edits);
+            return;
+        }
+
         if (!_open.Next.IsFound) _open = (_open.Auxiliary.First, default);
         if (_record.WrittenCount == 0) Begin(RecordKind.Elements);
         ref var cursor = ref _open.Next;
@@ -94,6 +110,21 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         _record.Write(name);
         _record.Write(library);
         End(elements: 1);
+    }
+
+    private void WriteEdits(ItemHeader header, IEnumerator<PatchEdit> edits)
+    {
+        Begin(RecordKind.Patch);
+        header.WriteTo(_record);
+        var (count, end) = (0, _record.WrittenCount + FragmentBytes);
+        do
+        {
+            edits.Current.WriteTo(_record);
+            if (!edits.MoveNext()) _patch = null;
+        }
+        while (++count < fragmentElements && _patch is not null && _record.WrittenCount < end);
+
+        End(count);
     }
 
     private void Begin(RecordKind kind) => _record.Write<byte>([0, 0, 0, 0, (byte)kind]);

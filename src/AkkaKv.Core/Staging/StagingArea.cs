@@ -76,6 +76,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             RecordKind.Elements => _items.Continue(ref x, body),
             RecordKind.Command => Execute(ref x, body),
             RecordKind.Library when x.Level >= FeatureLevel.V6 => AddLibrary(ref x, body),
+            RecordKind.Patch when x.Level >= FeatureLevel.V6 => ItemPatcher.Apply(ref x, databases, body),
             _ => $"record kind {record[0]} is unknown",
         };
     }

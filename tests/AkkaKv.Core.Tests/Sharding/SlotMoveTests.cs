@@ -263,7 +263,7 @@ public sealed class SlotMoveTests : IDisposable
         Restart(new MoveLimits { ChunkBytes = 100, Freeze = TimeSpan.FromMilliseconds(50) });
         _shards.Route($"SET {{a}}hot {new string('x', 5_000)}");
         _shards.Do<ShardMove>(0, "15000-16000", 1);
-        _shards.Delivers = _ => _shards.Route("SETRANGE {a}hot 0 y") is not null;
+        _shards.Delivers = _ => _shards.Route($"SET {{a}}hot {new string((char)('0' + (_shards.Calls.Count % 71)), 5_000)}") is not null;
 
         _shards.RunUntil(() => _shards.Shard(1).Owned.Count == 1000 && _shards.Shard(0).Problem != "");
 

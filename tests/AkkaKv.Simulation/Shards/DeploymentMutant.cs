@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
@@ -40,6 +41,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         {
             InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
         },
+        new("patch is not applied", "I17") { InShards = Replacing(Variant.Of<ShardAppend>(AppendWithoutPatches)) },
         new("removed shard accepts moves", "I17: shard 2 has left")
         {
             InShards = Replacing(Variant.Of<ShardImport>(ImportAsMember)),
@@ -95,9 +97,21 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         if (server.Replica?.State is not { Tracker: { } tracker } state) return;
         foreach (var writes in WritesOf(tracker).Values)
         {
-            writes.Keys.RemoveAll(written => state.Peek(written.Key, written.Database) is null);
-            writes.Seen.Clear();
+            foreach (var name in writes.Keys.Where(name => state.Peek(name.Key, name.Database) is null).ToList()) writes.Remove(name);
         }
+    }
+
+    private static void AppendWithoutPatches(ref Execution x, ShardState shard)
+    {
+        var (area, unpatched) = (x.Log.Staging.Area, new List<(ItemStore Store, Item Item)>());
+        foreach (var patch in PatchReader.PatchesIn(area, x.Integer(4), x[5]))
+        {
+            var store = area!.Databases.Open(patch.Database);
+            if (store.LookupForWrite(patch.Key, timestamp: 0).Item is { } item) unpatched.Add((store, item.Pin()));
+        }
+
+        Run<ShardAppend>(ref x);
+        foreach (var (store, item) in unpatched) store.Write(store.LookupForWrite(item.Key, timestamp: 0), item, x.Index, item.ExpireAt);
     }
 
     private static void ImportAsMember(ref Execution x, ShardState shard)
@@ -123,7 +137,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     };
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_bySlot")]
-    private static extern ref Dictionary<int, WriteTracker.SlotWrites> WritesOf(WriteTracker tracker);
+    private static extern ref Dictionary<int, Dictionary<KeyName, WriteKind>> WritesOf(WriteTracker tracker);
 
     /// <summary>A SHARD subcommand that behaves differently at a shard, or marks other keys.</summary>
     private sealed class Variant(Operation original, Behaviour behaviour, KeySpec keys)

@@ -81,6 +81,7 @@ internal sealed record DeploymentPlan
 
                 // With smaller chunks, a slow shard could not copy the changed keys as fast as clients change them.
                 ChunkBytes = isSlow ? 1024 : 48 << random.Next(4),
+                PatchedBytesMin = 0,
                 ShortRound = TimeSpan.FromMilliseconds(random.Chance(0.5) ? 2 : 25),
                 Rounds = 1 + random.Next(3),
                 Freeze = TimeSpan.FromMilliseconds(isSlow || random.Chance(0.5) ? 2_000 : 500),

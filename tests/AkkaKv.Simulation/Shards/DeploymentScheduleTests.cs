@@ -1,3 +1,4 @@
+using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Shards;
@@ -12,18 +13,22 @@ public sealed class DeploymentScheduleTests
     [Fact]
     public void Each_slot_has_one_server_and_keys_survive_moves_in_every_schedule()
     {
-        var coverage = default(DeploymentCoverage);
+        var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
         for (var seed = 1UL; seed <= ScheduleCount; seed++)
         {
             var deployment = new SimulatedDeployment(seed);
             if (DeploymentSchedules.Run(deployment) is { } failure) Assert.Fail(DeploymentSchedules.Describe(seed, failure));
             coverage = coverage.Add(deployment);
+            patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
 
         Assert.True(
             coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 },
             $"Too little coverage: {coverage}");
         Assert.InRange(coverage.DefinitionCopies, 50, int.MaxValue);
+        Assert.True(
+            patches.Count > 50 && patches.Distinct().Count() == Enum.GetValues<ItemType>().Length,
+            $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
     }
 
     [Theory]

@@ -1,8 +1,11 @@
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Shards;
@@ -20,6 +23,16 @@ internal sealed class MovedKeyChecks
 
     /// <summary>The number of keys that those moves carried.</summary>
     public int Keys { get; private set; }
+
+    /// <summary>The type of the key of each patch that was sent when its target could accept it.</summary>
+    public List<ItemType> Patches { get; } = [];
+
+    /// <summary>Called when a call arrives at a shard.</summary>
+    public void OnCall(KeyValueState? data, OwnedRequest request)
+    {
+        if (OperationTable.Find(request.Arguments) is not ShardAppend || !RespNumber.TryParse(request[4].Span, out var offset)) return;
+        Patches.AddRange(PatchReader.PatchesIn(data?.Staging.Area, offset, request[5].Span).Select(static patch => patch.Type));
+    }
 
     /// <summary>Called in the middle of an entry, just after the request that changed the state of the shard.</summary>
     public void OnChanged(KeyValueState data, ShardState before, long timestamp)

@@ -23,6 +23,19 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         "XREADGROUP GROUP g a NOACK STREAMS $x >",
     ];
 
+    /// <summary>
+    /// Each line changes one key, which stays long enough for its changes to be sent as patches. <c>!</c> stands for a long text.
+    /// </summary>
+    private static readonly string[] BusyCommands =
+    [
+        "SETRANGE $K 90 ?; SETBIT $K ? 1; PEXPIRE $K 9000",
+        "RPUSH $L ! ! ?; LTRIM $L -7 -1",
+        "HSET $H a ! b ! c ?; HPEXPIRE $H ? FIELDS 1 c",
+        "SADD $S ! ! ?; SPOP $S",
+        "ZADD $Z 0 ! ? ?; ZREMRANGEBYRANK $Z 3 3",
+        "XGROUP CREATE $X g 0 MKSTREAM; XADD $X MAXLEN 4 * a !; XREADGROUP GROUP g c COUNT 1 STREAMS $X >; XAUTOCLAIM $X g d 0 0",
+    ];
+
     public SimulatedSlotRouter Router { get; } = new(deployment, random.Fork());
 
     public bool IsIdle { get; private set; } = true;
@@ -73,15 +86,36 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     {
         var index = random.Next(ShardedKeys.Slots.Count);
         var flushes = deployment.Plan.Flushes && !deployment.IsHealed && random.Chance(0.05);
-        var template = flushes ? "FLUSHDB" : ScratchCommands[random.Next(ScratchCommands.Length)];
-        var tokens = Array.ConvertAll(template.Split(' '), token => token switch
+        if (!flushes && random.Chance(0.4))
+        {
+            var moving = ShardedKeys.Slots.ToList().FindIndex(slot => deployment.Stores.Any(store => IsLeaving(store, slot)));
+            var line = BusyCommands[random.Next(BusyCommands.Length)];
+            WriteScratch(moving < 0 ? index : moving, $"{line}; {line}".Split("; "));
+            return;
+        }
+
+        WriteScratch(index, [flushes ? "FLUSHDB" : ScratchCommands[random.Next(ScratchCommands.Length)]]);
+
+        static bool IsLeaving(SimulatedShard store, int slot) => store.State?.Leaving.Contains(slot) == true;
+    }
+
+    /// <summary>Executes commands one after the other, for keys of one of the <see cref="ShardedKeys.Slots"/>.</summary>
+    private void WriteScratch(int index, string[] templates)
+    {
+        var tokens = Array.ConvertAll(templates[0].Split(' '), token => token switch
         {
             "?" => FormattableString.Invariant($"{1 + random.Next(400)}"),
+            "!" => new string((char)('a' + random.Next(3)), 32),
+            ['$', var type] when char.IsUpper(type) => $"{ShardedKeys.ScratchKeyOf(index)}.{type}",
             ['$', var type] => FormattableString.Invariant($"{ShardedKeys.ScratchKeyOf(index)}.{type}{random.Next(2)}"),
             _ => token,
         });
         var command = Encode(ShardedKeys.ScratchDatabase, writer => writer.Add(tokens));
-        Router.Write(ShardedKeys.Slots[index], command.Take(), null, (_, _) => ScheduleNext());
+        Router.Write(ShardedKeys.Slots[index], command.Take(), null, (_, _) =>
+        {
+            if (templates.Length > 1 && !deployment.ClientsStop) WriteScratch(index, templates[1..]);
+            else ScheduleNext();
+        });
     }
 
     private void Read(ShardedKey key)

@@ -35,6 +35,7 @@ internal sealed class SimulatedShardLinks(SimulatedDeployment deployment, Prng r
             {
                 var server = from == to && caller.IsUp && !Draw(DeploymentFaults.Delay, 0.3) ? caller : to.PickServer(random);
                 Count(caller, server);
+                deployment.Checks.MovedKeys.OnCall(to.Data, request);
                 to.Call(server, request, reply =>
                 {
                     if (deployment.Trace.RecordsLines) deployment.Trace.Log($"{from} {caller.Id} calls {to}: {Describe(request)}: {reply}");

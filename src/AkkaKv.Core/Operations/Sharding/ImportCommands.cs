@@ -32,12 +32,21 @@ internal sealed class ShardImport() : ImportOperation(
     }
 }
 
-/// <summary>Replies with the offset at which the source must continue, like <see cref="Server.StageAppend"/>.</summary>
+/// <summary>
+/// Replies with the offset at which the source must continue, like <see cref="Server.StageAppend"/>. From feature level 6, the reply to
+/// empty data is the level. A source asks that before it sends any data, when the reply of a lower level is 0.
+/// </summary>
 internal sealed class ShardAppend() : ImportOperation(
     487, "APPEND shard move offset data", "Adds the next bytes to the copy of a move.", CommandFlags.DenyOutOfMemory)
 {
     private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
     {
+        if (x[5].IsEmpty && x.Level >= FeatureLevel.V6)
+        {
+            x.Reply.Integer(x.Level);
+            return null;
+        }
+
         if (!x.Log.IsOffThread && area.Pending.CompletesLongRecord(x[5].Length))
         {
             x.RefuseAsTooLarge();

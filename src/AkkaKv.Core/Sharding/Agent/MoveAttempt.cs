@@ -8,6 +8,9 @@ namespace AkkaKv.Core.Sharding;
 /// <summary>Drives one move up to the release of its slots. After a failure, the <see cref="SlotSender"/> aborts it.</summary>
 internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int target, SlotSet slots, SlotKeyIndex index)
 {
+    /// <summary>A round counts as shorter than the previous one below this share of its time, which bounds the number of rounds.</summary>
+    private const double ShrinkFactor = 0.9;
+
     private readonly int _source = context.Shard.Id;
     private long _number;
 
@@ -20,7 +23,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>Why the move has failed: null if it has not, and empty if the cause is ordinary and passes by itself.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>The slot of a key that is too large and changes too often to be moved.</summary>
+    /// <summary>The slot of a key that changes too fast to be moved.</summary>
     public int? HotSlot { get; private set; }
 
     /// <summary>Runs the steps until one of them fails.</summary>
@@ -35,22 +38,16 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         if (Math.Max(before - _result, _result - context.Inputs.ClusterTime) is var skew && skew > limits.ClockSkew.TotalMilliseconds)
             yield return Fail($"the clocks of shards {_source} and {target} differ by {skew} ms");
 
-        yield return Scan();
-        var copy = new SlotCopy(index, slots);
-        while (copy.HasScannedKeys) yield return SendRound(copy, isThrottled: true);
-        var lastRound = TimeSpan.MaxValue;
-        for (var round = 0; round < limits.Rounds && lastRound > limits.ShortRound; round++)
-        {
-            // These rounds are not throttled, because they must outrun the writes.
-            var start = context.Now;
-            yield return SendRound(copy, isThrottled: false);
-            lastRound = context.Now - start;
-        }
+        yield return Call(target, Request<ShardAppend>(_source, _number, 0, Array.Empty<byte>()));
+        var acceptsPatches = _result >= FeatureLevel.V6;
 
-        if (lastRound > limits.Freeze) yield return FailAsTooSlow(copy);
+        yield return Scan();
+        var copy = new SlotCopy(index, slots, acceptsPatches ? limits.PatchedBytesMin : null);
+        yield return SendRound(copy);
+        yield return CatchUp(copy);
         _freezeEnd = context.Now + limits.Freeze;
         yield return Call(_source, Request<ShardFreeze>(_number));
-        yield return SendRound(copy, isThrottled: false);
+        yield return SendRound(copy);
         yield return Call(target, Request<ShardSeal>(_source, _number, copy.Offset, copy.Checksum, copy.Keys));
         yield return Call(_source, Request<ShardRelease>(_number));
     }
@@ -63,23 +60,56 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         while (index.ScanNext()) yield return context.Sleep(TimeSpan.Zero);
     }
 
-    private IEnumerable<Suspension> SendRound(SlotCopy copy, bool isThrottled)
+    /// <summary>Sends rounds of written keys until few are left. Fails the move if the rest would not fit into the freeze.</summary>
+    private IEnumerable<Suspension> CatchUp(SlotCopy copy)
     {
-        var read = new StateRead(copy.BeginRound);
-        yield return new Suspension(Deadline, read);
-        var isValid = read.HasSucceeded && copy.IsValid;
-        while (isValid && !copy.IsRoundOver && context.Now < _freezeEnd)
+        var (time, bytes, isShrinking) = (TimeSpan.MaxValue, 0L, true);
+        for (var round = 0; time > limits.ShortRound && (round < limits.Rounds || isShrinking); round++)
+        {
+            var (start, offset) = (context.Now, copy.Offset);
+            foreach (var wait in SendRound(copy)) yield return wait;
+            isShrinking = round > 0 && context.Now - start < time * ShrinkFactor;
+            (time, bytes) = (context.Now - start, copy.Offset - offset);
+        }
+
+        if (time <= limits.Freeze) yield break;
+        var cause = TimeFor(bytes) > limits.Freeze
+            ? $"keys change faster than the rate of {Rate} bytes per second can copy them, so raise --rate"
+            : TooSlow;
+        foreach (var wait in FailWithHotKey(copy, cause)) yield return wait;
+    }
+
+    private IEnumerable<Suspension> SendRound(SlotCopy copy)
+    {
+        do
+        {
+            var read = new StateRead(copy.Read);
+            yield return new Suspension(Deadline, read);
+            foreach (var wait in read.HasSucceeded && copy.IsValid ? SendKeys(copy) : Fail("")) yield return wait;
+        }
+        while (copy.HasUnreadKeys);
+    }
+
+    /// <summary>Sends the keys that have been read, at the planned rate unless clients are waiting for the slots.</summary>
+    private IEnumerable<Suspension> SendKeys(SlotCopy copy)
+    {
+        while (copy.HasUnsentKeys && context.Now < _freezeEnd)
         {
             copy.Fill(limits.ChunkBytes);
             var (start, chunk) = (context.Now, copy.Unsent[..Math.Min(copy.Unsent.Length, limits.ChunkBytes)].ToArray());
             foreach (var wait in Call(target, Request<ShardAppend>(_source, _number, copy.Offset, chunk))) yield return wait;
-            isValid = copy.TryAdvanceTo(_result);
-            var rate = context.Shard.Directory.Plan.BytesPerSecond;
-            yield return new Suspension(start + TimeSpan.FromSeconds(isThrottled ? (double)chunk.Length / rate : 0));
+            foreach (var wait in copy.TryAdvanceTo(_result) ? [] : Fail("")) yield return wait;
+            yield return new Suspension(_freezeEnd == Instant.Never ? start + TimeFor(chunk.Length) : start);
         }
 
-        foreach (var wait in !isValid ? Fail("") : !copy.IsRoundOver ? FailAsTooSlow(copy) : []) yield return wait;
+        foreach (var wait in copy.HasUnsentKeys ? FailWithHotKey(copy, TooSlow) : []) yield return wait;
     }
+
+    private long Rate => context.Shard.Directory.Plan.BytesPerSecond;
+
+    private TimeSpan TimeFor(long bytes) => TimeSpan.FromSeconds((double)bytes / Rate);
+
+    private string TooSlow => $"copying the changed keys takes over {(long)limits.Freeze.TotalMilliseconds} ms";
 
     private Instant Deadline => Instant.Min(context.Now + AgentContext.CallTimeout, _freezeEnd);
 
@@ -102,12 +132,11 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         foreach (var wait in Fail(problem)) yield return wait;
     }
 
-    private IEnumerable<Suspension> FailAsTooSlow(SlotCopy copy)
+    private IEnumerable<Suspension> FailWithHotKey(SlotCopy copy, string cause)
     {
-        if (copy.Largest is not { } item) return Fail("");
-        HotSlot = HashSlot.Of(item.Key);
-        return Fail($"copying the changed keys takes over {(long)limits.Freeze.TotalMilliseconds} ms; "
-            + $"the largest is '{Errors.Quote(item.Key)}' in slot {HotSlot}");
+        if (copy.Largest is not { Key: var key }) return Fail("");
+        HotSlot = HashSlot.Of(key);
+        return Fail($"{cause}; the largest is '{Errors.Quote(key)}' in slot {HotSlot}");
     }
 
     /// <summary>Ends <see cref="Run"/>: no code after the returned step is executed.</summary>

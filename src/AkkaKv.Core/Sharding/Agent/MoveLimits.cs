@@ -17,10 +17,15 @@ internal sealed record MoveLimits
     /// <summary>The copies of a larger chunk would be on the large object heap, whose growth causes full collections.</summary>
     public int ChunkBytes { get; init; } = 76 * 1024;
 
+    /// <summary>
+    /// A key with a value of at least this many bytes is sent as a patch when it changes. The source keeps the version that it has sent.
+    /// </summary>
+    public long PatchedBytesMin { get; init; } = 4096;
+
     /// <summary>The slots are frozen once a round of changed keys takes no longer than this.</summary>
     public TimeSpan ShortRound { get; init; } = TimeSpan.FromMilliseconds(25);
 
-    /// <summary>After this many rounds the slots are frozen even if the last one was not short.</summary>
+    /// <summary>After this many rounds, further ones follow only while they get shorter.</summary>
     public int Rounds { get; init; } = 5;
 
     /// <summary>The longest time for which slots stay frozen before the move is aborted. Waiting clients must not time out.</summary>

@@ -8,43 +8,62 @@ namespace AkkaKv.Core.Sharding;
 
 /// <summary>
 /// Encodes the keys of some slots as the stream of a staging area, in rounds: first the keys that a scan has found, then those that have
-/// been written since. It sends values, not commands, because commands depend on the source's index, time and other keys.
+/// been written since. It sends values, not commands, because commands depend on the source's index, time and other keys. A large key that
+/// has been sent before is sent as a patch.
 /// </summary>
 internal sealed class SlotCopy
 {
-    /// <summary>The number of scanned keys that one round looks up on the replica's thread, which takes a few milliseconds.</summary>
+    /// <summary>The number of keys that one read looks up on the replica's thread, which takes a few milliseconds.</summary>
     private const int LookupsMax = 4096;
 
     private static readonly Operation Delete = OperationTable.Named("del");
 
     private readonly Queue<(KeyName Name, Item? Item)> _queue = new();
+
+    /// <summary>The pinned version of each large key that the target has once it has accepted all that is encoded.</summary>
+    private readonly Dictionary<KeyName, Item> _sent = [];
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly SlotSet _slots;
+    private readonly long? _patchedBytesMin;
     private readonly RecordWriter _records;
     private readonly WriteTracker _tracker;
-    private readonly Queue<KeyName> _scanned;
+
+    /// <summary>The keys of the current round that have not been looked up; null if there are none.</summary>
+    private IEnumerator<KeyName>? _names;
+
+    /// <summary>The bytes that are sent for <see cref="Largest"/>.</summary>
+    private long _largestBytes;
 
     /// <summary>The number of bytes of the buffer that the target has accepted.</summary>
     private int _accepted;
 
+    /// <summary>Begins the round of the scanned keys.</summary>
     /// <param name="index">An index whose scan is complete.</param>
-    public SlotCopy(SlotKeyIndex index, SlotSet slots)
+    /// <param name="patchedBytesMin">See <see cref="MoveLimits.PatchedBytesMin"/>; null if the target cannot apply patches.</param>
+    public SlotCopy(SlotKeyIndex index, SlotSet slots, long? patchedBytesMin)
     {
-        (_slots, _tracker, _scanned) = (slots, index.Tracker, index.Claim(slots));
+        (_slots, _patchedBytesMin, _tracker) = (slots, patchedBytesMin, index.Tracker);
+        _names = index.Claim(slots).GetEnumerator();
         _records = new RecordWriter((record, _) => _buffer.Write(record));
     }
 
-    /// <summary>False if the copy cannot be completed, because a snapshot has replaced the state or another agent tracks writes.</summary>
+    /// <summary>
+    /// False if the copy cannot be completed, because a snapshot has replaced the state, a database was flushed, or another agent tracks
+    /// writes.
+    /// </summary>
     public bool IsValid { get; private set; } = true;
 
-    /// <summary>True while the next round has scanned keys, and not written ones.</summary>
-    public bool HasScannedKeys => _scanned.Count > 0;
+    /// <summary>True while the current round has keys that <see cref="Read"/> has not looked up.</summary>
+    public bool HasUnreadKeys => _names is not null;
+
+    /// <summary>True until the target has accepted all keys that have been looked up.</summary>
+    public bool HasUnsentKeys => !Unsent.IsEmpty || _records.HasFragments || _queue.Count > 0;
 
     /// <summary>The number of keys in the slots when the last round of written keys began.</summary>
     public long Keys { get; private set; }
 
-    /// <summary>The largest key of that round.</summary>
-    public Item? Largest { get; private set; }
+    /// <summary>The key that has needed the most bytes in the current round.</summary>
+    public KeyName? Largest { get; private set; }
 
     /// <summary>The number of bytes of the stream that the target has accepted.</summary>
     public long Offset { get; private set; }
@@ -55,22 +74,24 @@ internal sealed class SlotCopy
     /// <summary>The bytes from <see cref="Offset"/> on that <see cref="Fill"/> has encoded.</summary>
     public ReadOnlySpan<byte> Unsent => _buffer.WrittenSpan[_accepted..];
 
-    public bool IsRoundOver => Unsent.IsEmpty && !_records.HasFragments && _queue.Count == 0;
-
-    /// <summary>Collects what the next round sends. Runs on the replica's thread.</summary>
-    public void BeginRound(KeyValueState state)
+    /// <summary>
+    /// Looks up the next keys of the current round, or begins a round of written keys if it has none. Runs on the replica's thread.
+    /// </summary>
+    public void Read(KeyValueState state)
     {
         IsValid &= state.Tracker == _tracker;
         if (!IsValid) return;
-        if (HasScannedKeys)
+        if (_names is null)
         {
-            while (_queue.Count < LookupsMax && _scanned.TryDequeue(out var name)) Enqueue(state, name);
-            return;
+            (Keys, Largest, _largestBytes) = (state.CountIn(_slots), null, -1);
+            _names = _tracker.Take(_slots).GetEnumerator();
         }
 
-        (Keys, Largest) = (state.CountIn(_slots), null);
-        foreach (var name in _tracker.Take(_slots))
-            if (Enqueue(state, name) is { } item && item.MemoryBytes > (Largest?.MemoryBytes ?? 0)) Largest = item;
+        while (_names is not null && _queue.Count < LookupsMax)
+        {
+            if (_names.MoveNext()) Enqueue(state, _names.Current);
+            else _names = null;
+        }
     }
 
     /// <summary>Encodes about this many bytes, unless some are unsent.</summary>
@@ -83,8 +104,7 @@ internal sealed class SlotCopy
         {
             if (_records.HasFragments) _records.WriteFragment();
             else if (!_queue.TryDequeue(out var next)) return;
-            else if (next.Item is not null) _records.WriteHeader(next.Name.Database, next.Item);
-            else _records.Write(next.Name.Database, Delete, new OwnedRequest("del", next.Name.Key).Arguments);
+            else if (Begin(next.Name, next.Item) is var size && size > _largestBytes) (Largest, _largestBytes) = (next.Name, size);
         }
     }
 
@@ -99,10 +119,31 @@ internal sealed class SlotCopy
     }
 
     /// <summary>An expired key is sent as it is, so that both shards count the same keys.</summary>
-    private Item? Enqueue(KeyValueState state, KeyName name)
+    private void Enqueue(KeyValueState state, KeyName name)
     {
-        var item = state.TableOf(name.Database)?.Find(name.Key, state.HashOf(name.Key))?.Pin();
-        _queue.Enqueue((name, item));
-        return item;
+        _queue.Enqueue((name, state.TableOf(name.Database)?.Find(name.Key, name.Hash)?.Pin()));
+        _tracker.OnCopied(name);
+    }
+
+    /// <summary>Begins to encode a key, or its removal. Returns the bytes of its value or patch.</summary>
+    private long Begin(KeyName name, Item? item)
+    {
+        _sent.Remove(name, out var old);
+        if (item is null)
+        {
+            _records.Write(name.Database, Delete, new OwnedRequest("del", name.Key).Arguments);
+            return 0;
+        }
+
+        var wholeBytes = ItemDiff.BytesOf(item);
+        if (wholeBytes >= _patchedBytesMin) _sent.Add(name, item);
+        if (old is not null && ItemDiff.Between(old, item) is { } patch)
+        {
+            _records.BeginPatch(name.Database, item, patch.Edits);
+            return patch.Bytes;
+        }
+
+        _records.WriteHeader(name.Database, item);
+        return wholeBytes;
     }
 }

@@ -40,7 +40,7 @@ internal sealed class SlotKeyIndex(SlotSet slots) : IDisposable
             var slot = HashSlot.Of(item.Key);
             if (!Unclaimed.Contains(slot)) continue;
             if (!_bySlot.TryGetValue(slot, out var keys)) _bySlot[slot] = keys = [];
-            keys.Add(new KeyName(_database, item.Key.ToArray()));
+            keys.Add(KeyName.Of(_database, item));
         }
 
         if (_cursor == 0) _database++;
@@ -48,10 +48,10 @@ internal sealed class SlotKeyIndex(SlotSet slots) : IDisposable
     }
 
     /// <summary>Removes the keys that the scan has found in some slots, and returns them.</summary>
-    public Queue<KeyName> Claim(SlotSet claimed)
+    public IEnumerable<KeyName> Claim(SlotSet claimed)
     {
         Unclaimed = Unclaimed.Except(claimed);
-        return new(claimed.SelectMany(slot => _bySlot.Remove(slot, out var keys) ? keys : []));
+        return [.. claimed.SelectMany(slot => _bySlot.Remove(slot, out var keys) ? keys : [])];
     }
 
     public void Dispose() => Tracker.Dispose();

@@ -66,7 +66,8 @@ internal sealed class UndoLog
     /// </summary>
     public void Record(ItemStore store, Item? old, Item? item)
     {
-        if (store.Number != Databases.ScriptDatabase) RecordWrite(store, item ?? old!);
+        var kind = old is null ? WriteKind.Creation : item is null ? WriteKind.Removal : WriteKind.Change;
+        if (store.Number != Databases.ScriptDatabase) RecordWrite(store, item ?? old!, kind);
         if (item is null) Removals.RecordRemoval(store.Number, old!);
         if (!IsRecording) return;
         var isPreserved = old is not null && MustPreserve(old);
@@ -85,10 +86,10 @@ internal sealed class UndoLog
     }
 
     /// <summary>Records that the key of an item changes, in a way that needs no undo record.</summary>
-    public void RecordWrite(ItemStore store, Item item)
+    public void RecordWrite(ItemStore store, Item item, WriteKind kind = WriteKind.Change)
     {
         Outcomes.RecordChange();
-        if (Tracker is not null && store.Number != Databases.ScriptDatabase && !Tracker.Add(store.Number, item)) Tracker = null;
+        if (Tracker is not null && store.Number != Databases.ScriptDatabase && !Tracker.Add(store.Number, item, kind)) Tracker = null;
     }
 
     /// <summary>Records that the contents of a store were replaced.</summary>
@@ -96,6 +97,9 @@ internal sealed class UndoLog
     {
         Outcomes.RecordChange();
         Removals.RecordReplacement(store.Number);
+
+        // The tracker cannot tell which keys have come and gone. Its move would fail anyway, and the next one scans again.
+        if (store.Number != Databases.ScriptDatabase) Tracker = null;
         if (!IsRecording) return;
         _records.Add(new UndoRecord(store, null, null, previous));
         AllocatedBytes += TableContents.EmptyBytes;

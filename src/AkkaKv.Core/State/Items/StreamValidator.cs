@@ -15,13 +15,17 @@ internal static class StreamValidator
 
     private const int GroupRecordBytes = StreamId.Bytes + sizeof(long);
 
-    private enum Kind : byte
+    /// <summary>The sections of one owner, see <see cref="TreeSection"/>.</summary>
+    public enum Kind : byte
     {
         RecordByNumber,
         NumberByName,
         PendingById,
         PendingByConsumer,
     }
+
+    /// <summary>Returns the bytes that precede the name in the record of a group (owner 0) or of a consumer.</summary>
+    public static int RecordBytesOf(uint owner) => owner == 0 ? GroupRecordBytes : StreamConsumer.RecordBytes;
 
     /// <summary>Returns true for an id with a well-formed list of fields and values.</summary>
     public static bool IsEntry(ReadOnlySpan<byte> id, ReadOnlySpan<byte> fields)
@@ -57,7 +61,7 @@ internal static class StreamValidator
         BinaryPrimitives.WriteUInt32BigEndian(group, unchecked(owner - 1));
         if (owner > 0 && !Find(groups, 0, Kind.RecordByNumber, group).IsFound) return false;
 
-        var recordBytes = owner == 0 ? GroupRecordBytes : StreamConsumer.RecordBytes;
+        var recordBytes = RecordBytesOf(owner);
         return kind switch
         {
             Kind.RecordByNumber => key.Length == sizeof(uint) && BinaryPrimitives.ReadUInt32BigEndian(key) < int.MaxValue
