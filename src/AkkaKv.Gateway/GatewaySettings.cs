@@ -29,6 +29,9 @@ internal sealed record GatewaySettings
     /// <summary>True to speak the Redis Cluster protocol, see <see cref="GatewayContext.IsClusterMode"/>.</summary>
     public bool RedisCluster { get; init; }
 
+    /// <summary>True if the store has no slots until it is added to a deployment. Requires <see cref="RedisCluster"/>.</summary>
+    public bool AwaitsDeployment { get; init; }
+
     /// <summary>The connections to other shards; null for a gateway that cannot be part of a deployment.</summary>
     public IShardLinks? ShardLinks { get; init; }
 

@@ -204,6 +204,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     {
         private readonly FakeReplica _replica;
         private ReadOnlyMemory<byte> _results;
+        private RequestOutcome _outcome;
         private IClientReplySink? _origin;
         private long _session;
         private long _sequence;
@@ -235,7 +236,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         public IClientReplySink? OriginOf(long sessionId, long sequence) => _origin;
 
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
-            _results = results;
+            (_outcome, _results) = (outcome, results);
 
         private void OnRequest(ClientRequest request)
         {
@@ -259,7 +260,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             if (_results.Span is [LargeCommand.Mark])
                 ApplyAsLarge(request);
             var results = _results.Span is [.., LargeCommand.Mark] ? _results[..^1] : _results;
-            request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, results));
+            var isPaused = _outcome == RequestOutcome.SlotPaused;
+            request.Sink.OnReply(new ClientReply(isPaused ? ReplyStatus.SlotPaused : ReplyStatus.Committed, results));
         }
 
         /// <summary>Resubmits a request as the origin does, with four times the ordinary budget and 64 MiB of memory.</summary>

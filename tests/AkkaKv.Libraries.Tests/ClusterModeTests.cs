@@ -34,6 +34,10 @@ public sealed class ClusterModeTests
             await UntilAsync(() => Task.FromResult(client.GetServers().Count(server => server.ServerType == ServerType.Cluster) == 3));
         }
 
+        await resp2.GetDatabase(1).StringSetAsync("b", "in database 1");
+        Assert.Equal("in database 1", await resp3.GetDatabase(1).StringGetAsync("b"));
+        Assert.Equal(2, await resp3.GetDatabase().StringGetAsync("b"));
+
         leader.Kill();
 
         var counted = 1L;

@@ -38,7 +38,7 @@ internal enum ReplyStatus : byte
     /// <summary>Never executed: this server's state differs from the majority's (rule R25). Another server can execute it.</summary>
     Diverged,
 
-    /// <summary>Never executed: the slot was changing its owner for the whole request timeout (rule S1).</summary>
+    /// <summary>Never executed: the first command's slot is changing its owner (rule S1). It may be submitted again afterwards.</summary>
     SlotPaused,
 }
 

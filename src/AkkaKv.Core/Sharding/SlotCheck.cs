@@ -46,6 +46,9 @@ internal static class SlotCheck
         return slot;
     }
 
+    /// <summary>Returns true if the shard owns a slot, which may be frozen. The subscribers of its channels are then here.</summary>
+    public static bool Owns(this ShardState shard, int slot) => shard.Directory.Slots[slot].Shard == shard.Id;
+
     /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
     public static string? FindForbidden(CommandSpec command, RequestArguments arguments)
     {
@@ -64,7 +67,8 @@ internal static class SlotCheck
     private static bool StaysInSlot(ReadOnlySpan<byte> pattern, int slot) =>
         pattern.IndexOf((byte)'*') is var star && (star < 0 || (!HashSlot.TagOf(pattern[..star]).IsEmpty && HashSlot.Of(pattern) == slot));
 
-    private static int? FindUnserved(this ShardState shard, KeySpec keys, RequestArguments arguments)
+    /// <summary>Returns the first slot of some keys that the shard does not serve; null if it serves all.</summary>
+    public static int? FindUnserved(this ShardState shard, KeySpec keys, RequestArguments arguments)
     {
         foreach (var slot in new RequestSlots(keys, arguments))
             if (shard.AccessTo(slot) != SlotAccess.Served) return slot;

@@ -22,6 +22,9 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     /// <summary>True until the first command of the current entry has been executed.</summary>
     private bool _isFirst;
 
+    /// <summary>True if the current request has stopped at a command whose slot is paused.</summary>
+    private bool _isPaused;
+
     /// <summary>The work charged by the completed requests of the current entry.</summary>
     private long _work;
     private EntryBudget _budget = EntryBudget.Default;
@@ -51,9 +54,11 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             if (_databases.Notifier.HasListeners || context.Shard is not null)
                 _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var before = WorkDone;
+            _isPaused = false;
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
             if (context.Level >= FeatureLevel.V3) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
+            if (_isPaused && results.IsEmpty) outcome = RequestOutcome.SlotPaused;
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
         }
     }
@@ -119,7 +124,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             else if (access == SlotAccess.Served)
                 command.Operation.Apply(ref x);
             if (nested > 0) _databases.Outcomes.SkipTo(number + 1 + nested);
-            if (access == SlotAccess.Paused) break; // The origin submits the rest of the request again once the move has ended.
+            _isPaused = access == SlotAccess.Paused;
+            if (_isPaused) break; // The client submits the rest of the request again once the move has ended.
             (_isFirst, large) = (false, null);
             if (!x.IsDeferred && !x.IsRefused) continue;
             _replies.Truncate(replyStart);

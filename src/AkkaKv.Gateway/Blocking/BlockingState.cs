@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -98,8 +99,13 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
             blocked.Wake(0);
         }
 
-        if (gateway.BlockedClients.ShouldAttempt(blocked, arguments, gateway.View.State))
+        // A slot that left before the client joined the queues wakes nobody. The attempt gets the redirect.
+        if (AccessTo(blocked, arguments) == SlotAccess.Elsewhere
+            || gateway.BlockedClients.ShouldAttempt(blocked, arguments, gateway.View.State))
+        {
             return BlockingAction.Attempt;
+        }
+
         if (_unblockError is null && now < _deadline && mayWait)
             return BlockingAction.Wait;
         if (Error is not null || HasMadeLastAttempt || AreKeysProvenEmpty(blocked, arguments))
@@ -145,16 +151,23 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
         LeaveQueues();
     }
 
+    private SlotAccess AccessTo(BlockedClient blocked, RequestArguments arguments) =>
+        gateway.View.State.Shard is { } shard && shard.FindUnserved((Operation)blocked.Command, arguments) is { } slot
+            ? shard.AccessTo(slot)
+            : SlotAccess.Served;
+
     /// <summary>Returns true if the lease proves that no key has data. A nil reply must be linearizable like any other.</summary>
     private bool AreKeysProvenEmpty(BlockedClient blocked, RequestArguments arguments)
     {
         if (blocked.Keys.Length > ReadSet.InlineKeysMax || ChangeLog.IsReadBy((CommandSpec)blocked.Command, arguments))
             return false;
         Item? found = null;
-        Action<Item?> pin = item => found = item?.Pin();
+        ShardState? shard = null;
+        Action<Item?> pin = item => (found, shard) = (item?.Pin(), gateway.View.State.Shard);
         for (var i = 0; i < blocked.Keys.Length; i++)
         {
             if (!gateway.View.Reads.TryGet(blocked.Keys[i], pin, blocked.Database)
+                || shard?.AccessTo(HashSlot.Of(blocked.Keys[i])) is not (null or SlotAccess.Served)
                 || blocked.Command.CountAvailable(arguments, i, found, gateway.View.State) > 0)
             {
                 return false;

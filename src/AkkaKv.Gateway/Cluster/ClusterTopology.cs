@@ -23,17 +23,18 @@ internal sealed record ClusterTopology(ImmutableArray<ClusterShard> Shards, Clus
             return null;
         var servers = own.Servers.Select(server => server with { ClientHost = ServerListing.HostFor(server.ClientHost, reachedAt) });
         var listing = own with { Version = gateway.View.Status.Commit.Value, Servers = [.. servers] };
-        return Of(gateway.View.State.Shard, listing, gateway.OwnServerId);
+        return Of(gateway.View.State.Shard, listing, gateway.OwnServerId, gateway.Settings.AwaitsDeployment);
     }
 
-    /// <param name="state">The state of the shard; null for a store outside a deployment, which has all slots.</param>
+    /// <param name="state">The state of the shard; null for a store outside a deployment.</param>
     /// <param name="own">The current listing of the own shard, which may be more recent than the directory's.</param>
     /// <param name="self">The id of this server.</param>
-    public static ClusterTopology Of(ShardState? state, ShardListing own, int self)
+    /// <param name="awaitsDeployment">True if a store outside a deployment has no slots instead of all.</param>
+    public static ClusterTopology Of(ShardState? state, ShardListing own, int self, bool awaitsDeployment = false)
     {
         var ownId = state?.Id ?? 0;
         var directory = state?.Directory.With(ownId, own) ?? ShardDirectory.Of(own);
-        var ranges = directory.Slots.Ranges.ToLookup(static range => range.Owner.Shard);
+        var ranges = (state is null && awaitsDeployment ? [] : directory.Slots.Ranges).ToLookup(static range => range.Owner.Shard);
         var shards = directory.Shards.Index()
             .Where(shard => shard.Index == ownId || shard.Item is { HasJoined: true, IsRemoved: false } || ranges.Contains(shard.Index))
             .Select(shard => new ClusterShard(shard.Item, [.. ranges[shard.Index]]))

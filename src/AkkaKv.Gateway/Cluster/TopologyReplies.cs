@@ -92,13 +92,14 @@ internal static class TopologyReplies
             + $"{(server.IsDown && !isSelf ? "disconnected" : "connected")}{slots}");
     }
 
-    /// <summary>Returns the text of CLUSTER INFO. Without a topology the state is <c>fail</c>.</summary>
+    /// <summary>Returns the text of CLUSTER INFO. Without a topology or without slots, the state is <c>fail</c>.</summary>
     public static string InfoOf(ClusterTopology? topology)
     {
         var text = new StringBuilder();
-        InfoCommand.Field(text, "cluster_state", topology is null ? "fail" : "ok");
-        InfoCommand.Field(text, "cluster_slots_assigned", HashSlot.Count);
-        InfoCommand.Field(text, "cluster_slots_ok", topology is null ? 0 : HashSlot.Count);
+        var served = topology?.Shards.Sum(static shard => shard.Slots.Count) ?? 0;
+        InfoCommand.Field(text, "cluster_state", served == HashSlot.Count ? "ok" : "fail");
+        InfoCommand.Field(text, "cluster_slots_assigned", topology is null ? HashSlot.Count : served);
+        InfoCommand.Field(text, "cluster_slots_ok", served);
         InfoCommand.Field(text, "cluster_slots_pfail", topology is null ? HashSlot.Count : 0);
         InfoCommand.Field(text, "cluster_slots_fail", 0);
         InfoCommand.Field(text, "cluster_known_nodes", topology?.Nodes.Count() ?? 1);

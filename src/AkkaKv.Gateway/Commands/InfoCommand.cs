@@ -34,7 +34,9 @@ internal static class InfoCommand
     public static bool IsExpensive(CommandContext _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
-    public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(context, arguments, Sections);
+    public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(
+        context, arguments,
+        context.Gateway.IsClusterMode && context.Client.IsStackExchangeRedis ? [("Server", ServerAsValkey), .. Sections[1..]] : Sections);
 
     /// <summary>Replies with those of the sections that the request selects.</summary>
     public static void WriteSections(
@@ -92,6 +94,16 @@ internal static class InfoCommand
         Field(text, "uptime_in_days", (long)gateway.Uptime.TotalDays);
         Field(text, "executable", Environment.ProcessPath ?? "");
         Field(text, "config_file", "");
+    }
+
+    /// <summary>
+    /// StackExchange.Redis allows databases other than 0 in cluster mode only with Valkey, which has them since version 9. Other clients
+    /// must not see the field, or they would expect Valkey's commands instead of those of Redis.
+    /// </summary>
+    private static void ServerAsValkey(GatewayContext gateway, StringBuilder text)
+    {
+        Server(gateway, text);
+        Field(text, "valkey_version", "9.0.0");
     }
 
     private static void Clients(GatewayContext gateway, StringBuilder text)

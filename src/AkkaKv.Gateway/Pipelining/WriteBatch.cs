@@ -54,8 +54,8 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     public int Count => HasDeferred ? _deferred : _commands.Count;
 
     /// <summary>
-    /// True if the replica deferred some commands because the batch exceeded its budget. They are resubmitted once the client has read the
-    /// earlier replies, and before any new command joins.
+    /// True if the replica deferred some commands, because the batch exceeded its budget or reached a paused slot. They are resubmitted
+    /// once the client has read the earlier replies, and before any new command joins.
     /// </summary>
     public bool HasDeferred => _deferred > 0;
 
@@ -148,6 +148,9 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             _submitted = _commands.Take();
         return _submitted;
     }
+
+    /// <summary>Keeps the whole submission for another attempt, because none of it was executed.</summary>
+    public void DeferAll() => _deferred = _submittedCount;
 
     /// <summary>
     /// Writes the replies in command order, and empties the batch. If there are fewer replies than commands, the remaining commands stay in

@@ -24,7 +24,7 @@ internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListe
 
     /// <summary>
     /// Notifies the affected clients if the shard's state has changed. Callable from any thread. The gateway also calls it periodically,
-    /// because a client may subscribe to an incoming slot, and the feed does not report that its move was cancelled.
+    /// because the feed does not report every change of the shard's state.
     /// </summary>
     public void Check()
     {
@@ -64,7 +64,7 @@ internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListe
         client.Connection.Signal(ClientSignals.Message);
     }
 
-    private bool IsElsewhere(ReadOnlySpan<byte> channel) => gateway.View.State.Shard?.Redirects(HashSlot.Of(channel)) == true;
+    private bool IsElsewhere(ReadOnlySpan<byte> channel) => gateway.View.State.Shard?.Owns(HashSlot.Of(channel)) == false;
 
     private void NotifySubscribers()
     {

@@ -44,6 +44,14 @@ internal static class StatusErrors
             ? $"LOADING {reason}. The command was not executed"
             : For(status);
 
+    /// <summary>
+    /// Returns the error of a store that waits to be added to a deployment. A server that is not ready may belong to a shard without
+    /// knowing it yet.
+    /// </summary>
+    public static string ForNoSlots(IReplicaView replica) => replica.Status.Ready
+        ? "CLUSTERDOWN Hash slot not served: with redis-cluster = shard, this store has no slots until 'akkakv shard add' adds it"
+        : For(ReplyStatus.Loading, replica);
+
     /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
     public static string? ForGrowth(ReplicaStatus status) =>
         status.RefusesGrowth ? For(ReplyStatus.DiskFull) : status.IsOutOfMemory ? For(ReplyStatus.OutOfMemory) : null;

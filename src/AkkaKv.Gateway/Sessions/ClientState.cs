@@ -46,6 +46,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>True if keys only have to be in this shard: for the application that embeds the server, and for an import.</summary>
     public bool MayCrossSlots { get; set; }
 
+    public bool IsStackExchangeRedis => LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
+
     public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));
 
     /// <inheritdoc cref="Authentication.User"/>

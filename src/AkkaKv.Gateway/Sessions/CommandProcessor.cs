@@ -40,7 +40,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly ReadExecutor _reads;
     private readonly WriteExecutor _writes;
     private readonly InvalidationBarrier _invalidations;
-    private readonly SlotWait _slotWait = new();
+    private readonly SlotGate _slots = new();
     private ForwardedChange? _forwarded;
     private Continuation _next;
 
@@ -76,6 +76,7 @@ internal sealed class CommandProcessor : IDisposable
         AfterSubmission,
         AfterReplicaRead,
         AfterUserSync,
+        AfterSlotSync,
         AfterPermit,
         AfterSlowRead,
         AfterForwarding,
@@ -101,6 +102,9 @@ internal sealed class CommandProcessor : IDisposable
 
     /// <summary>After <see cref="ProcessorStep.Wait"/>: why the command waits, and the latest time to advance again.</summary>
     public (WaitReason Reason, long Until) Wait { get; private set; }
+
+    /// <inheritdoc cref="SlotGate.IsStalled"/>
+    public bool IsSlotStalled => _slots.IsStalled;
 
     /// <summary>True once the server is stopping. No command waits any longer.</summary>
     public bool IsDraining { get; set; }
@@ -134,6 +138,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         Client.Authentication.InvalidateIfChanged();
         _invalidations.Raise();
+        _slots.OnReceived();
     }
 
     /// <summary>Completes <see cref="ProcessorStep.Gather"/> with the number of bytes received, which may be 0.</summary>
@@ -203,13 +208,17 @@ internal sealed class CommandProcessor : IDisposable
         {
             case Continuation.Submit:
                 return Submit();
+            case Continuation.AfterSubmission when Call.Status == ReplyStatus.SlotPaused:
+                _writes.DeferAll();
+                return ProcessorStep.Continue;
             case Continuation.AfterSubmission:
                 _writes.ReleaseBuffer();
                 if (_writes.HasSlowReplies)
                     return RunOnThreadPool(Continuation.WriteReplies);
                 WriteReplies();
                 return ProcessorStep.Continue;
-            case Continuation.AfterReplicaRead or Continuation.AfterUserSync when Call.Status != ReplyStatus.Committed:
+            case Continuation.AfterReplicaRead or Continuation.AfterUserSync or Continuation.AfterSlotSync
+                when Call.Status != ReplyStatus.Committed:
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
                 return Fail(StatusErrors.For(Call.Status, _gateway.View));
@@ -217,6 +226,8 @@ internal sealed class CommandProcessor : IDisposable
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterUserSync:
                 return RefreshUser();
+            case Continuation.AfterSlotSync:
+                return ProcessorStep.Continue;
             case Continuation.AfterForwarding:
                 return _forwarded!.TryWriteReply() ? Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded);
             default:
@@ -334,13 +345,38 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep Execute(CommandSpec command, RequestArguments arguments)
     {
         var logsDenial = _writes.IsEmpty || Client.IsInTransaction;
-        var error = CommandValidator.Validate(_context, command, arguments, Requests.IsInline, logsDenial);
+        var shard = _gateway.View.State.Shard;
+        var error = CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
         _recorder.BeginCommand(command);
         if (error is not null)
             return Reject(error);
+        if (shard is { IsMoving: true } && HoldBack(shard, command, arguments) is { } step)
+            return step;
         return command is LocalCommand { Compose: { } compose } && compose(_context, arguments) is { } composed
             ? Dispatch(composed.Operation, composed.Arguments)
             : Dispatch(command, arguments);
+    }
+
+    /// <summary>Returns the step that a command for a moving slot takes instead of its route; null if it may proceed.</summary>
+    private ProcessorStep? HoldBack(ShardState shard, CommandSpec command, RequestArguments arguments)
+    {
+        if (shard.FindUnserved(CommandRouter.RoutedArgumentsOf(command), arguments) is not { } slot)
+            return null;
+        if (!_writes.IsEmpty)
+            return Submit();
+        var touchesNoData = Client.IsInTransaction || Client.Blocking.IsBlocked || command.Is(CommandFlags.PubSub);
+        switch (_slots.Decide(shard, slot, touchesNoData))
+        {
+            case SlotVerdict.Synchronize:
+                _context.BeginReply();
+                return ReadOnReplica(Continuation.AfterSlotSync, (ReadScope.WholeStore, default), null);
+            case SlotVerdict.Wait:
+                return WaitForSlot() ?? Reject(StatusErrors.For(ReplyStatus.SlotPaused));
+            case SlotVerdict.Redirect:
+                return Reject(shard.MovedError(slot));
+            default:
+                return null;
+        }
     }
 
     private ProcessorStep Reject(string error)
@@ -533,7 +569,7 @@ internal sealed class CommandProcessor : IDisposable
 
     /// <summary>Returns null if the client must not wait any longer.</summary>
     private ProcessorStep? WaitForSlot() =>
-        _slotWait.Next(_loop.Now, _gateway.Settings.RequestTimeout) is { } until ? WaitFor(WaitReason.Slot, until) : null;
+        !IsDraining && _slots.NextCheck(_loop.Now, _gateway.Settings.RequestTimeout) is { } until ? WaitFor(WaitReason.Slot, until) : null;
 
     private ProcessorStep RefuseDeferred()
     {
@@ -544,7 +580,7 @@ internal sealed class CommandProcessor : IDisposable
 
     private void WriteReplies()
     {
-        _slotWait.End();
+        _slots.EndCommand();
         if (!Client.Blocking.IsBlocked)
             _writes.WriteReplies();
         else if (_writes.TryWriteAttemptReply())
@@ -626,7 +662,7 @@ internal sealed class CommandProcessor : IDisposable
             _gateway.Monitors.Publish(Client, command, Requests.Arguments);
         Client.EndCommand(command);
         _context.Condition.End();
-        _slotWait.End();
+        _slots.EndCommand();
         _reads.EndCommand();
         _writes.ReleaseBuffer();
         _progress = RoutingFlags.None;

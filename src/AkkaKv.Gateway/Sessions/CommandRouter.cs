@@ -16,21 +16,25 @@ internal static class CommandRouter
     /// Finds the shard of a request in cluster mode, and returns the error that rejects or redirects it; null if it is routed here. The
     /// state may be outdated, so ownership is checked again when the command is executed (rule S1).
     /// </summary>
-    /// <param name="shard">Null if the store is not part of a deployment, and so has all slots.</param>
+    /// <param name="shard">Null if the store is not part of a deployment.</param>
     /// <param name="allowsCrossSlot">True if the keys only have to be in this shard.</param>
     /// <param name="slot">The slot of the request's keys or shard channels; null if it has none.</param>
     public static string? Locate(CommandSpec command, RequestArguments arguments, ShardState? shard, bool allowsCrossSlot, out int? slot)
     {
-        slot = null;
-        var keys = command == CommandTable.ShardPublish ? KeySpec.One : command == CommandTable.ShardSubscribe ? KeySpec.All : command.Keys;
-        foreach (var next in new RequestSlots(keys, arguments))
+        (slot, var foreign) = (null, (int?)null);
+        foreach (var next in new RequestSlots(RoutedArgumentsOf(command), arguments))
         {
             if ((slot ??= next) != next && !allowsCrossSlot)
                 return CrossSlotError;
+            foreign ??= shard?.Redirects(next) == true ? next : null;
         }
 
-        return slot is { } own && shard?.Redirects(own) == true ? shard.MovedError(own) : SlotCheck.FindForbidden(command, arguments);
+        return foreign is null ? SlotCheck.FindForbidden(command, arguments) : shard!.MovedError(foreign.Value);
     }
+
+    /// <summary>Returns the arguments whose slots determine the shard of a command: its keys or its shard channels.</summary>
+    public static KeySpec RoutedArgumentsOf(CommandSpec command) =>
+        command == CommandTable.ShardPublish ? KeySpec.One : command == CommandTable.ShardSubscribe ? KeySpec.All : command.Keys;
 
     /// <summary>Returns the route of a request that has passed <see cref="CommandValidator"/>.</summary>
     public static Route Choose(CommandSpec command, RequestArguments arguments, RoutingFlags client)

@@ -1,7 +1,9 @@
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -13,9 +15,11 @@ internal static class CommandValidator
     private const int ShownBytesMax = 128;
 
     /// <summary>Returns the error that rejects a request, or null if there is none.</summary>
+    /// <param name="shard">Null if the store is not part of a deployment.</param>
     /// <param name="isInline">True if the request was a line of text.</param>
     /// <param name="logsDenial">False if a rejected request will be checked again, so that ACL LOG counts it once.</param>
-    public static string? Validate(CommandContext context, CommandSpec command, RequestArguments arguments, bool isInline, bool logsDenial)
+    public static string? Validate(
+        CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard, bool isInline, bool logsDenial)
     {
         var client = context.Client;
         if (command == CommandTable.Unknown)
@@ -37,16 +41,21 @@ internal static class CommandValidator
         // An HTTP upload that is sent to this port by mistake also starts with PUT.
         if (command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8))
             return RejectUnknown(client, arguments);
-        return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments) : null;
+        return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
     }
 
-    private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments)
+    private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard)
     {
         var client = context.Client;
-        var error = CommandRouter.Locate(command, arguments, context.Gateway.View.State.Shard, client.MayCrossSlots, out var slot);
+        var error = CommandRouter.Locate(command, arguments, shard, client.MayCrossSlots, out var slot);
         if (slot is not null && client is { IsInTransaction: true, MayCrossSlots: false })
             client.Transaction!.AddSlot(slot.Value);
-        return error;
+
+        // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting.
+        var needsSlots = slot is not null || command.Is(CommandFlags.Script | CommandFlags.Staging);
+        return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
+            ? StatusErrors.ForNoSlots(context.Gateway.View)
+            : error;
     }
 
     private static string? CheckPermissions(CommandContext context, CommandSpec command, RequestArguments arguments, bool logsDenial)

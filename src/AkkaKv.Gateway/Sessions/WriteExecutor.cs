@@ -150,7 +150,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         var replies = transaction.LocalCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
 
         // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
-        var hidesRedirect = _gateway.IsClusterMode && _client.LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
+        var hidesRedirect = _gateway.IsClusterMode && _client.IsStackExchangeRedis;
         _batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
         return WriteOutcome.Added;
     }
@@ -178,6 +178,9 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         call.Submit(_batch.Take(), count);
         return true;
     }
+
+    /// <inheritdoc cref="WriteBatch.DeferAll"/>
+    public void DeferAll() => _batch.DeferAll();
 
     /// <summary>Writes the replies from the replica's results.</summary>
     public void WriteReplies()

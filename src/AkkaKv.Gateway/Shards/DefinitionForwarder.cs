@@ -16,6 +16,9 @@ internal sealed class DefinitionForwarder(GatewayContext gateway) : IDisposable
     public const string InTransactionError =
         "ERR a change of users, functions or scripts applies to all shards, and so is not allowed inside a transaction";
 
+    /// <summary>Begins the error for a change that has taken effect in some shards. ERR would mean that it was not executed.</summary>
+    public const string AcceptedPrefix = "UNCERTAIN the change is accepted";
+
     private const string NotExecutedError =
         "NOREPLICAS shard 0, which keeps the users, functions and scripts, cannot be reached; nothing was changed";
 
@@ -72,7 +75,7 @@ internal sealed class DefinitionForwarder(GatewayContext gateway) : IDisposable
         var reply = await CallAsync(0, request, 2 * timeout).ConfigureAwait(false) ?? Error(UncertainError);
         return reply.IsError || await FindLateShardAsync(timeout, skipsLate: false).ConfigureAwait(false) is not { } late
             ? reply
-            : Error($"ERR the change is accepted, but shard {late} has not confirmed it in time; it will reach all shards later");
+            : Error($"{AcceptedPrefix}, but shard {late} has not confirmed it in time; it will reach all shards later");
     }
 
     private async Task LoadScriptAsync(OwnedRequest request)

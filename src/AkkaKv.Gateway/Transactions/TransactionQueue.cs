@@ -156,6 +156,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             Track(gateway.TrackedKeys!, tracker);
         return IsAborted ? Aborted
             : _isCrossSlot ? CrossSlot
+            : HasLostShardChannel ? ImmediateReply.Error(StatusErrors.TransactionMoved)
             : CheckPermissions(user) is { } denial ? ImmediateReply.Error(denial.ToError(user.Name))
             : Watched.IsViolated ? ImmediateReply.NullArray
             : NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection ? ImmediateReply.Error(rejection)
@@ -230,6 +231,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         using var readSet = ReadSet.Of(transaction.Operation, transaction.Arguments, state);
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
+
+    /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>
+    private bool HasLostShardChannel => _slot is { } slot && gateway.View.State.Shard?.Owns(slot) == false
+        && LocalCommands?.Exists(static local => CommandRouter.RoutedArgumentsOf(local.Command).First > 0) == true;
 
     /// <summary>
     /// The most commands in a transaction that list or search the server's clients or statistics. Each takes about a millisecond of a pool

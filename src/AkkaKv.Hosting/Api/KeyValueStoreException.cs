@@ -33,7 +33,7 @@ public sealed class KeyValueStoreException : Exception
     public static KeyValueStoreException FromError(string error) => new(error)
     {
         IsUncertain = error.Split(' ', 2)[0] is "UNCERTAIN",
-        IsTransient = error.Split(' ', 2)[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS",
+        IsTransient = error.Split(' ', 2)[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS" or "CLUSTERDOWN",
     };
 
     internal static KeyValueStoreException FromStatus(ReplyStatus status, IReplicaView? replica = null) =>

@@ -102,7 +102,7 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
                 while (connection.Replies.TryRead(out var chunk))
                     input.Write(chunk);
                 if (reader.Read(input.WrittenSpan, out reply, out _) == OperationStatus.InvalidData)
-                    throw new KeyValueStoreException("ERR the command was executed, but its reply is nested too deeply to be read");
+                    throw KeyValueStoreException.FromError("UNCERTAIN the command has a reply that is nested too deeply to be read");
             }
 
             return reply;

@@ -6,6 +6,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Resp;
 
@@ -46,37 +47,48 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
         if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
             throw new KeyValueStoreException(error);
+        if (options.AwaitsDeployment && view.State.Shard is null)
+            throw KeyValueStoreException.FromError(StatusErrors.ForNoSlots(view));
 
-        // An empty reply means that the command was not executed: the entry's budget was exhausted, or the slot is changing its owner.
-        var (reply, started) = (ReadOnlyMemory<byte>.Empty, Stopwatch.GetTimestamp());
-        while (reply.IsEmpty)
+        var started = Stopwatch.GetTimestamp();
+        ClientReply reply;
+        do
         {
+            await WaitForSlotAsync(request, started, cancellation).ConfigureAwait(false);
             reply = request.Operation.Is(CommandFlags.ReadOnly)
                 ? await ReadAsync(actors.Replica, request, cancellation).ConfigureAwait(false)
                 : await WriteAsync(actors.Replica, request, cancellation).ConfigureAwait(false);
-            while (reply.IsEmpty && view.State.Shard?.AccessTo(HashSlot.Of(request.Key.Span)) == SlotAccess.Paused)
-            {
-                if (Stopwatch.GetElapsedTime(started) > options.RequestTimeout)
-                    throw KeyValueStoreException.FromStatus(ReplyStatus.SlotPaused);
-                await Task.Delay(SlotPollInterval, cancellation).ConfigureAwait(false);
-            }
         }
+        while (reply is { Status: ReplyStatus.SlotPaused } or { Status: ReplyStatus.Committed, Results.IsEmpty: true }); // Not executed.
 
-        var status = new ReplyReader().Read(reply.Span, out var value, out _);
+        if (reply.Status != ReplyStatus.Committed)
+            throw KeyValueStoreException.FromStatus(reply.Status, view);
+        var status = new ReplyReader().Read(reply.Results.Span, out var value, out _);
         Invariant.Holds(status == OperationStatus.Done);
         return value!;
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReadAsync(IActorRef replica, Request request, CancellationToken cancellation)
+    /// <summary>Waits while the key's slot is changing its owner, until the request timeout has passed since the call began.</summary>
+    private async Task WaitForSlotAsync(Request request, long started, CancellationToken cancellation)
     {
-        ReadOnlyMemory<byte> reply = default;
+        while (view.State.Shard is { IsPausing: true } shard && shard.AccessTo(HashSlot.Of(request.Key.Span)) == SlotAccess.Paused)
+        {
+            if (Stopwatch.GetElapsedTime(started) > options.RequestTimeout)
+                throw KeyValueStoreException.FromStatus(ReplyStatus.SlotPaused);
+            await Task.Delay(SlotPollInterval, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<ClientReply> ReadAsync(IActorRef replica, Request request, CancellationToken cancellation)
+    {
+        ClientReply reply = default;
         return view.Reads.TryGet(request.Arguments[1], item => reply = request.Read(item, view))
             ? reply
             : await SendToReplicaAsync(replica, call => new ClientRead(ReadScope.Key, request.Key, call), request, cancellation)
                 .ConfigureAwait(false);
     }
 
-    private Task<ReadOnlyMemory<byte>> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
+    private Task<ClientReply> WriteAsync(IActorRef replica, Request request, CancellationToken cancellation)
     {
         var writer = new OperationWriter();
         writer.Write(request.Operation, request.Arguments, ValueBytesMax);
@@ -84,7 +96,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         return SendToReplicaAsync(replica, call => new ClientRequest(command, 1, call), request, cancellation);
     }
 
-    private async Task<ReadOnlyMemory<byte>> SendToReplicaAsync(
+    private async Task<ClientReply> SendToReplicaAsync(
         IActorRef replica, Func<PendingCall, object> message, Request request, CancellationToken cancellation)
     {
         var call = new PendingCall(request, view);
@@ -113,22 +125,23 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
 
         public ReadOnlyMemory<byte> Key => _request[1];
 
-        /// <summary>Executes a read-only command and returns its RESP3 reply, which is empty while the slot is paused.</summary>
-        public byte[] Read(Item? item, ReplicaView view)
+        /// <summary>Executes a read-only command. Its reply has the form of a write's.</summary>
+        public ClientReply Read(Item? item, ReplicaView view)
         {
             using var reply = new ReplyWriter(256) { IsResp3 = true };
-            if (view.State.Shard?.Admit(operation, Arguments, reply) is null or SlotAccess.Served)
+            var access = view.State.Shard?.Admit(operation, Arguments, reply) ?? SlotAccess.Served;
+            if (access == SlotAccess.Served)
                 operation.Read(Arguments, item, reply, new ReadEnvironment(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
-            return reply.Written.ToArray();
+            return new ClientReply(access == SlotAccess.Paused ? ReplyStatus.SlotPaused : ReplyStatus.Committed, reply.Written.ToArray());
         }
     }
 
     /// <summary>One request in flight, which receives exactly one reply.</summary>
     private sealed class PendingCall(Request request, ReplicaView view) : IClientReplySink, IClientReadSink
     {
-        private readonly TaskCompletionSource<ReadOnlyMemory<byte>> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<ClientReply> _reply = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task<ReadOnlyMemory<byte>> Reply => _reply.Task;
+        public Task<ClientReply> Reply => _reply.Task;
 
         /// <summary>The stage timings of a write and the time of its reply; null unless calls are traced.</summary>
         public (EntryTimes Times, DateTime RepliedAt)? Trace { get; private set; }
@@ -137,14 +150,11 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         {
             if (reply.Times is { } times)
                 Trace = (times, DateTime.UtcNow);
-            if (reply.Status == ReplyStatus.Committed)
-                _reply.TrySetResult(reply.Results);
-            else
-                OnRefused(reply.Status);
+            _reply.TrySetResult(reply);
         }
 
         public void OnReadable(KeyValueState state) => _reply.TrySetResult(request.Read(state.Find(request.Arguments[1]), view));
 
-        public void OnRefused(ReplyStatus status) => _reply.TrySetException(KeyValueStoreException.FromStatus(status, view));
+        public void OnRefused(ReplyStatus status) => _reply.TrySetResult(new ClientReply(status, default));
     }
 }

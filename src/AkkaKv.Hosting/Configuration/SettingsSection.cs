@@ -51,6 +51,12 @@ internal sealed record SettingsSection(string Path, HoconObject? User, HoconObje
 
     public bool ReadBoolean(string key) => Read(key, "boolean", "on", SettingFormats.ParseBoolean);
 
+    /// <summary>Reads a boolean that has a third value, for which it returns null.</summary>
+    public bool? ReadBooleanOr(string key, string third) =>
+        third.Equals(FindText(key)?.Trim(), StringComparison.OrdinalIgnoreCase)
+            ? null
+            : Read(key, "boolean", $"on; or use {third}", SettingFormats.ParseBoolean);
+
     public int ReadInteger(string key)
     {
         var number = Read(key, "integer", "10", SettingFormats.ParseInteger);

@@ -113,6 +113,12 @@ public sealed record KeyValueStoreOptions
     /// </summary>
     public bool RedisCluster { get; init; }
 
+    /// <summary>
+    /// True for <c>redis-cluster = shard</c>: the server speaks the Redis Cluster protocol, and refuses all keys until its store is added
+    /// to a deployment. A shard that has lost its data then cannot pass for a store with all slots.
+    /// </summary>
+    public bool AwaitsDeployment { get; init; }
+
     /// <summary>The maximum number of client connections.</summary>
     public int MaxClients { get; init; } = 10_000;
 

@@ -81,6 +81,7 @@ internal sealed class TestLog : IResultSink
     public string Run(Action<OperationWriter> write)
     {
         var (outcome, results) = Request(Session, ++_sequence, _sequence, write);
+        if (outcome == RequestOutcome.SlotPaused && State.Shard!.IsPausing) return results;
         Assert.Equal(RequestOutcome.Executed, outcome);
         if (results != Deferred) return results;
         var script = new OperationWriter();

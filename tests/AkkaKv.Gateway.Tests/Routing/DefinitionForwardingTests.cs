@@ -46,7 +46,7 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
     [Theory]
     [InlineData(0, false, "-NOREPLICAS shard 0", 0)]
     [InlineData(-1, true, "-UNCERTAIN", 1)]
-    [InlineData(2, false, "-ERR the change is accepted, but shard 2", 1)]
+    [InlineData(2, false, "-UNCERTAIN the change is accepted, but shard 2", 1)]
     public void Error_states_whether_the_change_was_made(int downShard, bool losesChanges, string error, int changes)
     {
         Define();

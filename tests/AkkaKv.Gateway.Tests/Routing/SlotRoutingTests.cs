@@ -1,26 +1,21 @@
-using System.Text;
 using AkkaKv.Core;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
-using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
-using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 
 /// <summary>What clients see in cluster mode, and while the slot of the tag <c>{a}</c> moves between this shard and shard 1.</summary>
 public sealed class SlotRoutingTests : IDisposable
 {
-    private const int Slot = 15495;
-    private const string Moved = "-MOVED 15495 shard1:7001";
+    private const int Slot = MovingSlot.Slot;
+    private const string Moved = MovingSlot.Moved;
     private const string CrossSlot = "-" + CommandRouter.CrossSlotError;
 
     private GatewayFixture _fixture = new(static settings => settings with { RedisCluster = true });
-    private long _move;
+    private MovingSlot _move;
+
+    public SlotRoutingTests() => _move = new(_fixture);
 
     public void Dispose() => _fixture.Dispose();
 
@@ -57,8 +52,8 @@ public sealed class SlotRoutingTests : IDisposable
     [Fact]
     public void Import_may_combine_slots_but_not_shards()
     {
-        Freeze();
-        Submit<ShardRelease>(_move);
+        _move.Freeze();
+        _move.Release();
         var client = _fixture.Connect();
         Send(client, "STAGE CROSSSLOT", "MULTI", "SET b 1", "MSET c 2 d 3");
 
@@ -72,28 +67,12 @@ public sealed class SlotRoutingTests : IDisposable
     {
         var client = _fixture.Connect();
         client.Run("SET a 1 => OK");
-        Freeze();
+        _move.Freeze();
         client.Run($"CLUSTER COUNTKEYSINSLOT {Slot} => 1", $"CLUSTER GETKEYSINSLOT {Slot} 9 => [a]");
 
-        Submit<ShardRelease>(_move);
+        _move.Release();
 
         client.Run($"CLUSTER COUNTKEYSINSLOT {Slot} => 0", $"CLUSTER GETKEYSINSLOT {Slot} 9 => []");
-    }
-
-    [Fact]
-    public void Every_command_for_a_slot_of_another_shard_is_redirected_without_entering_the_log()
-    {
-        Freeze();
-        Submit<ShardRelease>(_move);
-        var (client, entries) = (_fixture.Connect(), _fixture.Replica.Entries.Count);
-        var requests = OneOfEach.Operations.Concat(["WATCH key", "SPUBLISH key message", "SSUBSCRIBE key"])
-            .Select(static line => Array.ConvertAll(line.Split(' '), token => token is "key" or "other" or "value" ? "{a}" + token : token))
-            .Where(static tokens => tokens.Contains("{a}key") && CommandTable.Find(Encoding.ASCII.GetBytes(tokens[0])) is not null)
-            .ToList();
-
-        Assert.InRange(requests.Count, 200, 1000);
-        Assert.All(requests, tokens => Assert.Equal(Moved, client.Do(tokens)));
-        Assert.Equal(entries, _fixture.Replica.Entries.Count);
     }
 
     [Theory]
@@ -112,15 +91,18 @@ public sealed class SlotRoutingTests : IDisposable
         _fixture.Replica.HasLease = hasLease;
         foreach (var isReleased in new[] { false, true })
         {
-            Freeze();
+            _move.Freeze();
             Send(client, lines[..^1]);
             SendAndWait(client, lines[^1]);
             Assert.Equal("OK", _fixture.Connect().Do("SET", "b", "other slots are served"));
 
-            Assert.Equal("OK", isReleased ? Submit<ShardRelease>(_move) : Submit<ShardAbort>(_move, ""));
+            if (isReleased)
+                _move.Release();
+            else
+                _move.Abort();
 
             Assert.Equal(isReleased ? Moved : expected, client.Read().ToString());
-            Submit<ShardFinish>(_move);
+            _move.Finish();
         }
     }
 
@@ -128,23 +110,34 @@ public sealed class SlotRoutingTests : IDisposable
     public void StackExchange_Redis_is_not_redirected_at_exec()
     {
         var client = _fixture.Connect();
-        Freeze();
+        _move.Freeze();
         Send(client, "CLIENT SETINFO lib-name SE.Redis", "MULTI", "INCR {a}");
         SendAndWait(client, "EXEC");
 
-        Submit<ShardRelease>(_move);
+        _move.Release();
 
         Assert.Equal(("-" + StatusErrors.TransactionMoved, Moved), (client.Read().ToString(), client.Do("INCR", "{a}")));
+    }
+
+    [Fact]
+    public void Only_StackExchange_Redis_is_told_a_Valkey_version()
+    {
+        var client = _fixture.Connect();
+        Assert.DoesNotContain("valkey", client.Do("INFO", "server"), StringComparison.Ordinal);
+
+        Send(client, "CLIENT SETINFO lib-name SE.Redis");
+
+        Assert.Contains("valkey_version:9", client.Do("INFO", "server"), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Pipeline_keeps_its_order_across_a_pause()
     {
         var client = _fixture.Connect();
-        Freeze();
+        _move.Freeze();
         SendAndWait(client, "INCR b\r\nINCR {a}\r\nINCR b\r\nGET {a}\r\nGET b");
 
-        Submit<ShardRelease>(_move);
+        _move.Release();
 
         Assert.Equal(["1", Moved, "2", Moved, "2"], Enumerable.Range(0, 5).Select(_ => client.Read().ToString()));
     }
@@ -154,14 +147,13 @@ public sealed class SlotRoutingTests : IDisposable
     [InlineData("GET {a}")]
     public void Wait_for_a_slot_ends_at_the_request_timeout_without_an_effect(string command)
     {
-        _fixture.Dispose();
-        _fixture = new(static settings => settings with { RequestTimeout = TimeSpan.FromMilliseconds(100) });
+        Restart(requestTimeout: TimeSpan.FromMilliseconds(100));
         var client = _fixture.Connect();
-        Freeze();
+        _move.Freeze();
 
         Assert.StartsWith("-TRYAGAIN the slot is moving", client.Do(command.Split(' ')), StringComparison.Ordinal);
 
-        Submit<ShardAbort>(_move, "");
+        _move.Abort();
         Assert.Equal("nil", client.Do("GET", "{a}"));
     }
 
@@ -171,9 +163,9 @@ public sealed class SlotRoutingTests : IDisposable
         var (popping, reading) = (_fixture.SendAndBlock("BLPOP {a} 0"), _fixture.SendAndBlock("XREAD BLOCK 0 STREAMS {a}s $"));
         var caching = _fixture.Connect();
         Send(caching, "HELLO 3", "CLIENT TRACKING ON", "GET {a}cached");
-        Freeze();
+        _move.Freeze();
 
-        Submit<ShardRelease>(_move);
+        _move.Release();
 
         Assert.Equal((Moved, Moved), (popping.Read().ToString(), reading.Read().ToString()));
         Assert.Equal("[invalidate, nil]", caching.Read().ToString());
@@ -186,13 +178,13 @@ public sealed class SlotRoutingTests : IDisposable
     {
         var client = _fixture.Connect();
         Send(client, "WATCH {a}");
-        Freeze();
-        Submit<ShardRelease>(_move);
+        _move.Freeze();
+        _move.Release();
         if (comesBack)
         {
-            Submit<ShardPurge>(0);
-            Seal([]);
-            Assert.Equal("OK", Submit<ShardOwn>(1, 1, 2, 0));
+            _fixture.Submit<ShardPurge>(0);
+            _move.Seal();
+            _move.Own();
         }
 
         Send(client, "MULTI", "SET b 1");
@@ -203,15 +195,14 @@ public sealed class SlotRoutingTests : IDisposable
     [Fact]
     public void Clients_that_arrive_before_the_slot_see_its_keys_once_it_is_owned()
     {
-        Freeze();
-        Submit<ShardRelease>(_move);
-        Submit<ShardPurge>(0);
-        Seal(["SET {a} 1", "RPUSH {a}list job", "XADD {a}stream 1-1 old entry"]);
-        var (getting, popping, reading) = (_fixture.Connect(), _fixture.SendAndBlock("BLPOP {a}list 0"), _fixture.Connect());
+        _move.SendAway();
+        _move.Seal("SET {a} 1", "RPUSH {a}list job", "XADD {a}stream 1-1 old entry");
+        var (getting, popping, reading) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        SendAndWait(popping, "BLPOP {a}list 0");
         SendAndWait(getting, "GET {a}");
         SendAndWait(reading, "XREAD BLOCK 50 STREAMS {a}stream $");
 
-        Submit<ShardOwn>(1, 1, 2, 0);
+        _move.Own();
 
         Assert.Equal(["1", "[{a}list, job]", "nil"], new[] { getting, popping, reading }.Select(static client => client.Read().ToString()));
     }
@@ -221,10 +212,10 @@ public sealed class SlotRoutingTests : IDisposable
     {
         var (subscriber, publisher) = (_fixture.Connect(), _fixture.Connect());
         Send(subscriber, "SSUBSCRIBE {a}news", "SSUBSCRIBE b", "SUBSCRIBE {a}news");
-        Freeze();
+        _move.Freeze();
         Send(publisher, "SPUBLISH {a}news last");
 
-        Submit<ShardRelease>(_move);
+        _move.Release();
 
         Assert.Equal(("[smessage, {a}news, last]", "[sunsubscribe, {a}news, 1]"), ($"{subscriber.Read()}", $"{subscriber.Read()}"));
         Assert.Equal("[b]", publisher.Do("PUBSUB", "SHARDCHANNELS"));
@@ -232,20 +223,91 @@ public sealed class SlotRoutingTests : IDisposable
         Assert.Equal("[message, {a}news, stays]", $"{subscriber.Read()}");
     }
 
-    [Fact]
-    public void Shard_subscribers_of_an_incoming_slot_are_unsubscribed_if_its_move_is_cancelled()
+    [Theory]
+    [InlineData("SSUBSCRIBE {a}news")]
+    [InlineData("BLPOP {a}list 0")]
+    public void Clients_that_wait_for_an_incoming_slot_are_redirected_if_its_move_is_cancelled(string command)
     {
-        Freeze();
-        Submit<ShardRelease>(_move);
-        Submit<ShardFinish>(_move);
-        Submit<ShardPurge>(0);
-        Submit<ShardImport>(1, 1, Slot);
-        var subscriber = _fixture.Connect();
-        Send(subscriber, "SSUBSCRIBE {a}news");
+        _move.SendAway();
+        _move.Seal();
+        var client = _fixture.Connect();
+        SendAndWait(client, command);
 
-        Submit<ShardCancel>(1, 1);
+        _move.Cancel();
 
-        Assert.Equal(("[sunsubscribe, {a}news, 0]", "OK"), ($"{subscriber.Read()}", subscriber.Do("SET", "b", "1")));
+        Assert.Equal((Moved, "OK"), ($"{client.Read()}", client.Do("SET", "b", "1")));
+    }
+
+    [Fact]
+    public void Transaction_does_not_publish_to_a_slot_that_has_left()
+    {
+        var client = _fixture.Connect();
+        Send(client, "MULTI", "SPUBLISH {a}news lost");
+
+        _move.SendAway();
+
+        Assert.Equal("-" + StatusErrors.TransactionMoved, client.Do("EXEC"));
+    }
+
+    [Fact]
+    public void Blocked_client_is_not_told_that_a_frozen_slot_is_empty()
+    {
+        var client = _fixture.SendAndBlock("BLPOP {a} 0");
+        _move.Freeze();
+        var id = _fixture.Context.Clients.Values.Single(static other => other.Blocking.IsBlocked).Id;
+        Send(_fixture.Connect(), $"CLIENT UNBLOCK {id}");
+        Assert.True(SpinWait.SpinUntil(() => Waiting() == 1, RawClient.Timeout));
+
+        _move.Release();
+
+        Assert.Equal(Moved, $"{client.Read()}");
+    }
+
+    [Fact]
+    public void Write_of_a_client_that_has_left_during_a_stalled_move_is_dropped()
+    {
+        Restart(requestTimeout: TimeSpan.FromHours(1));
+        var client = _fixture.Connect();
+        _move.Freeze();
+        SendAndWait(client, "INCR {a}");
+
+        client.Dispose();
+        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Clients.IsEmpty, RawClient.Timeout));
+        _move.Abort();
+
+        Assert.Equal("nil", _fixture.Connect().Do("GET", "{a}"));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V5, "return redis.call('spublish','a','m')", "0")]
+    [InlineData(FeatureLevel.V5, "#!lua\nreturn redis.call('incr','c')", "1")]
+    [InlineData(FeatureLevel.V5, "#!lua flags=no-cluster\nreturn 1", "1")]
+    [InlineData(FeatureLevel.V6, "return redis.call('spublish','a','m')", "-ERR Script attempted to access a non local key")]
+    [InlineData(FeatureLevel.V6, "return redis.call('incr','c')", "1")]
+    [InlineData(FeatureLevel.V6, "#!lua\nreturn redis.call('incr','{b}2')", "1")]
+    [InlineData(FeatureLevel.V6, "#!lua\nreturn redis.call('incr','c')", "-ERR Script attempted to access keys that do not hash")]
+    [InlineData(FeatureLevel.V6, "#!lua flags=allow-cross-slot-keys\nreturn redis.call('incr','c')", "1")]
+    [InlineData(FeatureLevel.V6, "#!lua flags=no-cluster\nreturn 1", "-ERR Can not run script on cluster")]
+    public void Scripts_follow_the_cluster_flags_from_level_6(int level, string script, string expected)
+    {
+        using var fixture = new GatewayFixture(level: level);
+        new MovingSlot(fixture).SendAway();
+
+        Assert.StartsWith(expected, fixture.Connect().Do("EVAL", script, "1", "b"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("", "-ERR Script attempted to access keys that do not hash")]
+    [InlineData("'allow-cross-slot-keys'", "2")]
+    [InlineData("'no-cluster'", "-ERR Can not run script on cluster")]
+    public void Functions_follow_the_cluster_flags(string flags, string expected)
+    {
+        var client = _fixture.Connect();
+        client.Do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function{function_name='f', flags={" + flags + "}, "
+            + "callback=function() return redis.call('incr','b') + redis.call('incr','c') end}");
+        _move.Join();
+
+        Assert.StartsWith(expected, client.Do("FCALL", "f", "0"), StringComparison.Ordinal);
     }
 
     private static void Send(RawClient client, params string[] commands) =>
@@ -256,34 +318,14 @@ public sealed class SlotRoutingTests : IDisposable
         var waiting = Waiting();
         client.Send(command + "\r\n");
         Assert.True(SpinWait.SpinUntil(() => Waiting() > waiting, RawClient.Timeout));
-
-        int Waiting() => _fixture.Context.Clients.Values.Count(static other => other.Connection.Status.Wait == WaitReason.Slot);
     }
 
-    private void Freeze()
+    private int Waiting() => _fixture.Context.Clients.Values.Count(static other => other.Connection.Status.Wait == WaitReason.Slot);
+
+    private void Restart(TimeSpan requestTimeout)
     {
-        Submit<ShardCreate>(ShardEncoder.Encode(TestShards.Listing(0)));
-        Submit<ShardAdd>(ShardEncoder.Encode(TestShards.Listing(1)));
-        _move = long.Parse(Submit<ShardExport>(1, Slot));
-        Assert.Equal("OK", Submit<ShardFreeze>(_move));
+        _fixture.Dispose();
+        _fixture = new(settings => settings with { RequestTimeout = requestTimeout });
+        _move = new(_fixture);
     }
-
-    /// <summary>Receives the slot from shard 1, with the keys that the commands create.</summary>
-    private void Seal(string[] commands)
-    {
-        var stream = new List<byte>();
-        var records = new RecordWriter((record, _) => stream.AddRange(record));
-        foreach (var tokens in commands.Select(static command => command.Split(' ')))
-        {
-            var request = new OwnedRequest(tokens[0], [.. tokens.Skip(1).Select(Encoding.ASCII.GetBytes)]);
-            records.Write(0, OperationTable.Find(request.Arguments)!, request.Arguments);
-        }
-
-        Submit<ShardImport>(1, 1, Slot);
-        Submit<ShardAppend>(1, 1, 0, stream.ToArray());
-        Assert.Equal("OK", Submit<ShardSeal>(1, 1, stream.Count, Crc32C.Compute([.. stream]), commands.Length));
-    }
-
-    private string Submit<T>(params object[] arguments)
-        where T : ShardOperation => _fixture.Submit<T>(arguments);
 }

@@ -21,6 +21,16 @@ public sealed class RedisClusterSettingTests
     }
 
     [Fact]
+    public void Shard_is_cluster_mode_without_slots()
+    {
+        var shard = SettingsReader.Parse(Servers + "akkakv.redis-cluster = shard", "test").For(1);
+        var typo = Assert.Throws<ConfigurationProblemException>(() => SettingsReader.Parse(Servers + "akkakv.redis-cluster = shards", "t"));
+
+        Assert.Equal((true, true, false), (shard.RedisCluster, shard.AwaitsDeployment, On.AwaitsDeployment));
+        Assert.Contains("use shard", typo.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Servers_do_not_compare_the_setting()
     {
         Assert.Equal(Off.Replication.Configuration, On.Replication.Configuration);

@@ -60,7 +60,7 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
         RequestApplied?.Invoke(_timestamp);
-        if (sessionId == 0 || outcome != RequestOutcome.Executed) return;
+        if (sessionId == 0 || outcome is not (RequestOutcome.Executed or RequestOutcome.SlotPaused)) return;
         if (!_executed.Add((sessionId, sequence)))
             throw new SafetyViolationException($"R9: request {sequence} of session {sessionId} was executed twice");
     }

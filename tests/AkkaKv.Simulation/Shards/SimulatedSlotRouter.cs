@@ -59,7 +59,11 @@ internal sealed class SimulatedSlotRouter(SimulatedDeployment deployment, Prng r
         connection.Shard.Submit(connection.Server, command, reply =>
         {
             var results = reply.Results.Span;
-            if (reply.Status != ReplyStatus.Committed)
+            if (reply.Status == ReplyStatus.SlotPaused)
+            {
+                Repeat(() => Write(slot, command, connection, done), () => Finish(ReplyStatus.SlotPaused, null));
+            }
+            else if (reply.Status != ReplyStatus.Committed)
             {
                 Finish(reply.Status, null);
             }

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Sharding;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -25,7 +24,11 @@ internal sealed class ScriptCalls
     /// <summary>The index of the declared key that was used last.</summary>
     private int _nextKey;
 
+    public ScriptCalls() => Slots = new ScriptSlots(Context);
+
     public ScriptContext Context { get; } = new();
+
+    public ScriptSlots Slots { get; }
 
     /// <summary>Receives the script's own reply.</summary>
     public ReplyWriter? Output { get; set; }
@@ -142,13 +145,8 @@ internal sealed class ScriptCalls
         if (Context.Caller is { } caller && caller.Authorize(command, arguments) is { } denial) return denial.ToError(caller.Name);
         if (_onlyReads && command.Is(CommandFlags.Write | CommandFlags.PubSub))
             return "ERR Write commands are not allowed from read-only scripts.";
+        if (Slots.Check(command, arguments) is { } foreign) return foreign;
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
-        if ((Context.Apply is { } log ? log.Shard : Context.Read.State?.Shard) is { } shard)
-        {
-            if (shard.FindUnserved(operation, arguments) is not null)
-                return "ERR Script attempted to access a non local key in a cluster node";
-            if (SlotCheck.FindForbidden(operation, arguments) is { } forbidden) return forbidden;
-        }
 
         var mayGrow = Context.ValueBytesMax > 0;
         if (!mayGrow && operation.Is(CommandFlags.DenyOutOfMemory)) return "OOM command not allowed when used memory > 'maxmemory'.";

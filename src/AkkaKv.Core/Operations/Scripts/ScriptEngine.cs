@@ -51,7 +51,8 @@ internal sealed class ScriptEngine
         x.CopyTo(_calls.Context);
         _calls.Begin(onlyReads);
         Limit(x);
-        Complete(ref x, scope, _machine.Run(script.Lua!), script);
+        if (_calls.Slots.Begin(script.Shebang.Flags) is { } refusal) Refuse(ref x, scope, refusal);
+        else Complete(ref x, scope, _machine.Run(script.Lua!), script);
     }
 
     /// <summary>Loads a library, calls one of its functions and replies with the result.</summary>
@@ -75,10 +76,9 @@ internal sealed class ScriptEngine
             return;
         }
 
-        if (onlyReads && !function.OnlyReads)
+        if ((onlyReads && !function.OnlyReads ? WriteScriptInReadOnlyCommand : _calls.Slots.Begin(function.Flags)) is { } refusal)
         {
-            x.EndAtomic(scope);
-            x.Reply.Error(WriteScriptInReadOnlyCommand);
+            Refuse(ref x, scope, refusal);
             return;
         }
 
@@ -101,6 +101,12 @@ internal sealed class ScriptEngine
             ? "ERR No functions registered"
             : $"ERR Error registering functions: {ScriptReplies.TextOf(outcome)}");
         return null;
+    }
+
+    private static void Refuse(ref Execution x, in AtomicScope scope, string error)
+    {
+        x.EndAtomic(scope);
+        x.Reply.Error(error);
     }
 
     private void Limit(in Execution x)

@@ -12,6 +12,9 @@ internal readonly record struct Shebang(int Length, bool? OnlyReads, string? Lib
     /// <summary>The rest of a longer line is ignored.</summary>
     private const int BytesMax = 1024;
 
+    /// <summary>One bit for each index of <see cref="FunctionFlags.Names"/>; null if there is no such line.</summary>
+    public int? Flags { get; private init; }
+
     public static Shebang Read(ReadOnlySpan<byte> source, bool isLibrary)
     {
         if (!source.StartsWith("#!"u8)) return isLibrary ? Invalid("Missing library metadata") : default;
@@ -20,7 +23,7 @@ internal readonly record struct Shebang(int Length, bool? OnlyReads, string? Lib
         var tokens = Encoding.UTF8.GetString(source[..Math.Min(end, BytesMax)]).Split(' ', StringSplitOptions.RemoveEmptyEntries);
         if (!tokens[0].Equals("#!lua", StringComparison.OrdinalIgnoreCase))
             return Invalid(isLibrary ? $"Engine '{tokens[0][2..]}' not found" : $"Unexpected engine in script shebang: {tokens[0]}");
-        var shebang = new Shebang(end, false, null, null);
+        var shebang = new Shebang(end, false, null, null) { Flags = 0 };
         for (var i = 1; i < tokens.Length && shebang.Error is null; i++)
         {
             shebang = isLibrary ? shebang.WithName(tokens[i]) : shebang.WithFlags(tokens[i]);
@@ -43,14 +46,22 @@ internal readonly record struct Shebang(int Length, bool? OnlyReads, string? Lib
         var flags = option[6..].Split(',', StringSplitOptions.RemoveEmptyEntries);
         return Array.Find(flags, static flag => !FunctionFlags.Names.Contains(flag)) is { } unknown
             ? Invalid($"Unexpected flag in script shebang: {unknown}")
-            : this with { OnlyReads = flags.Contains(FunctionFlags.NoWrites) };
+            : this with
+            {
+                OnlyReads = flags.Contains(FunctionFlags.NoWrites),
+                Flags = flags.Aggregate(Flags, static (bits, flag) => bits | (1 << Array.IndexOf(FunctionFlags.Names, flag))),
+            };
     }
 }
 
-/// <summary>The flags of scripts and functions. Only <c>no-writes</c> has an effect here.</summary>
+/// <summary>The flags of scripts and functions. <c>allow-oom</c> and <c>allow-stale</c> have no effect here.</summary>
 internal static class FunctionFlags
 {
     public const string NoWrites = "no-writes";
+
+    public const int NoClusterBit = 1 << 3;
+
+    public const int AllowCrossSlotKeysBit = 1 << 4;
 
     /// <summary>The indexes are stored in snapshots.</summary>
     public static readonly string[] Names = [NoWrites, "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"];

@@ -195,6 +195,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
                 var tookLong = work >= Limits.EntryWorkBytesMax;
                 Complete(sequence, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, tookLong));
                 break;
+            case RequestOutcome.SlotPaused:
+                // The pause has no bound. The client waits for its end, because each attempt would log the whole request again.
+                Complete(sequence, new ClientReply(ReplyStatus.SlotPaused, default));
+                break;
             case RequestOutcome.UnknownSession:
                 LoseSession();
                 break;

@@ -16,6 +16,12 @@ internal enum RequestOutcome : byte
 
     /// <summary>The request was not executed, because its session is unknown, closed or displaced.</summary>
     UnknownSession,
+
+    /// <summary>
+    /// No command was executed, because the slot of the first is changing its owner (rule S1). Only the <see cref="IResultSink"/> sees this
+    /// outcome; the session and the checksum record <see cref="Executed"/> without results.
+    /// </summary>
+    SlotPaused,
 }
 
 /// <summary>

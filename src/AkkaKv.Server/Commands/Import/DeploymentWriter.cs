@@ -64,10 +64,7 @@ internal sealed class DeploymentWriter : IDisposable
     /// <summary>A deployment refuses FUNCTION in a transaction. The command is idempotent there, so it needs no marker.</summary>
     private void ChangeFunctions(ReadOnlyMemory<byte>[] command)
     {
-        if (_functions!.Send(RetryTimeout, [.. command.Cast<object>()]) is { IsError: true, Text: var error }
-            && !error.StartsWith("ERR the change is accepted", StringComparison.Ordinal))
-        {
-            throw new IOException($"The target refused a FUNCTION command: {error}");
-        }
+        if (_functions!.Send(RetryTimeout, [.. command.Cast<object>()]) is { IsError: true } reply && !RetryingConnection.IsAccepted(reply))
+            throw new IOException($"The target refused a FUNCTION command: {reply.Text}");
     }
 }

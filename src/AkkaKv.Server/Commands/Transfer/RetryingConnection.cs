@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
 using AkkaKv.Cli;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -38,7 +39,7 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
                     IsPatient = true,
                 };
                 var reply = _connection.Execute(arguments);
-                if (!IsTransient(reply))
+                if (!IsTransient(reply) || IsAccepted(reply))
                     return reply;
                 failure = reply.Text;
             }
@@ -59,6 +60,11 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
         _connection?.Dispose();
         _connection = null;
     }
+
+    /// <summary>Returns true for the error of a change that reaches the remaining shards by itself. Release 0.2.0 sends ERR.</summary>
+    public static bool IsAccepted(RespValue reply) => reply.IsError
+        && (reply.Text.StartsWith(DefinitionForwarder.AcceptedPrefix, StringComparison.Ordinal)
+            || reply.Text.StartsWith("ERR the change is accepted", StringComparison.Ordinal));
 
     /// <summary>Returns true for an error that another attempt may not get.</summary>
     public static bool IsTransient(RespValue reply) =>

@@ -1,0 +1,70 @@
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>What happens to a command whose slot is moving.</summary>
+internal enum SlotVerdict : byte
+{
+    Proceed,
+
+    /// <summary>The state may be outdated. The replica must catch up before the command starts over.</summary>
+    Synchronize,
+
+    /// <summary>The slot is changing its owner.</summary>
+    Wait,
+
+    /// <summary>The slot is still at the source of its move.</summary>
+    Redirect,
+}
+
+/// <summary>
+/// Holds back one client's commands for a moving slot (rule S1), before they take any route. Blocking commands, WATCH and shard channels
+/// have no other check, and a write would enter the log in vain. Used on the loop's thread.
+/// </summary>
+internal sealed class SlotGate
+{
+    /// <summary>The longest interval between checks, in milliseconds. A short pause is checked more often.</summary>
+    private const int PollMillisecondsMax = 20;
+
+    /// <summary>A healthy hand-over takes less than this many milliseconds.</summary>
+    private const int StalledAfterMilliseconds = 1000;
+
+    private long? _since;
+    private bool _isSynchronized;
+
+    /// <summary>True once a wait has timed out. The rest of its pipeline does not wait, or the timeouts would add up.</summary>
+    private bool _hasTimedOut;
+
+    /// <summary>True if the current wait has lasted longer than a healthy hand-over.</summary>
+    public bool IsStalled { get; private set; }
+
+    /// <summary>Decides on a command for a slot that the shard does not serve, and for which it does not redirect at once.</summary>
+    /// <param name="touchesNoData">True if the command may proceed for as long as the shard owns the slot.</param>
+    public SlotVerdict Decide(ShardState shard, int slot, bool touchesNoData)
+    {
+        if (touchesNoData && shard.Owns(slot))
+            return SlotVerdict.Proceed;
+        if (shard.AccessTo(slot) == SlotAccess.Paused)
+            return SlotVerdict.Wait;
+
+        // The source may have released the slot before this server has applied the seal, and a redirect would then go in a circle.
+        var wasSynchronized = _isSynchronized;
+        _isSynchronized = true;
+        return wasSynchronized ? SlotVerdict.Redirect : SlotVerdict.Synchronize;
+    }
+
+    /// <summary>Returns when to check the slot again, or null if the client has waited for the whole timeout.</summary>
+    public long? NextCheck(long now, TimeSpan timeout)
+    {
+        var since = _since ??= now;
+        (_isSynchronized, IsStalled) = (false, now - since >= StalledAfterMilliseconds);
+        _hasTimedOut |= now >= Deadline.After(since, timeout);
+        return _hasTimedOut ? null : now + Math.Clamp((now - since) / 8, 1, PollMillisecondsMax);
+    }
+
+    /// <summary>Notes that a command has its reply, or has joined the write batch.</summary>
+    public void EndCommand() => (_since, _isSynchronized) = (null, false);
+
+    /// <summary>Notes that the client has sent more commands, which may wait for the whole timeout again.</summary>
+    public void OnReceived() => _hasTimedOut = false;
+}
