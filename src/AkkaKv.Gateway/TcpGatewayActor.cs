@@ -5,6 +5,7 @@ using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.InProcess;
 using AkkaKv.Gateway.PubSub;
@@ -24,12 +25,6 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 {
     private const int ListenBacklog = 1024;
 
-    /// <summary>
-    /// The channel on which StackExchange.Redis listens for a change of primary. A message makes it reconfigure immediately instead of up
-    /// to a minute later.
-    /// </summary>
-    private static ReadOnlySpan<byte> LeaderChannel => "__Booksleeve_MasterChanged"u8;
-
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LeaderCheckInterval = TimeSpan.FromMilliseconds(50);
 
@@ -47,12 +42,12 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly PendingHandshakes _handshakes;
     private readonly List<Socket> _listeners = [];
     private readonly InProcessClients _inProcess;
+    private readonly PrimaryAnnouncer _primaries;
     private ClientLoopGroup? _loops;
     private UserList? _users;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
     private ChangeRelay[] _relays = [];
-    private ReplicaId? _leader;
     private long _leaderSeenAt;
 
     /// <summary>
@@ -62,6 +57,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         _gateway = new GatewayContext(settings, view, keyValue);
         _admission = new AdmissionControl(_gateway);
+        _primaries = new PrimaryAnnouncer(_gateway);
         var self = Self;
         _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client.Id, failure), ActorRefs.NoSender);
         _handshakes = new PendingHandshakes(
@@ -117,7 +113,6 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         StartRelays(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
         foreach (var listener in _listeners)
             _ = AcceptAsync(listener, Self);
-        _leader = _gateway.View.Status.Leader;
         _gateway.View.Changes.Add(_gateway.BlockedClients);
         _gateway.View.Changes.Add(_gateway.AbsentKeys);
         _gateway.View.Changes.Add(_gateway.ShardChannels);
@@ -333,10 +328,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             SignalAll(ClientSignals.UsersChanged);
         }
 
-        AnnounceLeaderChange();
+        _primaries.Check();
         OnRefreshSentinel();
-        if (_gateway.IsClusterMode)
-            _ = _gateway.OwnListing; // Regular observations let the listing tell a failure from a brief gap in the leader's reports.
     }
 
     /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>
@@ -345,20 +338,6 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.Sentinel?.Refresh();
         if (_gateway.Sentinel is { Channels.IsEmpty: false })
             Timers.StartSingleTimer(nameof(RefreshSentinel), RefreshSentinel.Instance, LeaderCheckInterval);
-    }
-
-    /// <summary>Announces a leader change. The first leader is not announced, because the clients have not seen another one.</summary>
-    private void AnnounceLeaderChange()
-    {
-        var leader = _gateway.View.Status.Leader;
-        if (leader is null || leader == _leader)
-            return;
-
-        var changed = _leader is not null;
-        _leader = leader;
-        if (!changed)
-            return;
-        _gateway.Channels.Publish(ChannelKind.Channel, LeaderChannel, "*"u8); // "*" makes clients recheck every server.
     }
 
     private void OnDrain(GatewayMessage.Drain drain)

@@ -22,6 +22,7 @@ internal sealed class ServerActors
     // A removal and the actor system's shutdown both run these steps, in any order.
     private readonly Lazy<Task<Akka.Done>> _drained;
     private readonly Lazy<Task<Akka.Done>> _stopped;
+    private readonly Lazy<Task> _stoodDown;
 
     private ServerActors(KeyValueStore store, ActorSystem system)
     {
@@ -37,11 +38,12 @@ internal sealed class ServerActors
         };
         _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
+        _stoodDown = new(() => Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance));
         var gateway = GatewaySettingsFor(store) with { ShardLinks = shards.Links };
         _gateway = system.ActorOf(TcpGatewayActor.Props(gateway, store.View, _keyValue), "akkakv-gateway");
         shards.Start(_keyValue);
         store.Attach(_keyValue, _gateway);
-        RegisterShutdownSteps();
+        RegisterShutdownSteps(new PrimaryHandOver(store.View, shards.Links, store.Options.ServerId, LogOf(system)));
         _ = StopAfterRemovalAsync(removed.Task);
         _ = AddressPublisher.RunAsync(store, LogOf(system), system.WhenTerminated);
     }
@@ -103,7 +105,8 @@ internal sealed class ServerActors
             Endpoint = self.ResolveEndpoint(self.ClientPort),
             SentinelEndpoint = self.SentinelPort == 0 ? null : self.ResolveEndpoint(self.SentinelPort),
             SentinelName = options.SentinelName,
-            RedisCluster = options.RedisCluster,
+            RedisCluster = options.RedisCluster || options.AwaitsDeployment,
+            AwaitsDeployment = options.AwaitsDeployment,
             Servers = () => store.Servers.Listings,
             SharedSettings = [.. SharedSettings.Of(options), (SharedSettings.ConfigurationHash, SharedSettings.HashOf(options))],
             FindAddressProblem = MemberAddressRules.FindProblem,
@@ -130,11 +133,17 @@ internal sealed class ServerActors
     /// <summary>
     /// Registers the shutdown steps (rule R16). The server reports itself as not ready, the gateway drains its clients, the leader stands
     /// down, and the replica gives up its lease. The last two wait for the last phase, because an application's singletons and entities
-    /// may use the store while they are handed over. In a system without a cluster, the phases in between are empty.
+    /// may use the store while they are handed over. In a system without a cluster, the phases in between are empty. The primary of a shard
+    /// stands down before all this.
     /// </summary>
-    private void RegisterShutdownSteps()
+    private void RegisterShutdownSteps(PrimaryHandOver handOver)
     {
         var shutdown = CoordinatedShutdown.Get(_system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "akkakv-hand-over", async () =>
+        {
+            await handOver.RunAsync(() => _ = _stoodDown.Value).ConfigureAwait(false);
+            return Akka.Done.Instance;
+        });
         shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, "akkakv-not-ready", () =>
         {
             _store.View.SendClientsAway();
@@ -162,7 +171,7 @@ internal sealed class ServerActors
 
     private async Task<Akka.Done> StopReplicaAsync()
     {
-        await Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance).ConfigureAwait(false);
+        await _stoodDown.Value.ConfigureAwait(false);
         await _keyValue.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, StepTimeout).ConfigureAwait(false);
         return Akka.Done.Instance;
     }

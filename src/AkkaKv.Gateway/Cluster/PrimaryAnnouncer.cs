@@ -1,0 +1,54 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.PubSub;
+
+namespace AkkaKv.Gateway.Cluster;
+
+/// <summary>
+/// Tells StackExchange.Redis that the primary of this or another shard has changed, which makes it reconfigure immediately instead of up to
+/// a minute later. The client may be subscribed only at the lost server, or ask any other, so each server announces what it knows.
+/// </summary>
+internal sealed class PrimaryAnnouncer(GatewayContext gateway)
+{
+    private readonly Dictionary<int, ShardServer> _primaries = [];
+    private ReplicaId? _leader = gateway.View.Status.Leader;
+    private int? _ownPrimary;
+    private ShardDirectory? _directory;
+
+    private static ReadOnlySpan<byte> Channel => "__Booksleeve_MasterChanged"u8;
+
+    /// <summary>Publishes a message if a primary has changed. The first primary is no change. Called periodically, on one thread.</summary>
+    public void Check()
+    {
+        // Regular observations also let the listing tell a failure from a brief gap in the leader's reports.
+        var isOwnNew = gateway.IsClusterMode
+            ? Update(ref _ownPrimary, gateway.OwnListing?.Primary.Id)
+            : Update(ref _leader, gateway.View.Status.Leader);
+        if (UpdateOtherShards() || isOwnNew)
+            gateway.Channels.Publish(ChannelKind.Channel, Channel, "*"u8); // "*" makes clients recheck every server.
+    }
+
+    private static bool Update<T>(ref T? known, T? current)
+        where T : struct
+    {
+        var isChange = known is not null && current is not null && !known.Equals(current);
+        known = current ?? known;
+        return isChange;
+    }
+
+    private bool UpdateOtherShards()
+    {
+        if (gateway.View.State.Shard is not { } shard || ReferenceEquals(shard.Directory, _directory))
+            return false;
+        _directory = shard.Directory;
+        var isChange = false;
+        foreach (var other in _directory.Members.Where(id => id != shard.Id))
+        {
+            var primary = _directory.Shards[other].Primary;
+            isChange |= _primaries.TryGetValue(other, out var known) && known.ClientAddress != primary.ClientAddress;
+            _primaries[other] = primary;
+        }
+
+        return isChange;
+    }
+}
