@@ -1,6 +1,3 @@
-using AkkaKv.Core.Access;
-using AkkaKv.Gateway.Commands;
-
 namespace AkkaKv.Differential;
 
 /// <summary>Compares how the two servers declare the commands that both have. Cluster clients, proxies and ACLs rely on that.</summary>
@@ -13,7 +10,7 @@ internal static class CommandDeclarations
     /// <summary>Returns the differences that declarations.txt does not list, and the listed ones that no longer exist.</summary>
     public static List<string> Compare(Connection redis, Connection akkaKv)
     {
-        var (expected, actual) = (Read(redis, PermissionsInKeySpecs), Read(akkaKv, PermissionsInTable));
+        var (expected, actual) = (Read(redis), Read(akkaKv));
         var found = actual.SelectMany(command => expected.TryGetValue(command.Key, out var theirs)
             ? command.Value.Zip(theirs).Where(static pair => pair.First != pair.Second)
                 .Select(pair => $"{command.Key}: {pair.First} (Redis: {pair.Second})")
@@ -31,7 +28,7 @@ internal static class CommandDeclarations
     }
 
     /// <summary>Returns the properties of each command and subcommand other than HELP, in a fixed order.</summary>
-    private static Dictionary<string, string[]> Read(Connection server, Func<Reply, IEnumerable<KeyRights>> permissions)
+    private static Dictionary<string, string[]> Read(Connection server)
     {
         var groups = new Dictionary<string, string>();
         AddGroups(server.Send("COMMAND", "DOCS"), groups);
@@ -44,28 +41,18 @@ internal static class CommandDeclarations
             $"keys {info[3].Text} {info[4].Text} {info[5].Text}",
             $"categories {Join(Texts(info[6]))}",
             $"group {groups[info[0].Text]}",
-            $"permissions {Join(permissions(info).Distinct().Select(static rights => $"{rights}"))}",
+            $"tips {Join(Texts(info[7]))}",
+            $"key flags {string.Join(' ', KeyFlagsIn(info))}",
+            $"key searches {string.Join(' ', KeySearchesIn(info))}",
         });
     }
 
-    /// <summary>Returns what a user must be allowed to do with each kind of key of a Redis command.</summary>
-    private static IEnumerable<KeyRights> PermissionsInKeySpecs(Reply info) =>
-        from spec in info[8].Items!
-        let flags = Texts(Fields(spec)["flags"]).ToList()
-        where !flags.Contains("not_key")
-        select (flags.Contains("access") ? KeyRights.Read : 0)
-            | (flags.Intersect(["insert", "update", "delete"]).Any() ? KeyRights.Write : 0);
+    /// <summary>Returns the sorted flags of each key specification. They also determine the permissions that a user needs.</summary>
+    private static IEnumerable<string> KeyFlagsIn(Reply info) =>
+        info[8].Items!.Select(static spec => Join(Texts(Fields(spec)["flags"])).Replace(' ', ','));
 
-    /// <summary>AkkaKv's COMMAND has no key specifications, so its permissions come from the command table.</summary>
-    private static IEnumerable<KeyRights> PermissionsInTable(Reply info)
-    {
-        var command = CommandTable.AllWithSubcommands.FirstOrDefault(command => command.Name == info[0].Text)
-            ?? CommandTable.AllWithSubcommands.First(command => command.Name == info[0].Text.Split('|')[0]);
-        if (command.Keys.First == 0) yield break;
-        yield return command.PermissionsFor(true, false, command.Permissions);
-        yield return command.PermissionsFor(false, true, command.Permissions);
-        if (command.Keys.Destination > 0 || command.Keys.StoreFrom > 0) yield return KeyRights.Write;
-    }
+    private static IEnumerable<string> KeySearchesIn(Reply info) =>
+        info[8].Items!.Select(Fields).Select(static spec => $"{spec["begin_search"]}{spec["find_keys"]}");
 
     private static void AddGroups(Reply docs, Dictionary<string, string> groups)
     {

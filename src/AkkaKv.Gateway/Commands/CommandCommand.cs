@@ -131,7 +131,7 @@ internal static class CommandCommand
                 replies.SimpleString(name);
         }
 
-        var keys = command.Is(CommandFlags.MovableKeys) ? KeySpec.None : command.Keys;
+        var keys = KeySpecifications.PositionsOf(command);
         replies.Integer(keys.First);
         replies.Integer(keys.Last);
         replies.Integer(keys.Step);
@@ -139,8 +139,10 @@ internal static class CommandCommand
         replies.Set(categories.Count);
         foreach (var (name, _) in categories)
             replies.SimpleString(Encoding.ASCII.GetBytes($"@{name}"));
-        replies.Array(0); // Tips.
-        replies.Array(0); // Key specifications.
+        var tips = CommandTips.Of(command);
+        replies.Set(tips.Length);
+        Array.ForEach(tips, tip => replies.Bulk(tip));
+        KeySpecifications.Write(replies, command);
         var subcommands = CommandCatalog.SubcommandsOf(command);
         replies.Array(subcommands.Length);
         foreach (var subcommand in subcommands)

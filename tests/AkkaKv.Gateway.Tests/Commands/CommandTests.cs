@@ -256,7 +256,8 @@ public sealed class CommandTests : IDisposable
         Assert.Equal(2 * commands.Count, _client.Request("COMMAND", "DOCS").Items.Count);
         Assert.DoesNotContain("sentinel", _client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
         Assert.Equal(
-            "[get, 2, [readonly, fast], 1, 1, 1, [@read, @string, @fast], [], [], []]",
+            "[get, 2, [readonly, fast], 1, 1, 1, [@read, @string, @fast], [], [[flags, [RO, access], begin_search, [type, index, spec, "
+            + "[index, 1]], find_keys, [type, range, spec, [lastkey, 0, keystep, 1, limit, 0]]]], []]",
             _client.Request("COMMAND", "INFO", "get").Items[0].ToString());
     }
 

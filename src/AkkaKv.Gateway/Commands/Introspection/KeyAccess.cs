@@ -1,6 +1,6 @@
 namespace AkkaKv.Gateway.Commands.Introspection;
 
-/// <summary>How a request uses a key: the flags of COMMAND GETKEYSANDFLAGS, in the order of its reply.</summary>
+/// <summary>How a request uses a key: the flags of key specifications and of COMMAND GETKEYSANDFLAGS, in their order.</summary>
 [Flags]
 internal enum KeyAccess
 {
@@ -29,4 +29,10 @@ internal enum KeyAccess
 
     /// <summary>Data is deleted.</summary>
     Delete = 1 << 7,
+
+    /// <summary>The argument is a shard channel, which is routed like a key.</summary>
+    NotKey = 1 << 8,
+
+    /// <summary>The flags of a key specification cover all options; those of a request may be fewer.</summary>
+    VariableFlags = 1 << 9,
 }
