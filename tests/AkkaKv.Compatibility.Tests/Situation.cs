@@ -38,6 +38,8 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("finished move", 5, static state => state is { Shard: { IsMoving: false, LastImports.Count: > 0 }, Count: > 0 }),
         new("removed shard", 5, static state => state.Shard?.Listing.IsRemoved == true),
         new("staging that replaces only keys", 6, static state => state.Staging.Area?.Mode == Core.Staging.StagingMode.ReplaceKeys),
+        new("deferred move", 6, static state => state.Shard is { Deferred.IsEmpty: false }),
+        new("successor of a lost shard", 6, static state => state.Shard is { IsSuspended: true, IndexOffset: > 0 }),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
     ];
 

@@ -1,6 +1,4 @@
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Actors;
@@ -39,7 +37,7 @@ internal sealed class DirectoryRefresher(IReplicaView view, ShardLinks links)
             var directory = await links.ReadDirectoryAsync(source).ConfigureAwait(false);
             if (directory?.Shards.ElementAtOrDefault(shard) is not { } listing) continue;
             if (known is not null && !listing.IsNewerThan(known)) continue;
-            links.Call(own.Id, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
+            links.Learn(directory);
             return;
         }
     }

@@ -41,6 +41,7 @@ internal sealed class IncomingLinks(
     private async Task ServeAsync(Task<Stream> detached, LinkHello hello, X509Certificate2? certificate)
     {
         ShardState? admittedBy = null;
+        var listedAtFirst = ClusterOf(view.State.Shard);
         try
         {
             using var channel = new LinkChannel(await detached.ConfigureAwait(false));
@@ -57,13 +58,19 @@ internal sealed class IncomingLinks(
             log.Error(failure, "A link from shard {0} failed", hello.From);
         }
 
-        // A shard or a server that is removed loses the links that it already has.
+        // A shard or a server that is removed, and a store that is replaced, loses the links that it already has.
         bool IsStillAdmitted()
         {
             var shard = view.State.Shard;
             if (!ReferenceEquals(shard, admittedBy))
-                admittedBy = LinkAdmission.Judge(hello, shard, certificate) == LinkVerdict.Accepted ? shard : null;
+            {
+                var isAdmitted = LinkAdmission.Judge(hello, shard, certificate) == LinkVerdict.Accepted;
+                admittedBy = isAdmitted && ClusterOf(shard) == listedAtFirst ? shard : null;
+            }
+
             return admittedBy is not null;
         }
+
+        ClusterId? ClusterOf(ShardState? shard) => shard?.Directory.Shards.ElementAtOrDefault(hello.From)?.Cluster;
     }
 }

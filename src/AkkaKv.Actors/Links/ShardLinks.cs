@@ -37,7 +37,13 @@ internal sealed class ShardLinks(
             ? ShardDecoder.DecodeDirectory(bytes.Span)
             : null;
 
-    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, log));
+    /// <summary>Submits another shard's directory to the log of this one.</summary>
+    public void Learn(ShardDirectory directory)
+    {
+        if (view.State.Shard is { } own) Call(own.Id, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
+    }
+
+    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, Learn, log));
 
     private async Task CallAsync(int shard, OwnedRequest request, Action<RespValue?> onReply)
     {

@@ -8,7 +8,9 @@ namespace AkkaKv.Actors;
 /// <summary>Sends requests to any server of one other shard, over links that it opens on demand. Thread-safe.</summary>
 /// <param name="shard">The id of the other shard.</param>
 /// <param name="requestTimeout">How long a request waits for a shard whose servers reply but are not ready, as in a failover.</param>
-internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector connector, TimeSpan requestTimeout, ILoggingAdapter log)
+/// <param name="onReplaced">Called with a directory that lists a newer store for this server's shard.</param>
+internal sealed class ShardRoute(
+    int shard, IReplicaView view, LinkConnector connector, TimeSpan requestTimeout, Action<ShardDirectory> onReplaced, ILoggingAdapter log)
 {
     /// <summary>How long a server that has failed is tried last, so that a frozen one does not delay every request.</summary>
     private const long PenaltyMilliseconds = 30_000;
@@ -91,7 +93,10 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
         OutgoingLink? link = null;
         try
         {
-            link = await LinkTo(peer, hello).ConfigureAwait(false);
+            var opened = await LinkTo(peer, hello).ConfigureAwait(false);
+            if (request.Kind != LinkFrameKind.Directory && !await IsRecognizedAsync(peer, opened).ConfigureAwait(false))
+                return (new LinkFrame(LinkFrameKind.Unavailable), null);
+            link = opened;
             var reply = await link.ExchangeAsync(request).ConfigureAwait(false);
             lock (_lock) peer.FailedAt = long.MinValue;
             return (reply, null);
@@ -102,6 +107,35 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
             if (failure is LinkRefusedException { Verdict: LinkVerdict.RemovedSender }) _isShutOut = true;
             return (new LinkFrame(link is null ? LinkFrameKind.Unavailable : LinkFrameKind.Uncertain), failure.Message);
         }
+    }
+
+    /// <summary>
+    /// Checks once for each link that the other shard takes this store for its shard (rule S7). A copy or a replaced store must send it
+    /// nothing. Returns false if the server cannot tell yet.
+    /// </summary>
+    /// <exception cref="IOException">The other shard lists another store.</exception>
+    private async Task<bool> IsRecognizedAsync(Peer peer, OutgoingLink link)
+    {
+        if (peer.Recognizing == link) return true;
+        var reply = await link.ExchangeAsync(new LinkFrame(LinkFrameKind.Directory)).ConfigureAwait(false);
+        var state = view.State;
+        if (reply.Kind != LinkFrameKind.Done || ShardDecoder.DecodeDirectory(reply.Payload.Span) is not { } directory
+            || state.Shard is not { } own)
+        {
+            return false;
+        }
+
+        if (own.IsRecognizedBy(directory, state.Cluster))
+        {
+            peer.Recognizing = link;
+            return true;
+        }
+
+        var listed = directory.Shards[own.Id];
+        if (listed.IsNewerThan(own.Listing) && !own.IsSuspended) onReplaced(directory);
+        throw new IOException(
+            $"lists another store for shard {own.Id}, at {listed.Primary.ClientAddress}. If this one is to take its place, run "
+            + $"`akkakv shard replace {own.Id} ADDRESS`. Otherwise stop it, or make it a separate store with `akkakv recover --detach`");
     }
 
     private Task<OutgoingLink> LinkTo(Peer peer, LinkHello hello)
@@ -120,6 +154,9 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
         public required ShardServer Server { get; set; }
 
         public Task<OutgoingLink>? Link { get; set; }
+
+        /// <summary>The last link whose other end has listed this store.</summary>
+        public OutgoingLink? Recognizing { get; set; }
 
         /// <summary>The <see cref="EventLoop.Clock"/> of the last attempt, if that has failed.</summary>
         public long FailedAt { get; set; } = long.MinValue;

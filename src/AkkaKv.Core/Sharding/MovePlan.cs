@@ -3,9 +3,9 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>Where the slots should be. Only shard 0 changes the plan; each shard then sends away those it should not have.</summary>
-/// <param name="Version">The index of the entry of shard 0's log that wrote the plan.</param>
+/// <param name="Version">The <see cref="ShardState.NumberOf"/> the entry of shard 0's log that wrote the plan.</param>
 /// <param name="Goal">The intended shard of each slot. Its generations are unused.</param>
-/// <param name="Draining">The shards that leave the deployment once they are empty. A shard never leaves this list.</param>
+/// <param name="Draining">The shards that leave the deployment once they are empty, or have left it.</param>
 /// <param name="BytesPerSecond">The rate at which each shard copies data.</param>
 internal sealed record MovePlan(long Version, SlotMap Goal, ImmutableArray<int> Draining, long BytesPerSecond)
 {

@@ -37,7 +37,7 @@ internal sealed class ShardDecoder(byte[] bytes)
     {
         var directory = Directory();
         var last = directory.Shards.Length - 1;
-        return new ShardState(Int(last), directory)
+        var state = new ShardState(Int(last), directory)
         {
             Revision = Number(),
             Leftover = Slots(),
@@ -45,13 +45,24 @@ internal sealed class ShardDecoder(byte[] bytes)
             Problem = Text(),
             LastImports = ImmutableSortedDictionary<int, long>.Empty
                 .SetItems(List(0, ShardDirectory.ShardsMax, () => KeyValuePair.Create(Int(ShardDirectory.ShardsMax), Number()))),
-            Outgoing = Flag()
-                ? new(Number(), Int(last), Slots(), (MovePhase)Int((int)MovePhase.Aborted)) { ReleasedAt = Number(), Generation = Number() }
-                : null,
+            Outgoing = Flag() ? Move(last) : null,
             Incoming = Flag() ? new(Int(last), Number(), Slots(), Flag()) : null,
             Definitions = new(Number(), Number()) { Offered = Number(), LocalLoads = Number() },
         };
+        if (_offset == bytes.Length) return state;
+
+        var deferred = List(0, last, () => Move(last));
+        _isValid &= deferred.All(static move => move.IsDecided);
+        return state with
+        {
+            Deferred = state.Deferred.SetItems(deferred.Select(static move => KeyValuePair.Create(move.Target, move))),
+            IndexOffset = Number(),
+            IsSuspended = Flag(),
+        };
     }
+
+    private OutgoingMove Move(int lastShard) =>
+        new(Number(), Int(lastShard), Slots(), (MovePhase)Int((int)MovePhase.Aborted)) { ReleasedAt = Number(), Generation = Number() };
 
     private ShardDirectory Directory()
     {

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Sharding;
 /// What one shard knows of the deployment (rule S2). Every shard stores a copy in its log. Each part has one writer and a version, so
 /// copies merge to the same result in any order.
 /// </summary>
-/// <param name="Deployment">Identifies the deployment: the cluster id that shard 0 had when it was created.</param>
+/// <param name="Deployment">Identifies the deployment. It derives from the cluster id that shard 0 had when it was created.</param>
 /// <param name="Shards">The listings by shard id. Ids are never reused.</param>
 /// <param name="Slots">The owners of the slots. It is authoritative for the shard's own slots, and a hint for all others.</param>
 internal sealed record ShardDirectory(ClusterId Deployment, ImmutableArray<ShardListing> Shards, SlotMap Slots, MovePlan Plan)
@@ -28,6 +28,33 @@ internal sealed record ShardDirectory(ClusterId Deployment, ImmutableArray<Shard
     public static ShardDirectory Of(ShardListing only) => new(only.Cluster, [only], SlotMap.Initial, MovePlan.Initial);
 
     public ShardDirectory With(int shard, ShardListing listing) => this with { Shards = Shards.SetItem(shard, listing) };
+
+    /// <summary>Returns the plan in which the slots of a shard are spread over the others, and the shard then leaves.</summary>
+    public MovePlan PlanWithout(int shard)
+    {
+        var plan = Plan.Draining.Contains(shard) ? Plan : Plan with { Draining = Plan.Draining.Add(shard) };
+        return plan.Goal.SlotsOf(shard).IsEmpty ? plan : plan with { Goal = plan.Balance([.. (this with { Plan = plan }).Assignable]) };
+    }
+
+    /// <summary>Returns the plan in which no slot moves, and no further shard leaves.</summary>
+    public MovePlan PlanWithoutChanges() => WithoutRemovedTargets(Plan with
+    {
+        Goal = Slots.Combine(Slots, static (owner, _) => new SlotOwner(owner.Shard, 0)),
+        Draining = Plan.Draining.RemoveAll(shard => !Shards[shard].IsRemoved),
+    });
+
+    /// <summary>
+    /// Corrects a plan that assigns slots to a shard which has left before it learned that its removal was cancelled. Those slots stay with
+    /// their owner, or go to shard 0 if the owner is leaving too.
+    /// </summary>
+    public MovePlan WithoutRemovedTargets(MovePlan plan) => plan with
+    {
+        Goal = plan.Goal.Combine(Slots, (goal, owner) => !Shards[goal.Shard].IsRemoved ? goal
+            : new SlotOwner(Shards[owner.Shard].IsRemoved || plan.Draining.Contains(owner.Shard) ? 0 : owner.Shard, 0)),
+    };
+
+    /// <summary>Merges as someone outside the deployment does, for whom the newer owner of every slot wins.</summary>
+    public ShardDirectory Merge(ShardDirectory other) => Merge(other, self: -1);
 
     /// <summary>Returns this directory with the newer parts of another. A shard never gains or loses a slot this way (rule S1).</summary>
     /// <param name="self">The shard that stores this copy.</param>

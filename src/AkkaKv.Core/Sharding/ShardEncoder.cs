@@ -23,17 +23,20 @@ internal sealed class ShardEncoder
         Directory(state.Directory).Number(state.Id).Number(state.Revision).Slots(state.Leftover).Number(state.SlotsChangedAt.Value);
         Text(state.Problem).List(state.LastImports, import => Number(import.Key).Number(import.Value));
         Flag(state.Outgoing is not null);
-        if (state.Outgoing is { } move)
-        {
-            Number(move.Number).Number(move.Target).Slots(move.Slots).Number((long)move.Phase);
-            Number(move.ReleasedAt).Number(move.Generation);
-        }
-
+        if (state.Outgoing is { } move) Move(move);
         Flag(state.Incoming is not null);
         if (state.Incoming is { } import) Number(import.Source).Number(import.Number).Slots(import.Slots).Flag(import.IsSealed);
         var definitions = state.Definitions;
-        return Number(definitions.Version).Number(definitions.FlushedAt).Number(definitions.Offered).Number(definitions.LocalLoads);
+        Number(definitions.Version).Number(definitions.FlushedAt).Number(definitions.Offered).Number(definitions.LocalLoads);
+
+        // The fields of feature level 6 are omitted while they are empty, so that the state of an earlier level keeps its bytes.
+        return state is { Deferred.IsEmpty: true, IndexOffset: 0, IsSuspended: false }
+            ? this
+            : List(state.Deferred, deferred => Move(deferred.Value)).Number(state.IndexOffset).Flag(state.IsSuspended);
     }
+
+    private ShardEncoder Move(OutgoingMove move) => Number(move.Number).Number(move.Target).Slots(move.Slots).Number((long)move.Phase)
+        .Number(move.ReleasedAt).Number(move.Generation);
 
     private ShardEncoder Directory(ShardDirectory directory) =>
         Id(directory.Deployment).List(directory.Shards, Listing).Map(directory.Slots)

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace AkkaKv.Core.Sharding;
 
-/// <summary>A shard as the directory lists it. Only the shard itself changes its listing, once it has joined.</summary>
+/// <summary>A shard as the directory lists it. Once it has joined, only the shard itself and a replacement change that.</summary>
 /// <param name="Cluster">The id of the shard's cluster.</param>
 /// <param name="Servers">At least one server. The first is the one that clients are given as the primary.</param>
 internal sealed record ShardListing(ClusterId Cluster, ImmutableArray<ShardServer> Servers)
 {
-    /// <summary>The index of the entry of the shard's log that wrote the listing; 0 until the shard has joined.</summary>
+    /// <summary>The <see cref="ShardState.NumberOf"/> the entry that wrote the listing; 0 until the shard has joined.</summary>
     public long Version { get; init; }
 
     /// <summary>True if the shard has left the deployment. It owns no slot and never accepts one again.</summary>

@@ -7,7 +7,7 @@ internal enum SlotAccess : byte
 {
     Served,
 
-    /// <summary>The slot is changing its owner. The command is not executed, and waits.</summary>
+    /// <summary>The slot is changing its owner, or the shard is suspended. The command is not executed, and waits.</summary>
     Paused,
 
     /// <summary>Another shard has the slot. The command is redirected.</summary>
@@ -21,9 +21,24 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// <summary>Increases with each change of the directory that this shard must announce to the others.</summary>
     public long Revision { get; init; }
 
+    /// <summary>
+    /// Added to a log index to number a listing, a plan or a move (rule S7). It is 0 until the store replaces another, whose numbers it
+    /// must then exceed.
+    /// </summary>
+    public long IndexOffset { get; init; }
+
+    /// <summary>True while the store serves no slot: it is being prepared to replace another, or has been replaced (rule S7).</summary>
+    public bool IsSuspended { get; init; }
+
     public OutgoingMove? Outgoing { get; init; }
 
     public IncomingMove? Incoming { get; init; }
+
+    /// <summary>
+    /// By target, the released or aborted move whose outcome that shard has yet to confirm. No other move to it begins until it has. From
+    /// feature level 6; below it such a move stays <see cref="Outgoing"/>.
+    /// </summary>
+    public ImmutableSortedDictionary<int, OutgoingMove> Deferred { get; init; } = ImmutableSortedDictionary<int, OutgoingMove>.Empty;
 
     /// <summary>The released slots whose keys have not all been deleted. No command sees those keys.</summary>
     public SlotSet Leftover { get; init; } = SlotSet.Empty;
@@ -54,14 +69,33 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     public bool IsStuck => Problem.Length > 0 && !Leaving.IsEmpty;
 
     /// <summary>True while slots are paused, see <see cref="SlotAccess.Paused"/>.</summary>
-    public bool IsPausing => Outgoing?.Phase == MovePhase.Frozen || Incoming?.IsSealed == true;
+    public bool IsPausing => IsSuspended || Outgoing?.Phase == MovePhase.Frozen || Incoming?.IsSealed == true;
 
     /// <summary>True while the shard holds data of a move.</summary>
-    public bool IsMoving => Outgoing is not null || Incoming is not null || !Leftover.IsEmpty;
+    public bool IsMoving => Outgoing is not null || Incoming is not null || !Deferred.IsEmpty || !Leftover.IsEmpty;
 
-    public SlotAccess AccessTo(int slot) => Directory.Slots[slot].Shard == Id
-        ? Outgoing is { Phase: MovePhase.Frozen } outgoing && outgoing.Slots.Contains(slot) ? SlotAccess.Paused : SlotAccess.Served
-        : Incoming is { IsSealed: true } incoming && incoming.Slots.Contains(slot) ? SlotAccess.Paused : SlotAccess.Elsewhere;
+    public long NumberOf(LogIndex index) => index.Value + IndexOffset;
+
+    public SlotAccess AccessTo(int slot)
+    {
+        if (Directory.Slots[slot].Shard != Id)
+            return Incoming is { IsSealed: true } incoming && incoming.Slots.Contains(slot) ? SlotAccess.Paused : SlotAccess.Elsewhere;
+        var isFrozen = Outgoing is { Phase: MovePhase.Frozen } outgoing && outgoing.Slots.Contains(slot);
+        return isFrozen || IsSuspended ? SlotAccess.Paused : SlotAccess.Served;
+    }
+
+    /// <summary>
+    /// Returns true if another shard's directory takes this store for the shard (rule S7). A recovered store has a new cluster id, and
+    /// counts only at an address that is listed.
+    /// </summary>
+    /// <param name="cluster">The id of this store's cluster. After a recovery, its own listing has the old one at first.</param>
+    public bool IsRecognizedBy(ShardDirectory other, ClusterId cluster)
+    {
+        if (other.Shards.ElementAtOrDefault(Id) is not { } listed || listed.Cluster == cluster) return true;
+        var (own, leader) = (Listing, Listing.Primary);
+        return own.Cluster == cluster && own.Version > listed.Version
+            && listed.Servers.Any(server => (server.PeerHost, server.StreamPort) == (leader.PeerHost, leader.StreamPort));
+    }
 
     /// <summary>
     /// Returns true if a server redirects a client without checking again. That excludes an incoming slot: its source may have released it
@@ -93,7 +127,7 @@ internal enum MovePhase : byte
 }
 
 /// <summary>A move at its source.</summary>
-/// <param name="Number">The index of the entry that began the move.</param>
+/// <param name="Number">The <see cref="ShardState.NumberOf"/> the entry that began the move.</param>
 internal sealed record OutgoingMove(long Number, int Target, SlotSet Slots, MovePhase Phase = MovePhase.Copying)
 {
     /// <summary>The timestamp of the entry that released the slots.</summary>
@@ -101,6 +135,8 @@ internal sealed record OutgoingMove(long Number, int Target, SlotSet Slots, Move
 
     /// <summary>The generation that the slots have at the target, once they are released.</summary>
     public long Generation { get; init; }
+
+    public bool IsDecided => Phase is MovePhase.Released or MovePhase.Aborted;
 }
 
 /// <summary>A move at its target. Its keys are in the staging area.</summary>

@@ -47,7 +47,7 @@ internal static class SlotCheck
     }
 
     /// <summary>Returns true if the shard owns a slot, which may be frozen. The subscribers of its channels are then here.</summary>
-    public static bool Owns(this ShardState shard, int slot) => shard.Directory.Slots[slot].Shard == shard.Id;
+    public static bool Owns(this ShardState shard, int slot) => shard.Directory.Slots[slot].Shard == shard.Id && !shard.IsSuspended;
 
     /// <summary>Returns the error for a request that cluster mode forbids, because it reaches beyond its slot; otherwise null.</summary>
     public static string? FindForbidden(CommandSpec command, RequestArguments arguments)

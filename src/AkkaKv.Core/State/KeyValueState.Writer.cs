@@ -297,6 +297,23 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
+    /// Turns the state of a stopped shard into that of a store outside any deployment, with the keys of the shard's slots.
+    /// </summary>
+    internal void Detach()
+    {
+        var (shard, items) = (_shard!, new List<Item>());
+        for (var database = 0; database < Limits.DatabasesMax; database++, items.Clear())
+        {
+            if (_databases.Find(database) is not { } store) continue;
+            store.Table.Scan(cursor: 0, int.MaxValue, timestamp: 0, items);
+            foreach (var item in items)
+                if (shard.IsLeftover(item.Key)) store.Drop(item);
+        }
+
+        _shard = _executor.Context.Shard = null;
+    }
+
+    /// <summary>
     /// Initializes an empty state from the metadata of a snapshot. The items are added afterwards through <see cref="OpenForRestore"/>.
     /// </summary>
     internal void Restore(

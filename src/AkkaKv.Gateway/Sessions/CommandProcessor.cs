@@ -350,7 +350,7 @@ internal sealed class CommandProcessor : IDisposable
         _recorder.BeginCommand(command);
         if (error is not null)
             return Reject(error);
-        if (shard is { IsMoving: true } && HoldBack(shard, command, arguments) is { } step)
+        if (shard is ({ IsMoving: true } or { IsSuspended: true }) && HoldBack(shard, command, arguments) is { } step)
             return step;
         return command is LocalCommand { Compose: { } compose } && compose(_context, arguments) is { } composed
             ? Dispatch(composed.Operation, composed.Arguments)

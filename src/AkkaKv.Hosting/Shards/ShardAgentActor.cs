@@ -22,13 +22,15 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
     private readonly IShardLinks _links;
     private readonly Func<ShardListing?> _listing;
     private readonly UserList _users;
+    private readonly bool _isClusterModeOff;
     private readonly MoveLog _moves = new(Logging.GetLogger(Context.System, typeof(KeyValueStore)));
     private ShardAgent? _agent;
 
     /// <summary>Use <see cref="Props"/>. The constructor is public only because Akka.NET requires it.</summary>
-    public ShardAgentActor(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users)
+    public ShardAgentActor(
+        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff)
     {
-        (_view, _replica, _links, _listing, _users) = (view, replica, links, listing, users);
+        (_view, _replica, _links, _listing, _users, _isClusterModeOff) = (view, replica, links, listing, users, isClusterModeOff);
         Receive<Wake>(_ => Step());
         Receive<CallEnded>(ended =>
         {
@@ -53,8 +55,10 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
 
     /// <param name="listing">Returns <see cref="AgentInputs.Listing"/>.</param>
     /// <param name="users">See <see cref="AgentInputs.ConfiguredUsers"/>.</param>
-    public static Props Props(IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users) =>
-        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing, users));
+    /// <param name="isClusterModeOff">See <see cref="AgentInputs.IsClusterModeOff"/>.</param>
+    public static Props Props(
+        IReplicaView view, IActorRef replica, IShardLinks links, Func<ShardListing?> listing, UserList users, bool isClusterModeOff) =>
+        Akka.Actor.Props.Create(() => new ShardAgentActor(view, replica, links, listing, users, isClusterModeOff));
 
     /// <inheritdoc/>
     protected override void PostStop() => _agent?.Dispose();
@@ -76,7 +80,11 @@ internal sealed class ShardAgentActor : ReceiveActor, IWithTimers
 
         _agent ??= new ShardAgent(MoveLimits.Default);
         _moves.Observe(shard, _clock.Now);
-        var inputs = new AgentInputs(state, _listing(), _clock.Now, _view.UnixMicroseconds / 1000) { ConfiguredUsers = _users };
+        var inputs = new AgentInputs(state, _listing(), _clock.Now, _view.UnixMicroseconds / 1000)
+        {
+            ConfiguredUsers = _users,
+            IsClusterModeOff = _isClusterModeOff,
+        };
         var wake = _agent.Step(inputs, _effects);
         _effects.ForEach(Start);
         _effects.Clear();

@@ -38,7 +38,9 @@ internal sealed class ShardServices
     public void Start(IActorRef replica)
     {
         _handler.Replica = replica;
-        var props = ShardAgentActor.Props(_store.View, replica, Links, () => _store.Gateway.Gateway?.OwnListing, _store.ConfiguredUsers);
+        var props = ShardAgentActor.Props(
+            _store.View, replica, Links, () => _store.Gateway.Gateway?.OwnListing, _store.ConfiguredUsers,
+            isClusterModeOff: _store.Options is { RedisCluster: false, AwaitsDeployment: false });
         _agent = _system.ActorOf(props, "akkakv-shard-agent");
     }
 

@@ -212,12 +212,14 @@ internal static class ServerCommandLine
             Description = "Export a backup file instead of running servers.",
             HelpName = "BACKUP",
         };
+        var partial = BackupCommandLine.AllowPartial();
         var command = new Command("export", "Writes all data as commands that `redis-cli --pipe` can send to any compatible server.")
         {
-            file, backup,
+            file, backup, partial,
         };
-        command.SetAction((parsed, _) => Task.Run(() => new ExportCommand(
-            servers.Read(parsed), parsed.GetValue(backup), Console.Error).Run(parsed.GetValue(file)!)));
+        command.SetAction((parsed, _) => Task.Run(() =>
+            new ExportCommand(servers.Read(parsed), parsed.GetValue(backup), Console.Error) { AllowsPartial = parsed.GetValue(partial) }
+                .Run(parsed.GetValue(file)!)));
         return servers.AddTo(command);
     }
 

@@ -1,17 +1,20 @@
 using AkkaKv.Compatibility.Tests.Servers;
+using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
-/// <summary>Grows a release's store into three shards, moves slots in both directions, removes a shard, and archives the files.</summary>
+/// <summary>
+/// Grows a release's store into three shards, moves slots in both directions, replaces and removes one, and archives the files.
+/// </summary>
 internal static class DeploymentRecorder
 {
     private const string Settings = "redis-cluster = on, snapshot-after = 1GiB";
 
     public static void Record(ServerBuild release, string archive)
     {
-        using MixedBuildCluster first = new(1), second = new(1), third = new(1);
+        using MixedBuildCluster first = new(1), second = new(1), third = new(1), lost = new(1);
         var fixture = new DeploymentFixture(first.PathOf("fixture"));
         var usersFile = first.PathOf("users.acl");
         File.WriteAllText(usersFile, "user default on nopass ~* &* +@all\nuser configured on nopass ~own:* +get\n");
@@ -43,7 +46,8 @@ internal static class DeploymentRecorder
             // In a transaction, only this shard loads the script. It then sends it to shard 0.
             var unshared = one.Pipeline([["MULTI"], ["SCRIPT", "LOAD", "return 'unshared'"], ["EXEC"]])[^1].Items[0].Text;
             first[1].WaitUntil(() => zero.Require("SCRIPT", "EXISTS", unshared).Items[0].Integer == 1, "shard 0 has the script");
-            Run("shard", "add", third.Address(1));
+            if (ShardReport.Parse(zero.Require("SHARD", "STATE")).Level >= FeatureLevel.V6) ReplaceLostShard(zero);
+            else Run("shard", "add", third.Address(1));
             Run("shard", "move", "9000-9999", "2");
             Run("shard", "remove", "2");
             Run("shard", "move", "12000-16383", "0");
@@ -65,6 +69,17 @@ internal static class DeploymentRecorder
         FixtureRecorder.Archive(fixture.Whole, archive);
 
         void Run(params string[] arguments) => release.Run([.. arguments, "--servers", first.Address(1)]);
+
+        void ReplaceLostShard(RespClient zero)
+        {
+            lost.StartAndConnect(release, settings).Dispose();
+            Run("shard", "add", lost.Address(1));
+            lost.Stop(1);
+            Run("shard", "move", "0", "2", "--no-wait");
+            first[1].WaitUntil(() => !ShardReport.Parse(zero.Require("SHARD", "STATE")).State!.Deferred.IsEmpty, "a move is deferred");
+            Run("shard", "cancel");
+            Run("shard", "replace", "2", third.Address(1));
+        }
     }
 
     private static void ChangeDefinitions(RespClient client) => Corpus.Parse("""

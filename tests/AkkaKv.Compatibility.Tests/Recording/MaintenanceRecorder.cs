@@ -2,7 +2,9 @@ using System.Text;
 using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
+using AkkaKv.Gateway.Shards;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
@@ -40,7 +42,12 @@ internal static class MaintenanceRecorder
             CommitWithHold(client, source);
             client.Require("ACL", "LOAD");
             new StagedData(client, id: 2, source).Commit("USERS", Users);
-            if (Fixture.Load(source).Level >= FeatureLevel.V6) UseLevel6(client, source);
+            if (Fixture.Load(source).Level >= FeatureLevel.V6)
+            {
+                UseLevel6(client, source);
+                FoundAndDissolveDeployment(cluster, client);
+            }
+
             Upload(client);
             AbandonArea(client);
 
@@ -63,6 +70,18 @@ internal static class MaintenanceRecorder
         HSET settings a 1 b 2
         EVAL "return redis.call('SET', KEYS[2], redis.call('OBJECT', 'ENCODING', KEYS[1]))" 2 settings encoding
         """).ForEach(command => client.Require(command));
+
+    /// <summary>The store has cluster mode off, so its deployment ends with the removal of the only other shard.</summary>
+    private static void FoundAndDissolveDeployment(MixedBuildCluster cluster, RespClient client)
+    {
+        var own = Report().Listing!;
+        client.Require("SHARD", "CREATE", Encoding.Latin1.GetString(ShardEncoder.Encode(own)));
+        client.Require("SHARD", "ADD", Encoding.Latin1.GetString(ShardEncoder.Encode(own with { Cluster = new(Guid.NewGuid()) })));
+        client.Require("SHARD", "REMOVE", "1");
+        cluster[1].WaitUntil(() => Report().State is null, "the deployment is dissolved");
+
+        ShardReport Report() => ShardReport.Parse(client.Require("SHARD", "STATE"));
+    }
 
     /// <summary>Ends with server 1 as the only voter, so that it can go on alone.</summary>
     private static void ChangeServers(MixedBuildCluster cluster, ServerBuild release, string settings)

@@ -1,6 +1,10 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Replication;
 
@@ -53,6 +57,25 @@ public sealed class LargeCommandTests
 
         Assert.Contains("max-command-time", TextOf(reply), StringComparison.Ordinal);
         for (var server = 0; server < 3; server++) Assert.Equal("(none)", cluster.LocalGet(server, "count"));
+    }
+
+    [Fact]
+    public void A_step_between_shards_does_not_depend_on_the_time_limit()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { CommandTimeMax = LargeCommandLimits.OrdinaryTime });
+        var scripts = Enumerable.Range(0, 3_000).Select(static number => TestLog.Bytes($"return {number}")).Select(static source =>
+            new DefinitionPart(DefinitionKind.Script, Convert.FromHexString($"{ScriptId.Of(source)}"), source));
+        var directory = TestShards.Directory(2).With(1, TestShards.Listing(1));
+        var requests = DefinitionPart.Encode(scripts, 64 * 1024).Select(static chunk => ShardOperation.Request<ShardOffer>(5, chunk))
+            .Prepend(ShardOperation.Request<ShardJoin>(1, ShardEncoder.Encode(directory)))
+            .Append(ShardOperation.Request<ShardDefine>(5, 0, 0));
+
+        foreach (var request in requests)
+        {
+            var reply = cluster.Submit(1, writer => writer.Write(OperationTable.Find(request.Arguments)!, request.Arguments, 1 << 20));
+            cluster.Run(200);
+            Assert.Equal("OK", TextOf(reply));
+        }
     }
 
     [Theory]

@@ -34,6 +34,9 @@ internal sealed class TestDeployment : IDisposable
     /// <summary>The users in the configuration of shard 0.</summary>
     public UserList? ConfiguredUsers { get; set; }
 
+    /// <summary>See <see cref="AgentInputs.IsClusterModeOff"/>.</summary>
+    public bool IsClusterModeOff { get; set; }
+
     public TestLog this[int shard] => _logs[shard];
 
     /// <summary>True if every shard knows that the plan has been carried out.</summary>
@@ -110,8 +113,12 @@ internal sealed class TestDeployment : IDisposable
         var effects = new List<ShardEffect>();
         for (var shard = 0; shard < _logs.Count; shard++)
         {
+            if (_logs[shard].State.Shard is null) continue;
             var now = new Instant(_milliseconds * 1_000_000);
-            var inputs = new AgentInputs(_logs[shard].State, TestShards.Listing(shard), now, _logs[shard].Timestamp);
+            var inputs = new AgentInputs(_logs[shard].State, TestShards.Listing(shard), now, _logs[shard].Timestamp)
+            {
+                IsClusterModeOff = IsClusterModeOff,
+            };
             _agents[shard].Step(inputs with { ConfiguredUsers = shard == 0 ? ConfiguredUsers : null }, effects);
             foreach (var effect in effects) Execute(effect, _logs[shard].State);
             effects.Clear();

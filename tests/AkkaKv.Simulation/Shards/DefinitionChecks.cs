@@ -31,7 +31,7 @@ internal sealed class DefinitionChecks
         var (shard, old) = (state.Shard!, before?.Definitions.Version ?? 0);
         var version = shard.Definitions.Version;
         if (version < old) throw new SafetyViolationException($"I18: shard {shard.Id} goes back from version {old} to {version}");
-        if (version == 0 && !shard.Listing.HasJoined) return;
+        if (version == 0 && (!shard.Listing.HasJoined || shard.IsSuspended)) return;
 
         var actual = Describe(state);
         if (shard.Id == 0) _versions.TryAdd(version, actual);

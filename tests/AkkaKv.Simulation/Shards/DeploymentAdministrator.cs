@@ -17,7 +17,7 @@ internal sealed class DeploymentAdministrator(SimulatedDeployment deployment, Pr
     /// <summary>Whether each store that was added has joined.</summary>
     public bool IsIdle => deployment.Stores.Take(_added).All(static store => store.State is not null);
 
-    private SimulatedShard First => deployment.Stores[0];
+    private SimulatedShard First => deployment.First;
 
     /// <summary>Adds a second shard, and then makes random changes until the faults end.</summary>
     public void Begin() => After(random.Next(400), () =>
@@ -47,6 +47,20 @@ internal sealed class DeploymentAdministrator(SimulatedDeployment deployment, Pr
         Send(Request<ShardMove>(slots, targets[random.Next(targets.Count)], MovePlan.BytesPerSecondMin));
     }
 
+    /// <summary>
+    /// From now on, removes each listing whose store has joined under another id, as <c>shard add</c> advises. That happens if a shard is
+    /// removed while it joins, and is then added again.
+    /// </summary>
+    public void RemoveDuplicates() => After(1_000, () =>
+    {
+        RemoveDuplicates();
+        foreach (var (id, listing) in (First.State?.Directory.Shards ?? []).Index())
+        {
+            if (listing is { HasJoined: false, IsRemoved: false } && deployment.StoreOf(listing).State is { } state && state.Id != id)
+                Send(Request<ShardRemove>(id));
+        }
+    });
+
     private void Change()
     {
         if (deployment.IsHealed) return;
@@ -58,6 +72,7 @@ internal sealed class DeploymentAdministrator(SimulatedDeployment deployment, Pr
             case 0 or 1: Grow(_added + 1); break;
             case 2 or 3: Send(Request<ShardRebalance>()); break;
             case 4 when mayRemove: Send(Request<ShardRemove>(1 + random.Next(directory.Shards.Length - 1))); break;
+            case 5 when random.Chance(0.3): Send(Request<ShardStop>()); break;
             default: MoveSomeSlots(directory); break;
         }
 

@@ -34,7 +34,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
         var states = new (KeyValueState? State, bool IsCompared)[shard.Cluster.Servers.Length];
         shard.Cluster.ReplicaStepped += server =>
         {
-            OwnershipChecks.CheckReads(shard, server);
+            if (!shard.IsLost) OwnershipChecks.CheckReads(shard, server);
             CompareLoadedState(shard, server, ref states[server.Id.Slot]);
         };
     }
@@ -42,7 +42,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
     /// <summary>Returns what keeps the deployment from having completed its plan; null if nothing does.</summary>
     public string? FindUnsettled()
     {
-        if (deployment.Stores[0].State?.Directory is not { } directory || !deployment.Administrator.IsIdle) return "a store is joining";
+        if (deployment.First.State?.Directory is not { } directory || !deployment.Administrator.IsIdle) return "a store is joining";
         if (deployment.Links.InFlight > 0) return "a call is in flight";
         foreach (var id in directory.Members)
         {
@@ -52,7 +52,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
             if (directory.Plan.Draining.Contains(id)) return $"shard {id} has not left";
             if (shard.Listing.Primary.Id != store.Leader?.Id.Slot) return $"shard {id} does not list its leader first";
             if (!Agree(shard.Directory, directory)) return $"the directories of shards 0 and {id} differ";
-            if (!DefinitionChecks.HasConverged(store.Data!, deployment.Stores[0].State!)) return $"shard {id} has other definitions";
+            if (!DefinitionChecks.HasConverged(store.Data!, deployment.First.State!)) return $"shard {id} has other definitions";
         }
 
         return directory.Misplaced is { IsEmpty: false } slots ? $"slots {slots} are not where the plan wants them" : null;
@@ -63,11 +63,11 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
     {
         foreach (var store in deployment.Stores)
         {
-            if (store.State is { } shard && store.Data!.CountIn(shard.Owned) != store.Data.Count)
+            if (store is { State: { } shard, IsLost: false } && store.Data!.CountIn(shard.Owned) != store.Data.Count)
                 throw new SafetyViolationException($"I17: shard {shard.Id} keeps keys of slots that it does not have");
         }
 
-        var directory = deployment.Stores[0].State!.Directory;
+        var directory = deployment.First.State!.Directory;
         deployment.Keys.Check(slot => deployment.StoreOf(directory.Shards[directory.Slots[slot].Shard]).Data!);
     }
 
@@ -78,12 +78,14 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
 
     private void OnChanged(SimulatedShard shard, ShardState? before, long timestamp)
     {
+        if (shard.IsLost) return;
         var after = shard.State!;
         deployment.Trace.Add(9, shard.Number, after.Revision, timestamp);
         if (before is null || !before.Directory.Slots.Ranges.SequenceEqual(after.Directory.Slots.Ranges) || before.IsPausing
             || after.Listing.IsRemoved)
         {
-            OwnershipChecks.CheckLogs([.. deployment.Stores.Select(static store => store.State).OfType<ShardState>()]);
+            var states = deployment.Stores.Where(static store => !store.IsLost).Select(static store => store.State).OfType<ShardState>();
+            OwnershipChecks.CheckLogs([.. states], deployment.LacksShard);
         }
 
         foreach (var server in shard.Cluster.Servers) OwnershipChecks.CheckReads(shard, server);

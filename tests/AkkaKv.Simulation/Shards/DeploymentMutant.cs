@@ -10,7 +10,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>One deliberately injected bug in the rules of shards (S1 to S6).</summary>
+/// <summary>One deliberately injected bug in the rules of shards (S1 to S7).</summary>
 /// <param name="Violation">A pattern for the message with which a check must report the bug.</param>
 internal sealed record DeploymentMutant(string Name, string Violation)
 {
@@ -48,6 +48,23 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
         },
         new("late definitions are applied", "I18") { InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)) },
+        new("dead target holds up other moves", "liveness")
+        {
+            InShards = Replacing(Variant.Of<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
+            Scenario = DeploymentScenarios.TargetNeverReturns,
+        },
+        new("sealed copy of a lost shard is dropped", "I1[79]")
+        {
+            InShards = Replacing(Variant.Of<ShardAbandon>(AbandonSealedCopy)),
+            Plan = LostShardRun.Plan,
+            Scenario = static deployment => LostShardRun.LoseSourceAfterSeal(deployment),
+        },
+        new("replaced store is recognized", "liveness")
+        {
+            ChecksRecognition = false,
+            Plan = LostShardRun.Plan,
+            Scenario = static deployment => LostShardRun.LoseSourceAfterSeal(deployment),
+        },
     ];
 
     /// <summary>The bug that all shards have.</summary>
@@ -56,7 +73,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     /// <summary>Returns the request that a link carries instead of an agent's. It may also reply to the agent.</summary>
     public Func<OwnedRequest, Action<RespValue?>, OwnedRequest> Tamper { get; init; } = static (request, _) => request;
 
-    /// <summary>Drives three stores without faults to where the bug shows; null if random schedules find it.</summary>
+    /// <summary>False if a store uses links to shards that list another in its place.</summary>
+    public bool ChecksRecognition { get; init; } = true;
+
+    /// <summary>The stores of the <see cref="Scenario"/>.</summary>
+    public DeploymentPlan Plan { get; init; } = DeploymentPlan.Quiet(stores: 3);
+
+    /// <summary>Drives the stores to where the bug shows; null if random schedules find it.</summary>
     public Action<SimulatedDeployment>? Scenario { get; init; }
 
     private static OwnedRequest ConfirmSealAtOnce(OwnedRequest request, Action<RespValue?> onReply)
@@ -126,6 +149,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         if (x.Integer(2) < shard.Definitions.Version)
             x.Log.Shard = shard with { Definitions = shard.Definitions with { Version = x.Integer(3), Offered = 0 } };
         Run<ShardDefine>(ref x);
+    }
+
+    private static void AbandonSealedCopy(ref Execution x, ShardState shard)
+    {
+        if (shard.Incoming is { } move && move.Source == x.Integer(2))
+            x.Log.Shard = shard with { Incoming = move with { IsSealed = false } };
+        Run<ShardAbandon>(ref x);
     }
 
     private static void Run<T>(ref Execution x)

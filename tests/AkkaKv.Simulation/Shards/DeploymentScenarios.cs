@@ -1,10 +1,11 @@
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Simulation.Checks;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>Scripted runs of three stores, for situations that random schedules rarely reach.</summary>
+/// <summary>Scripted runs, for situations that random schedules rarely reach.</summary>
 internal static class DeploymentScenarios
 {
     private const int Slot = 0;
@@ -39,5 +40,70 @@ internal static class DeploymentScenarios
         links.Cut(source, target, isCut: false);
         deployment.RunFor(AgentContext.CallTimeout.TotalMilliseconds + 1_000);
         links.RestoreLinks();
+    }
+
+    /// <summary>A target dies during a copy. Its source must stop tracking writes, and move another slot to a third shard.</summary>
+    public static void TargetNeverReturns(SimulatedDeployment deployment)
+    {
+        deployment.Assemble();
+        var shards = deployment.Stores.OrderBy(static store => store.State!.Id).ToList();
+        var (source, dead, healthy) = (shards[0], shards[1], shards[2]);
+        Fill(deployment, source, Slot, keys: 40);
+        deployment.Change(Request<ShardMove>(Slot, 1, MovePlan.BytesPerSecondMin));
+        deployment.RunUntil(() => dead.State!.Incoming is null ? "the move has not begun" : null);
+        dead.Cluster.PowerOff();
+
+        deployment.Change(Request<ShardMove>(Slot + 1, 2));
+        deployment.RunUntil(() => healthy.State!.Owned.IsEmpty ? "a move between two healthy shards waits for a third" : null);
+        deployment.RunFor(100);
+        if (source.Leader!.Replica!.State.Tracker is { IsClosed: false })
+            throw new SafetyViolationException("liveness: the source tracks writes while its move waits");
+
+        deployment.Change(Request<ShardStop>());
+        dead.Cluster.PowerOn();
+    }
+
+    /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>
+    public static void TargetIsFull(SimulatedDeployment deployment, string policy)
+    {
+        const int Slots = 8;
+
+        deployment.Assemble();
+        var (target, source) = (deployment.Stores[0], deployment.Stores[1]);
+        deployment.Change(Request<ShardMove>($"1-{Slots}", 1));
+        deployment.Settle();
+        Fill(deployment, target, Slot, keys: 700);
+        for (var slot = 1; slot <= Slots; slot++) Fill(deployment, source, slot, keys: 60);
+        var max = target.Data!.MemoryBytes * 5 / 4;
+        Execute(deployment, target, $"CONFIG SET maxmemory {max} maxmemory-policy {policy}");
+
+        deployment.Change(Request<ShardRemove>(1));
+        for (var write = 0; write < 200; write++) Execute(deployment, target, $"SET {{{HashSlot.TagFor(Slot)}}}own {write}");
+        if (policy == "noeviction")
+        {
+            if (!source.State!.IsStuck) throw new SafetyViolationException("the source does not report that its target is full");
+            deployment.Change(Request<ShardStop>());
+        }
+
+        deployment.Settle();
+        if (source.State!.Listing.IsRemoved == (policy == "noeviction") || target.Data.MemoryBytes > max)
+            throw new SafetyViolationException($"the source has slots '{source.State.Owned}', the target {target.Data.MemoryBytes} bytes");
+    }
+
+    private static void Fill(SimulatedDeployment deployment, SimulatedShard store, int slot, int keys)
+    {
+        foreach (var some in Enumerable.Range(0, keys).Chunk(20))
+        {
+            var pairs = some.Select(key => $"{{{HashSlot.TagFor(slot)}}}{key} {new string('v', 2_000)}");
+            Execute(deployment, store, $"MSET {string.Join(' ', pairs)}");
+        }
+    }
+
+    private static void Execute(SimulatedDeployment deployment, SimulatedShard store, string command)
+    {
+        bool? isExecuted = null;
+        store.Submit(store.Leader!, command, result => isExecuted = result);
+        deployment.RunUntil(() => isExecuted is null ? "a write is not answered" : null);
+        if (isExecuted == false) throw new SafetyViolationException($"{store} refuses a write of its own clients");
     }
 }

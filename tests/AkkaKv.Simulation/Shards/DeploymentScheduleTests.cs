@@ -3,7 +3,7 @@ using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>Tests shards and the moves of slots (rules S1 to S6) under all faults.</summary>
+/// <summary>Tests shards and the moves of slots (rules S1 to S7) under all faults.</summary>
 public sealed class DeploymentScheduleTests
 {
     private const ulong ScheduleCount = 16;
@@ -40,8 +40,21 @@ public sealed class DeploymentScheduleTests
         var (_, failure) = DeploymentSchedules.FindCatchingSeed(mutant);
 
         Assert.Matches($"^{mutant.Violation}", Assert.IsType<SafetyViolationException>(failure).Message);
-        if (mutant.Scenario is not null) new SimulatedDeployment(1, DeploymentMutant.None with { Scenario = mutant.Scenario }).Run();
+        if (mutant.Scenario is not null) RunScenario(1, mutant.Plan, mutant.Scenario);
     }
+
+    [Fact]
+    public void Shard_that_is_lost_at_any_moment_can_be_replaced()
+    {
+        for (var seed = 1UL; seed <= 12; seed++)
+            RunScenario(seed, LostShardRun.Plan, deployment => LostShardRun.LoseAnyShard(deployment, new Prng(seed)));
+    }
+
+    [Theory]
+    [InlineData("noeviction")]
+    [InlineData("allkeys-lru")]
+    public void Full_target_keeps_serving_its_clients(string policy) =>
+        RunScenario(1, DeploymentPlan.Quiet(stores: 2), deployment => DeploymentScenarios.TargetIsFull(deployment, policy));
 
     [Fact]
     public void Messages_per_server_do_not_grow_with_the_number_of_shards()
@@ -65,5 +78,11 @@ public sealed class DeploymentScheduleTests
         second.Run();
 
         Assert.Equal((first.Trace.Hash, first.Timeline.Steps), (second.Trace.Hash, second.Timeline.Steps));
+    }
+
+    private static void RunScenario(ulong seed, DeploymentPlan plan, Action<SimulatedDeployment> scenario)
+    {
+        var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { Plan = plan, Scenario = scenario });
+        if (DeploymentSchedules.Run(deployment) is { } failure) Assert.Fail($"seed {seed}: {failure}");
     }
 }

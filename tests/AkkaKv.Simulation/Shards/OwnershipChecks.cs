@@ -15,7 +15,8 @@ internal static class OwnershipChecks
         [.. Enumerable.Range(0, ShardedKeys.Slots.Count).Select(static index => Encoding.ASCII.GetBytes(ShardedKeys.ScratchKeyOf(index)))];
 
     /// <summary>Checks that each slot has one owner, or is released to a shard that has sealed its copy (rule S4).</summary>
-    public static void CheckLogs(IReadOnlyList<ShardState> shards)
+    /// <param name="lacksShard">True if a shard is lost, together with its slots.</param>
+    public static void CheckLogs(IReadOnlyList<ShardState> shards, bool lacksShard)
     {
         var taken = SlotSet.Empty;
         foreach (var shard in shards)
@@ -30,7 +31,7 @@ internal static class OwnershipChecks
             taken = taken.Union(slots);
         }
 
-        if (SlotSet.All.Except(taken) is { IsEmpty: false } lost)
+        if (!lacksShard && SlotSet.All.Except(taken) is { IsEmpty: false } lost)
             throw new SafetyViolationException($"I17: no shard has slots {lost}, or a sealed copy of them");
     }
 
@@ -49,5 +50,6 @@ internal static class OwnershipChecks
     }
 
     private static bool HasReleased(ShardState source, IncomingMove move) =>
-        source.Id == move.Source && source.Outgoing is { Phase: MovePhase.Released } outgoing && outgoing.Number == move.Number;
+        source.Id == move.Source && source.Deferred.Values.Append(source.Outgoing)
+            .Any(outgoing => outgoing?.Phase == MovePhase.Released && outgoing.Number == move.Number);
 }

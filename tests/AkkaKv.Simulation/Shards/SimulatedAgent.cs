@@ -88,7 +88,8 @@ internal sealed class SimulatedAgent(SimulatedDeployment deployment, SimulatedSh
     {
         if (effect is ShardCall call)
         {
-            deployment.Links.Call(shard, server, deployment.StoreOf(state.Directory.Shards[call.Shard]), call.Request, reply =>
+            var receiver = call.Shard == state.Id ? shard : deployment.StoreOf(state.Directory.Shards[call.Shard]);
+            deployment.Links.Call(shard, server, receiver, call.Request, reply =>
             {
                 if (!call.IsDone) call.Complete(reply);
                 Schedule();

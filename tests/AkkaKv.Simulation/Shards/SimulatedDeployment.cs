@@ -22,7 +22,7 @@ internal sealed class SimulatedDeployment
     {
         _random = new Prng(seed);
         Mutant = mutant ?? DeploymentMutant.None;
-        Plan = plan ?? (Mutant.Scenario is null ? DeploymentPlan.Draw(_random.Fork()) : DeploymentPlan.Quiet(stores: 3));
+        Plan = plan ?? (Mutant.Scenario is null ? DeploymentPlan.Draw(_random.Fork()) : Mutant.Plan);
         Trace = new Trace(Timeline, recordsLines);
         Links = new SimulatedShardLinks(this, _random.Fork());
         Keys = new ShardedKeys(_random.Fork());
@@ -60,7 +60,13 @@ internal sealed class SimulatedDeployment
     public bool ClientsStop { get; private set; }
 
     /// <summary>The stores that are shards, according to shard 0.</summary>
-    public IEnumerable<SimulatedShard> Members => Stores.Where(store => store.State is not null && !IsRemoved(store));
+    public IEnumerable<SimulatedShard> Members => Stores.Where(store => store is { State: not null, IsLost: false } && !IsRemoved(store));
+
+    /// <summary>The store that is or will be shard 0.</summary>
+    public SimulatedShard First => Stores[0].IsLost && Stores[^1].State is not null ? Stores[^1] : Stores[0];
+
+    /// <summary>True while a store is lost and has no successor.</summary>
+    public bool LacksShard => Stores.Any(static store => store.IsLost) && Stores[^1].State is null;
 
     public bool Injects(DeploymentFaults fault) => !IsHealed && Plan.Has(fault);
 
@@ -68,7 +74,7 @@ internal sealed class SimulatedDeployment
 
     /// <summary>Returns whether shard 0 lists the store as removed.</summary>
     public bool IsRemoved(SimulatedShard store) =>
-        Stores[0].State?.Directory.Shards.Any(listing => listing.IsRemoved && StoreOf(listing) == store) == true;
+        First.State?.Directory.Shards.Any(listing => listing.IsRemoved && StoreOf(listing) == store) == true;
 
     /// <summary>Runs the plan: a phase with faults, an outage of one shard, a phase without faults, and the final checks.</summary>
     /// <exception cref="SafetyViolationException">A checker found a violation.</exception>
@@ -92,21 +98,31 @@ internal sealed class SimulatedDeployment
         Finish();
     }
 
-    /// <summary>Starts the stores of a <see cref="DeploymentPlan.Quiet"/> plan, and makes them all shards.</summary>
-    public void Assemble()
+    /// <summary>Starts the stores of a <see cref="DeploymentPlan.Quiet"/> plan, and makes them shards.</summary>
+    /// <param name="spares">The number of stores, from the last on, that stay outside the deployment.</param>
+    public void Assemble(int spares = 0)
     {
         Start();
         foreach (var store in Stores) store.Cluster.Heal();
-        Administrator.Grow(Stores.Count);
+        Administrator.Grow(Stores.Count - spares);
         Settle();
     }
 
     /// <summary>Changes the plan, and runs until shard 0 has logged that.</summary>
-    public void Change(OwnedRequest request)
+    public void Change(OwnedRequest request) => Submit(First, request);
+
+    /// <summary>Repeats a command until a store has executed it, as a subcommand does.</summary>
+    public void Submit(SimulatedShard store, OwnedRequest request)
     {
-        RespValue? reply = null;
-        Administrator.Send(request, received => reply = received);
-        RunUntil(() => reply is { IsError: false } ? null : $"shard 0 has replied '{reply}'");
+        (RespValue? Reply, bool IsPending) call = default;
+        RunUntil(() =>
+        {
+            if (call.Reply is { IsError: false }) return null;
+            var wasPending = call.IsPending;
+            call.IsPending = true;
+            if (!wasPending) store.Call(store.PickServer(_random), request, reply => call = (reply, false));
+            return $"{store} has replied '{call.Reply}'";
+        });
     }
 
     /// <summary>Runs until the plan is complete and all shards agree.</summary>
@@ -140,6 +156,7 @@ internal sealed class SimulatedDeployment
     /// <summary>Lets the plan complete under load, stops the clients, and runs the final checks.</summary>
     private void Finish()
     {
+        Administrator.RemoveDuplicates();
         Settle();
         ClientsStop = true;
         RunUntil(() => Clients.All(static client => client.IsIdle) ? null : "a request is not answered");

@@ -35,6 +35,9 @@ internal sealed class SimulatedShard
     /// <summary>The committed state of the shard; null until the store is part of the deployment.</summary>
     public ShardState? State => Data?.Shard;
 
+    /// <summary>True once the operator has given the store up. Its slots then belong to its successor, even if it returns.</summary>
+    public bool IsLost { get; set; }
+
     public SimulatedServer? Leader => Array.Find(Cluster.Servers, Leads);
 
     public static bool Leads(SimulatedServer server) => server.Leader?.Phase == LeaderPhase.Leading;
@@ -101,6 +104,7 @@ internal sealed class SimulatedShard
         Submit(server, writer.Take(), reply =>
         {
             if (reply.Status == ReplyStatus.DiskFull) onReply(Parse("-DISKFULL no space\r\n"u8));
+            else if (reply.Status == ReplyStatus.OutOfMemory) onReply(Parse("-OOM no memory\r\n"u8));
             else if (reply.Status != ReplyStatus.Committed) onReply(null);
             else if (reply.Results.IsEmpty) Call(server, request, onReply); // Other requests used up the entry's budget.
             else onReply(Parse(reply.Results.Span));

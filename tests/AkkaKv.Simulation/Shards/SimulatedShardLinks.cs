@@ -1,5 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.World;
 
@@ -34,6 +36,7 @@ internal sealed class SimulatedShardLinks(SimulatedDeployment deployment, Prng r
             Carry(from, to, isLate: copies == 2, () =>
             {
                 var server = from == to && caller.IsUp && !Draw(DeploymentFaults.Delay, 0.3) ? caller : to.PickServer(random);
+                if (from != to && !IsRecognized(from, caller, to)) server = null;
                 Count(caller, server);
                 deployment.Checks.MovedKeys.OnCall(to.Data, request);
                 to.Call(server, request, reply =>
@@ -54,6 +57,16 @@ internal sealed class SimulatedShardLinks(SimulatedDeployment deployment, Prng r
         Enumerable.Range(2, request.Arguments.Count - 2).Select(index => request[index].Span.ContainsAnyExceptInRange((byte)' ', (byte)'~')
             ? $" ({request[index].Length} bytes)"
             : " " + Encoding.ASCII.GetString(request[index].Span)));
+
+    /// <summary>Does what a server does before it uses a link (rule S7).</summary>
+    private bool IsRecognized(SimulatedShard from, SimulatedServer caller, SimulatedShard to)
+    {
+        if (!deployment.Mutant.ChecksRecognition || from.State is not { } own || to.State?.Directory is not { } directory) return true;
+        if (own.IsRecognizedBy(directory, from.Data!.Cluster)) return true;
+        if (directory.Shards[own.Id].IsNewerThan(own.Listing) && !own.IsSuspended && caller.IsUp)
+            from.Call(caller, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
+        return false;
+    }
 
     private void Count(SimulatedServer? from, SimulatedServer? to)
     {

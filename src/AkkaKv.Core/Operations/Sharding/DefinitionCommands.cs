@@ -38,7 +38,7 @@ internal sealed class ShardOffer() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, held) = (x.Integer(2), shard.Definitions);
-        if (shard.Id == 0 || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return Invalid;
+        if (shard is { Id: 0, HasDefinitions: true } || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return Invalid;
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
@@ -68,7 +68,7 @@ internal sealed class ShardDefine() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, basis, flushedAt, held) = (x.Integer(2), x.Integer(3), x.Integer(4), shard.Definitions);
-        if (shard.Id == 0) return "ERR shard 0 accepts no definitions";
+        if (shard is { Id: 0, HasDefinitions: true }) return "ERR shard 0 accepts no definitions";
         if (version <= held.Version) return null;
         if (version < held.Offered || (basis != 0 && basis != held.Version)) return Superseded;
 
@@ -102,6 +102,9 @@ internal sealed class ShardDefine() : ShardOperation(
         x.ChargeBytes(offered.Bytes);
         x.SetScriptTable(DefinitionTables.Offered, default);
         x.Log.Shard = shard with { Definitions = held with { Version = version, FlushedAt = flushedAt } };
+
+        // The successor of shard 0 has now received the definitions of one shard, and sends them to all.
+        x.RaiseDefinitionVersion();
         return null;
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.Operations.Sharding;
@@ -11,9 +12,39 @@ internal sealed class ShardCreate() : ShardOperation(
     private protected override string? RunOutsideDeployment(ref Execution x)
     {
         var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = false };
-        x.Log.Shard = new ShardState(0, ShardDirectory.Of(listing));
+        var directory = ShardDirectory.Of(listing);
+        if (x.Level >= FeatureLevel.V6) directory = directory with { Deployment = Mix(listing.Cluster, x.Index) };
+        x.Log.Shard = new ShardState(0, directory);
         return null;
     }
+
+    /// <summary>A store may found a deployment again, and the removed shards of its earlier one must not pass for the new ones.</summary>
+    private static ClusterId Mix(ClusterId cluster, LogIndex index)
+    {
+        var bytes = cluster.Value.ToByteArray();
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, BinaryPrimitives.ReadInt64LittleEndian(bytes) ^ index.Value);
+        return new ClusterId(new Guid(bytes));
+    }
+}
+
+internal sealed class ShardDissolve() : ShardOperation(
+    498, "DISSOLVE", "Makes the last shard of a deployment a plain store again.", CommandFlags.Composed)
+{
+    public override int Level => FeatureLevel.V6;
+
+    /// <summary>A deployment that has never had a second shard is about to get one.</summary>
+    public static bool IsPossible(ShardState shard) => shard is { Id: 0, IsMoving: false, IsSuspended: false, Directory.Shards.Length: > 1 }
+        && shard.Directory.Members.Count() == 1 && shard.Owned.Count == HashSlot.Count;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        if (!IsPossible(shard)) return "TRYAGAIN the deployment has other shards";
+        x.SetScriptTable(DefinitionTables.Configured, default);
+        x.Log.Shard = null;
+        return null;
+    }
+
+    private protected override string? RunOutsideDeployment(ref Execution x) => null;
 }
 
 /// <summary>Replies with the new shard's id and the directory, which are the arguments of <see cref="ShardJoin"/>.</summary>
@@ -58,7 +89,7 @@ internal sealed class ShardRebalance() : PlanOperation(
 {
     private protected override string? Change(ref Execution x, ref ShardDirectory directory)
     {
-        directory = WithGoal(x, directory, directory.Plan.Balance([.. directory.Assignable]), rateIndex: 2);
+        directory = WithPlan(x, directory, directory.Plan with { Goal = directory.Plan.Balance([.. directory.Assignable]) }, rateIndex: 2);
         return null;
     }
 }
@@ -78,21 +109,35 @@ internal sealed class ShardRemove() : PlanOperation(
             return null;
         }
 
-        var plan = directory.Plan;
-        if (!plan.Draining.Contains(id)) directory = directory with { Plan = plan with { Draining = plan.Draining.Add(id) } };
-        var goal = plan.Goal.SlotsOf(id).IsEmpty ? plan.Goal : plan.Balance([.. directory.Assignable]);
-        directory = WithGoal(x, directory, goal, rateIndex: 3);
+        directory = WithPlan(x, directory, directory.PlanWithout(id), rateIndex: 3);
         return null;
     }
 }
 
+/// <summary>From feature level 6, it cancels the removal of that shard.</summary>
 internal sealed class ShardMove() : PlanOperation(475, "MOVE slots shard [bytes-per-second]", "Plans to move slots to a shard.")
 {
     private protected override string? Change(ref Execution x, ref ShardDirectory directory)
     {
-        var id = (int)x.Integer(3);
-        if (!directory.Assignable.Contains(id)) return $"ERR shard {id} does not exist, has not joined yet, or is being removed";
-        directory = WithGoal(x, directory, directory.Plan.Goal.Assign(SlotsAt(x, 2), new SlotOwner(id, 0)), rateIndex: 4);
+        var (id, plan) = ((int)x.Integer(3), directory.Plan);
+        if (x.Level < FeatureLevel.V6 && !directory.Assignable.Contains(id))
+            return $"ERR shard {id} does not exist, has not joined yet, or is being removed";
+        if (directory.Shards.ElementAtOrDefault(id) is not { HasJoined: true, IsRemoved: false })
+            return $"ERR shard {id} does not exist, has not joined yet, or has been removed";
+        plan = plan with { Goal = plan.Goal.Assign(SlotsAt(x, 2), new SlotOwner(id, 0)), Draining = plan.Draining.Remove(id) };
+        directory = WithPlan(x, directory, plan, rateIndex: 4);
+        return null;
+    }
+}
+
+internal sealed class ShardStop() : PlanOperation(
+    497, "STOP [bytes-per-second]", "Plans to leave all slots where they are, and cancels the removals of shards.")
+{
+    public override int Level => FeatureLevel.V6;
+
+    private protected override string? Change(ref Execution x, ref ShardDirectory directory)
+    {
+        directory = WithPlan(x, directory, directory.PlanWithoutChanges(), rateIndex: 2);
         return null;
     }
 }
@@ -114,9 +159,9 @@ internal abstract class PlanOperation(int code, string line, string summary) : S
     private protected abstract string? Change(ref Execution x, ref ShardDirectory directory);
 
     /// <param name="rateIndex">The index of the optional argument with the rate.</param>
-    private protected static ShardDirectory WithGoal(in Execution x, ShardDirectory directory, SlotMap goal, int rateIndex)
+    private protected static ShardDirectory WithPlan(in Execution x, ShardDirectory directory, MovePlan plan, int rateIndex)
     {
         var rate = rateIndex < x.Count ? x.Integer(rateIndex) : MovePlan.DefaultBytesPerSecond;
-        return directory with { Plan = new MovePlan(x.Index.Value, goal, directory.Plan.Draining, rate) };
+        return directory with { Plan = plan with { Version = x.Log.Shard!.NumberOf(x.Index), BytesPerSecond = rate } };
     }
 }

@@ -6,7 +6,7 @@ internal sealed class ShardDescribe() : ShardOperation(476, "DESCRIBE listing", 
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        var listing = ShardDecoder.DecodeListing(x[2])! with { Version = x.Index.Value, IsRemoved = shard.Listing.IsRemoved };
+        var listing = ShardDecoder.DecodeListing(x[2])! with { Version = shard.NumberOf(x.Index), IsRemoved = shard.Listing.IsRemoved };
         x.Log.Shard = shard with { Directory = shard.Directory.With(shard.Id, listing), Revision = shard.Revision + 1 };
 
         // After a recovery, the other shards may hold definitions that shard 0 has lost.
@@ -26,7 +26,15 @@ internal sealed class ShardLearn() : ShardOperation(
 
         // A removed shard may be shut down before it has reached all others, so shard 0 repeats the news.
         var repeats = shard.Id == 0 && shard.Directory.Members.Any(member => merged.Shards[member].IsRemoved);
-        x.Log.Shard = shard with { Directory = merged, Revision = shard.Revision + (repeats ? 1 : 0) };
+        if (repeats && x.Level >= FeatureLevel.V6 && merged.Plan.Goal.Ranges.Any(range => merged.Shards[range.Owner.Shard].IsRemoved))
+            merged = merged with { Plan = merged.WithoutRemovedTargets(merged.Plan) with { Version = shard.NumberOf(x.Index) } };
+        var isReplaced = x.Level >= FeatureLevel.V6 && merged.Shards[shard.Id].Cluster != shard.Listing.Cluster && shard.Listing.HasJoined;
+        x.Log.Shard = shard with
+        {
+            Directory = merged,
+            Revision = shard.Revision + (repeats ? 1 : 0),
+            IsSuspended = shard.IsSuspended || isReplaced,
+        };
         return null;
     }
 }
@@ -37,7 +45,8 @@ internal sealed class ShardLearn() : ShardOperation(
 internal sealed class ShardLeave() : ShardOperation(478, "LEAVE", "Removes this drained shard from its deployment.", CommandFlags.Composed)
 {
     public static bool IsDue(ShardState shard) =>
-        shard.Directory.Plan.Draining.Contains(shard.Id) && !shard.Listing.IsRemoved && !shard.IsMoving && shard.Owned.IsEmpty;
+        shard.Directory.Plan.Draining.Contains(shard.Id)
+        && shard is { Listing.IsRemoved: false, IsMoving: false, IsSuspended: false, Owned.IsEmpty: true };
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {

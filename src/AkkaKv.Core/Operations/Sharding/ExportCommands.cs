@@ -12,9 +12,10 @@ internal sealed class ShardExport() : ShardOperation(480, "EXPORT shard slots", 
         var (target, slots) = ((int)x.Integer(2), SlotsAt(x, 3));
         if (shard.Outgoing is not null || !slots.Except(shard.Owned).IsEmpty) return "TRYAGAIN another move has begun meanwhile";
         if (target == shard.Id || !shard.Directory.Members.Contains(target)) return $"ERR shard {target} cannot be the target";
+        if (shard.Deferred.ContainsKey(target)) return "TRYAGAIN the target has not confirmed the outcome of the previous move";
         if (x.Log.Staging.IsRestoring) return "TRYAGAIN a restore or an import is running";
-        x.Log.Shard = shard with { Outgoing = new OutgoingMove(x.Index.Value, target, slots) };
-        x.Reply.Integer(x.Index.Value);
+        x.Log.Shard = shard with { Outgoing = new OutgoingMove(shard.NumberOf(x.Index), target, slots) };
+        x.Reply.Integer(shard.NumberOf(x.Index));
         return null;
     }
 }
@@ -24,7 +25,7 @@ internal sealed class ShardFreeze() : ExportOperation(481, "FREEZE move", "Stops
 {
     private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
     {
-        if (move.Phase is not (MovePhase.Copying or MovePhase.Frozen)) return Ended;
+        if (move.IsDecided) return Ended;
         x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Frozen } };
         return null;
     }
@@ -36,10 +37,11 @@ internal sealed class ShardRelease() : ExportOperation(482, "RELEASE move", "Giv
     private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
     {
         if (move.Phase != MovePhase.Frozen) return move.Phase == MovePhase.Released ? null : Ended;
+        var begun = new LogIndex(move.Number - shard.IndexOffset);
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
             // A flush removes keys without writing them, so the copy still has them.
-            if (x.Removals.WasReplacedAfter(database, new LogIndex(move.Number))) return "TRYAGAIN a database was flushed meanwhile";
+            if (x.Removals.WasReplacedAfter(database, begun)) return "TRYAGAIN a database was flushed meanwhile";
         }
 
         var slots = shard.Directory.Slots;
@@ -66,7 +68,7 @@ internal sealed class ShardAbort() : ExportOperation(483, "ABORT move data", "Se
 
     private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
     {
-        if (move.Phase is not (MovePhase.Copying or MovePhase.Frozen)) return null;
+        if (move.IsDecided) return null;
         var reason = Encoding.UTF8.GetString(x[3][..Math.Min(x[3].Length, ReasonBytesMax)]);
         x.Log.Shard = shard with { Outgoing = move with { Phase = MovePhase.Aborted }, Problem = reason };
         return null;
@@ -78,8 +80,29 @@ internal sealed class ShardFinish() : ExportOperation(484, "FINISH move", "Forge
 {
     private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
     {
-        if (move.Phase is MovePhase.Copying or MovePhase.Frozen) return "ERR the move is not decided";
+        if (!move.IsDecided) return Undecided;
         x.Log.Shard = shard with { Outgoing = null };
+        return null;
+    }
+
+    private protected override string? RunWithoutMove(ref Execution x, ShardState shard)
+    {
+        var number = x.Integer(2);
+        if (shard.Deferred.Values.FirstOrDefault(move => move.Number == number) is not { } deferred) return Ended;
+        x.Log.Shard = shard with { Deferred = shard.Deferred.Remove(deferred.Target) };
+        return null;
+    }
+}
+
+/// <summary>Lets moves to other shards begin while the target of a decided move does not confirm it.</summary>
+internal sealed class ShardDefer() : ExportOperation(479, "DEFER move", "Sets a decided move aside until its target replies.")
+{
+    public override int Level => FeatureLevel.V6;
+
+    private protected override string? Run(ref Execution x, ShardState shard, OutgoingMove move)
+    {
+        if (!move.IsDecided) return Undecided;
+        x.Log.Shard = shard with { Outgoing = null, Deferred = shard.Deferred.SetItem(move.Target, move) };
         return null;
     }
 }
@@ -118,9 +141,13 @@ internal abstract class ExportOperation(int code, string line, string summary, K
     code, line, summary, CommandFlags.Composed, keys)
 {
     private protected const string Ended = "TRYAGAIN the move has ended";
+    private protected const string Undecided = "ERR the move is not decided";
 
     private protected sealed override string? Run(ref Execution x, ShardState shard) =>
-        shard.Outgoing is { } move && move.Number == x.Integer(2) ? Run(ref x, shard, move) : Ended;
+        shard.Outgoing is { } move && move.Number == x.Integer(2) ? Run(ref x, shard, move) : RunWithoutMove(ref x, shard);
 
     private protected abstract string? Run(ref Execution x, ShardState shard, OutgoingMove move);
+
+    /// <summary>Executes the command if it names another move than the current one.</summary>
+    private protected virtual string? RunWithoutMove(ref Execution x, ShardState shard) => Ended;
 }

@@ -19,6 +19,7 @@ internal sealed class ShardImport() : ImportOperation(
     {
         var move = new IncomingMove((int)x.Integer(2), x.Integer(3), SlotsAt(x, 4));
         if (shard.Listing.IsRemoved) return "TRYAGAIN the shard has been removed";
+        if (shard.IsSuspended) return "TRYAGAIN the shard is being replaced";
         if (!shard.Directory.Members.Contains(move.Source)) return "TRYAGAIN the shard does not know the source";
         if (move.Number <= shard.LastImports.GetValueOrDefault(move.Source)) return Ended;
         if ((shard.Incoming?.Source ?? move.Source) != move.Source) return "TRYAGAIN the shard is receiving other slots";
@@ -94,18 +95,25 @@ internal sealed class ShardOwn() : ImportOperation(
     {
         if (!move.IsSealed) return "ERR the copy is not sealed";
         if (x.Now < x.Integer(5)) return "TRYAGAIN this shard's clock has not reached the time of the release";
+        TakeSlots(ref x, shard, x.Integer(4));
+        return null;
+    }
+
+    /// <summary>Makes the sealed copy visible, unless it refuses the command so that it is repeated on another thread.</summary>
+    public static void TakeSlots(ref Execution x, ShardState shard, long generation)
+    {
+        var area = x.Log.Staging.Area!;
         if (!x.Log.IsOffThread && area.Databases.Count > InlineKeysMax)
         {
             x.RefuseAsTooLarge();
-            return null;
+            return;
         }
 
         x.ChargeElements(area.Databases.Count);
         x.Log.Databases.AddAll(area.Databases);
         x.Log.Databases.Outcomes.Cut();
-        var slots = shard.Directory.Slots.Assign(move.Slots, new SlotOwner(shard.Id, x.Integer(4)));
+        var slots = shard.Directory.Slots.Assign(shard.Incoming!.Slots, new SlotOwner(shard.Id, generation));
         Drop(ref x, shard with { Directory = shard.Directory with { Slots = slots }, SlotsChangedAt = x.Index });
-        return null;
     }
 
     /// <summary>Only its source's decision ends a sealed move, so a released move that is gone has been completed.</summary>
@@ -147,7 +155,7 @@ internal abstract class ImportOperation(int code, string line, string summary, C
     /// <summary>Executes the command if it names another move than the current one.</summary>
     private protected virtual string? RunWithoutMove(ref Execution x, ShardState shard) => Ended;
 
-    private protected static void Drop(ref Execution x, ShardState shard)
+    public static void Drop(ref Execution x, ShardState shard)
     {
         x.Log.Staging.EndMove();
         x.Log.Databases.NotifyAll(); // Clients may be blocked on the slots.

@@ -23,7 +23,7 @@ internal abstract class ShardOperation : Operation
         Categories = Categories.Admin | Categories.Slow | Categories.Dangerous;
     }
 
-    public sealed override int Level => FeatureLevel.V5;
+    public override int Level => FeatureLevel.V5;
 
     /// <summary>Builds a request. An argument is bytes, or a value that is written as invariant text.</summary>
     public static OwnedRequest Request<T>(params ReadOnlySpan<object> arguments)
@@ -51,6 +51,7 @@ internal abstract class ShardOperation : Operation
                 "directory" => ShardDecoder.DecodeDirectory(arguments[i]) is not null,
                 "slots" => SlotSet.Parse(Encoding.ASCII.GetString(arguments[i])) is { IsEmpty: false },
                 "bytes-per-second" => IsNumber(arguments[i], MovePlan.BytesPerSecondMin, int.MaxValue),
+                "listing-version" => IsNumber(arguments[i], 1, Replacement.VersionMax),
                 "shard" => IsNumber(arguments[i], 0, ShardDirectory.ShardsMax - 1),
                 _ => IsNumber(arguments[i], 0, long.MaxValue / 4),
             };

@@ -23,7 +23,8 @@ internal static class BootstrapReasons
         ? $"this server has no data, and waits to be added: {claim}. Run `akkakv member add`"
         : $"this server has no data, and does not bootstrap a new cluster because {claim}. To refill it from that cluster, restart it "
             + $"with {claim.JoinArguments}, or {(mode == BootstrapMode.Joining ? "check the addresses in" : "set")} join. To create a "
-            + $"separate, empty cluster, {Force}";
+            + $"separate, empty cluster, {Force}"
+            + (claim.Kind == ClaimKind.Shard ? "; `akkakv shard replace` can then put that in the place of a lost shard" : "");
 
     public static string Yielded(Claim claim) =>
         "this server has stopped serving: it bootstrapped a new cluster on an empty directory, but "

@@ -11,12 +11,23 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>How far eviction may lag behind writes before they are refused. An eighth of the limit applies if that is larger.</summary>
     private const long EvictionLagBytesMax = 64 * 1024 * 1024;
 
+    /// <summary>
+    /// A move may evict keys for at most the limit divided by this number, so one that can never fit does not empty a cache.
+    /// </summary>
+    private const int MoveEvictionDivisor = 4;
+
+    /// <summary>Without eviction, a move leaves the limit divided by this number to the shard's own clients.</summary>
+    private const int MoveReserveDivisor = 16;
+
     private readonly KeyEvictor _evictor = new(seed);
     private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
 
     /// <summary>The number of servers, which share the memory that is left.</summary>
     public int Servers { get; set; } = 1;
+
+    /// <summary>Returns the size up to which a shard that does not evict accepts moved keys.</summary>
+    public static long MaxForMoves(long max) => max - (max / MoveReserveDivisor);
 
     /// <summary>Records the size and the limit that the leader announced.</summary>
     public void OnLimit(MemoryFigures memory, Instant now)
@@ -54,8 +65,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         var (max, policy) = LimitAt(state, now);
         if (max == 0 || !Evicts(state)) return 0;
 
-        // Staging never causes eviction (rule R26), and while it is open most of the unapplied log is its chunks.
-        var excess = (state.Staging.Area is null ? state.MemoryBytes + logged : state.MemoryBytes - state.StagedBytes) - max;
+        // A restore never causes eviction (rule R26), but a move does. While an area is open, most of the unapplied log is its chunks.
+        var moved = state.Shard?.Incoming is null ? 0 : Math.Min(state.StagedBytes, max / MoveEvictionDivisor);
+        var excess = (state.Staging.Area is null ? state.MemoryBytes + logged : state.MemoryBytes - state.StagedBytes + moved) - max;
 
         // A little more than necessary is evicted, so that not every entry has to remove something.
         return excess > 0 ? _evictor.Choose(state, policy, excess + (max / 1024), into) : 0;
@@ -72,20 +84,27 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         if (max == 0) return false;
 
         // A replica that lags learns the current size from the leader.
-        var isAnnounced = now < _announcedUntil;
-        var used = isAnnounced ? Math.Max(state.MemoryBytes, _announced.Bytes) : state.MemoryBytes;
+        var used = now < _announcedUntil ? Math.Max(state.MemoryBytes, _announced.Bytes) : state.MemoryBytes;
 
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max - used - logged;
-        var evicts = isAnnounced && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state);
-        return evicts
+        return LeaderEvicts(state, now)
             ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
             : left <= 0 || waiting > left / Servers;
     }
 
-    /// <summary>Returns true if an open staging area may not grow. Nothing is evicted for it, whatever the policy.</summary>
-    public bool IsFullForStaging(KeyValueState state, Instant now) =>
-        state.Staging.Area is not null && LimitAt(state, now).Max is > 0 and var max && state.MemoryBytes >= max;
+    /// <summary>Returns true if an open staging area may not grow.</summary>
+    public bool IsFullForStaging(KeyValueState state, Instant now)
+    {
+        if (state.Staging.Area is null || LimitAt(state, now).Max is not (> 0 and var max)) return false;
+        if (state.Shard?.Incoming is null) return state.MemoryBytes >= max;
+        return LeaderEvicts(state, now)
+            ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
+            : state.MemoryBytes >= MaxForMoves(max);
+    }
+
+    private bool LeaderEvicts(KeyValueState state, Instant now) =>
+        now < _announcedUntil && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state);
 
     private bool Evicts(KeyValueState state) =>
         state.Settings.Override(new(0, settings.EvictionPolicy)).Policy is not EvictionPolicy.NoEviction and var policy

@@ -294,13 +294,16 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private void OnTooLarge(long sequence, ReadOnlyMemory<byte> earlier)
     {
         if (Take(sequence)?.Request is not { } request) return;
-        if (LargeCommands.IsEnabled && rules.MayResubmit(earlier.Length) && !LargeCommands.IsInFlight(request))
+
+        // A step of a restore or a move only needs another thread. No limit applies to it, because it may be past the point of no return.
+        var mayBeLarge = LargeCommands.IsEnabled || new OperationReader().AnyIs(request.Commands.Span, CommandFlags.Staging);
+        if (mayBeLarge && rules.MayResubmit(earlier.Length) && !LargeCommands.IsInFlight(request))
         {
             LargeCommands.Add(request);
             return;
         }
 
-        var results = LargeCommands.IsEnabled ? earlier : (byte[])[.. earlier.Span, .. LargeCommandBudget.TimeErrorReply];
+        var results = mayBeLarge ? earlier : (byte[])[.. earlier.Span, .. LargeCommandBudget.TimeErrorReply];
         Reply(request, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, WasExpensive: true));
     }
 

@@ -12,6 +12,11 @@ internal readonly record struct AgentInputs(KeyValueState State, ShardListing? L
 {
     /// <summary>The users in this server's configuration; null stands for <see cref="UserList.Open"/>.</summary>
     public UserList? ConfiguredUsers { get; init; }
+
+    /// <summary>
+    /// True if this server has <c>redis-cluster = off</c>, so that the last shard of a deployment is to become a plain store.
+    /// </summary>
+    public bool IsClusterModeOff { get; init; }
 }
 
 /// <summary>Gives the agent's routines the inputs of the current step.</summary>
@@ -23,11 +28,14 @@ internal sealed class AgentContext
     private static readonly TimeSpan BackoffMin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan BackoffMax = TimeSpan.FromSeconds(2);
 
-    public AgentInputs Inputs { get; set; }
+    public AgentInputs Inputs { get; private set; }
 
-    public ShardState Shard => Inputs.State.Shard!;
+    /// <summary>The state of the shard at the beginning of the step. The replica may change it at any time.</summary>
+    public ShardState Shard { get; private set; } = null!;
 
     public Instant Now => Inputs.Now;
+
+    public void Begin(in AgentInputs inputs, ShardState shard) => (Inputs, Shard) = (inputs, shard);
 
     public Suspension Sleep(TimeSpan time) => new(Now + time);
 

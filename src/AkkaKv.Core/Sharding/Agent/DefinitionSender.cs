@@ -7,13 +7,14 @@ namespace AkkaKv.Core.Sharding;
 
 /// <summary>
 /// Keeps the definitions of all shards equal (rule S6). Shard 0 sends each other shard the difference between the version which that holds
-/// and the current one, or everything if it no longer knows the former. The other shards send shard 0 the scripts that only they have.
+/// and the current one, or everything if it no longer knows the former. The other shards send shard 0 the scripts that only they have,
+/// and send everything to a store that replaces it.
 /// </summary>
 internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
 {
     private const long Unknown = -1;
 
-    /// <summary>At shard 0: the version to send. Null until the log has the configured users, which no shard may miss.</summary>
+    /// <summary>The version to send. At shard 0 it is null until the log has the configured users, which no shard may miss.</summary>
     private DefinitionSet? _current;
 
     /// <summary>Reads the definitions after each change, and sends shard 0 what it lacks.</summary>
@@ -25,20 +26,23 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             while (context.Shard.Definitions == seen) yield return Suspension.Idle;
             failures++;
             DefinitionSet? set = null;
-            var read = new StateRead(state => set = new DefinitionSet(state));
+            var read = new StateRead(state => set = state.Shard is null ? null : new DefinitionSet(state));
             yield return new Suspension(context.Now + AgentContext.CallTimeout, read);
-            if (read.HasSucceeded)
+            if (read.HasSucceeded && set is not null)
             {
-                var requests = RequestsForShardZero(set!).ToList();
-                if (context.Shard.Id == 0 && requests.Count == 0) _current = set;
-                foreach (var wait in Send(0, requests, () => (seen, failures) = (set!.State, 0))) yield return wait;
+                var requests = RequestsForShardZero(set).ToList();
+                if (set.Version > 0 && (context.Shard.Id != 0 || requests.Count == 0)) _current = set;
+                foreach (var wait in Send(0, requests, () => (seen, failures) = (set.State, 0))) yield return wait;
             }
 
             if (failures > 0) yield return context.BackOff(failures);
         }
     }
 
-    /// <summary>Sends each version of shard 0 to another shard. Versions that are superseded meanwhile are skipped.</summary>
+    /// <summary>
+    /// At shard 0, sends each version to another shard, and skips those that are superseded meanwhile. Elsewhere, sends shard 0 the current
+    /// version if it has none.
+    /// </summary>
     public IEnumerable<Suspension> SendTo(int other)
     {
         // A change that precedes the shard's listing was acknowledged without it, so its first version must include that change.
@@ -51,7 +55,10 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             var listing = context.Shard.Directory.Shards[other];
             if (listing.Cluster != cluster) (logged, cluster) = (Unknown, listing.Cluster);
             if (logged == _current?.Version) (basis, sent) = (null, _current);
-            if (_current is null || _current.Version < first || _current.Version <= logged || listing.IsRemoved)
+
+            // A shard 0 whose listing has a low version has never been replaced, so it need not be asked.
+            var isServed = other == 0 ? logged > 0 || listing.Version < Limits.RecoveryIndexGap : logged >= _current?.Version;
+            if (_current is null || _current.Version < first || isServed || listing.IsRemoved)
             {
                 yield return Suspension.Idle;
                 continue;
@@ -86,7 +93,7 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
                 .Select(chunk => Request<ShardShare>(set.State.FlushedAt, chunk));
         }
 
-        if (set.HasUsers) return [];
+        if (set.HasUsers || set.Version == 0) return [];
 
         // The stored form is passed on to shards of any level.
         var configured = context.Inputs.ConfiguredUsers is { } users && !users.IsSameAs(UserList.Open)

@@ -39,12 +39,14 @@ internal sealed class ShardAgent : IDisposable
     /// </summary>
     public Instant Step(in AgentInputs inputs, List<ShardEffect> effects)
     {
-        _context.Inputs = inputs;
+        if (inputs.State.Shard is not { } shard) return Instant.Never;
+        _context.Begin(inputs, shard);
         for (; _shards < _context.Shard.Directory.Shards.Length; _shards++)
         {
             if (_shards == _context.Shard.Id) continue;
             _routines.Add(new Routine(AnnounceTo(_shards)));
-            if (_context.Shard.Id == 0) _routines.Add(new Routine(_definitions.SendTo(_shards)));
+            _routines.Add(new Routine(new MoveOutcomes(_context).DeliverTo(_shards)));
+            if (_context.Shard.Id == 0 || _shards == 0) _routines.Add(new Routine(_definitions.SendTo(_shards)));
         }
 
         var wake = Instant.Never;
@@ -65,6 +67,8 @@ internal sealed class ShardAgent : IDisposable
         if (!shard.HasDefinitions) return null;
         if (_context.Inputs.Listing is { } actual && !(shard.Listing.HasJoined && shard.Listing.DescribesSame(actual)))
             return new(shard.Id, ShardOperation.Request<ShardDescribe>(ShardEncoder.Encode(actual)));
+        if (_context.Inputs is { IsClusterModeOff: true, State.Level: >= FeatureLevel.V6 } && ShardDissolve.IsPossible(shard))
+            return new(shard.Id, ShardOperation.Request<ShardDissolve>());
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
     }
 

@@ -1,6 +1,3 @@
-using AkkaKv.Core.Operations.Sharding;
-using static AkkaKv.Core.Operations.Sharding.ShardOperation;
-
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>Moves the slots that the plan assigns to other shards, one batch at a time, and settles the moves that it finds.</summary>
@@ -21,6 +18,9 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
     /// <summary>Counts the moves that have failed, and thereby rotates through the targets.</summary>
     private int _rotation;
 
+    /// <summary>The most keys of one move. It is halved while a target lacks memory, because that may have room for fewer.</summary>
+    private long _keysMax = limits.Keys;
+
     private SlotKeyIndex? _index;
 
     public IEnumerable<Suspension> Run()
@@ -28,9 +28,12 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         for (var failures = 0; ;)
         {
             var isUnsettled = context.Shard.Outgoing is not null;
-            var attempt = isUnsettled ? null : NextMove(context.Shard);
-            foreach (var wait in attempt?.Run() ?? []) yield return wait;
-            foreach (var wait in Settle(attempt?.Problem ?? "")) yield return wait;
+            var batch = isUnsettled ? null : NextBatch(context.Shard);
+            var attempt = batch is null ? null : new MoveAttempt(context, limits, batch.Target, batch.Slots, _index!);
+            foreach (var wait in attempt?.Run().TakeWhile(_ => batch!.IsPlannedIn(context.Shard)) ?? []) yield return wait;
+
+            // The index grows with the keys that are written, so it must not outlast a wait for the target.
+            foreach (var wait in new MoveOutcomes(context).Settle(attempt?.Problem ?? "", onDelay: Dispose)) yield return wait;
             if (attempt is null || failures >= IndexFailuresMax) Dispose();
             if (attempt?.Problem is null)
             {
@@ -40,6 +43,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             }
 
             _rotation++;
+            if (attempt.Problem.Contains("'OOM ", StringComparison.Ordinal))
+                _keysMax = Math.Max(1, Math.Min(_keysMax, context.Inputs.State.CountIn(batch!.Slots)) / 2);
             var wasHot = attempt.HotSlot is { } known && _hot.Contains(known);
             if (attempt.HotSlot is { } slot) _hot = _hot.Union(SlotSet.Of([slot]));
             yield return wasHot ? context.Sleep(HotSlotDelay) : context.BackOff(failures++);
@@ -53,17 +58,19 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         _index = null;
     }
 
-    private MoveAttempt? NextMove(ShardState shard)
+    private Batch? NextBatch(ShardState shard)
     {
-        if (ReferenceEquals(shard, _settled)) return null;
-        var (directory, leaving) = (shard.Directory, shard.Leaving);
+        if (ReferenceEquals(shard, _settled) || shard.IsSuspended) return null;
+        var directory = shard.Directory;
+        var unavailable = Enumerable.Range(0, directory.Shards.Length)
+            .Where(target => directory.Shards[target].IsRemoved || shard.Deferred.ContainsKey(target));
+        var leaving = unavailable.Aggregate(shard.Leaving, (slots, target) => slots.Except(directory.Plan.Goal.SlotsOf(target)));
         var isHot = leaving.Except(_hot).IsEmpty;
         var candidates = isHot ? leaving : leaving.Except(_hot);
-        var targets = candidates.Select(slot => directory.Plan.Goal[slot].Shard).Distinct()
-            .Where(target => !directory.Shards[target].IsRemoved).ToList();
+        var targets = candidates.Select(slot => directory.Plan.Goal[slot].Shard).Distinct().ToList();
         if (targets.Count == 0)
         {
-            _settled = shard;
+            (_settled, _keysMax) = (shard, limits.Keys);
             return null;
         }
 
@@ -76,39 +83,24 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             _index = new SlotKeyIndex(First(slots, Math.Max(limits.Keys, context.Inputs.State.Count / limits.IndexDivisor)));
         }
 
-        return new MoveAttempt(context, limits, target, First(slots.Intersect(_index.Unclaimed), limits.Keys), _index);
+        return new Batch(target, First(slots.Intersect(_index.Unclaimed), _keysMax));
     }
 
     /// <summary>Returns the first slots that together have at most this many keys, but at least one slot.</summary>
     private SlotSet First(SlotSet slots, long keys) =>
         SlotSet.Of(slots.TakeWhile((slot, position) => (keys -= context.Inputs.State.CountIn(slot)) >= 0 || position == 0));
 
-    /// <summary>
-    /// Ends the outgoing move, if there is one. An undecided move is aborted, because its copy was lost with the attempt that made it. The
-    /// decision is then delivered to the target, however long that takes.
-    /// </summary>
-    private IEnumerable<Suspension> Settle(string problem)
+    /// <summary>The slots of one move.</summary>
+    private sealed record Batch(int Target, SlotSet Slots)
     {
-        for (var failures = 0; context.Shard is { Outgoing: { } move } shard;)
+        private MovePlan? _confirmedBy;
+
+        /// <summary>Returns false if a newer plan wants some of the slots elsewhere.</summary>
+        public bool IsPlannedIn(ShardState shard)
         {
-            ShardCall? call = null;
-            var isDecided = move.Phase is MovePhase.Released or MovePhase.Aborted;
-            if (isDecided && !shard.Directory.Shards[move.Target].IsRemoved)
-            {
-                var decision = move.Phase == MovePhase.Released
-                    ? Request<ShardOwn>(shard.Id, move.Number, move.Generation, move.ReleasedAt)
-                    : Request<ShardCancel>(shard.Id, move.Number);
-                yield return context.Call(move.Target, decision, out call);
-            }
-
-            if (call?.HasSucceeded != false)
-            {
-                var request = isDecided ? Request<ShardFinish>(move.Number) : Request<ShardAbort>(move.Number, problem);
-                yield return context.Call(shard.Id, request, out call);
-            }
-
-            // Clients wait for a released move, so the pause between its retries stays short.
-            if (!call.HasSucceeded) yield return context.BackOff(move.Phase == MovePhase.Aborted ? failures++ : Math.Min(failures++, 2));
+            var plan = shard.Directory.Plan;
+            if (plan.Version != _confirmedBy?.Version && Slots.Except(plan.Goal.SlotsOf(Target)).IsEmpty) _confirmedBy = plan;
+            return plan.Version == _confirmedBy?.Version;
         }
     }
 }

@@ -27,6 +27,12 @@ internal static class DefinitionChanges
             return false;
         }
 
+        if (x.Log.Shard is { HasDefinitions: false })
+        {
+            x.Reply.Error("TRYAGAIN shard 0 is being replaced; the command was not executed");
+            return false;
+        }
+
         x.RaiseDefinitionVersion(flushesScripts);
         return true;
     }
@@ -37,7 +43,7 @@ internal static class DefinitionChanges
     /// </summary>
     public static void RaiseDefinitionVersion(this ref Execution x, bool flushesScripts = false)
     {
-        if (x.Log.Shard is not { Id: 0, Definitions: var old } shard) return;
+        if (x.Log.Shard is not { Id: 0, HasDefinitions: true, Definitions: var old } shard) return;
         var version = Math.Max(old.Version + 1, x.Now);
         x.Log.Shard = shard with { Definitions = new DefinitionState(version, flushesScripts ? version : old.FlushedAt) };
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Transfer;
@@ -17,6 +18,9 @@ namespace AkkaKv.Server.Commands.Recovery;
 /// <param name="answers">Supplies the operator's confirmation; null if there is no terminal.</param>
 internal sealed class RecoverCommand(string directory, TextWriter output, TextReader? answers)
 {
+    /// <summary>True to make a shard's data a store outside any deployment.</summary>
+    public bool Detaches { get; init; }
+
     /// <param name="configured">Reads the configured servers, or returns null. It is called only if the data has no roster.</param>
     /// <param name="address">The server's id and address according to the command line.</param>
     /// <param name="isConfirmed">True to act without asking.</param>
@@ -39,10 +43,14 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
         var self = address.Resolve(slot, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Slot == slot));
+        if (Detaches && data.State.Shard is null)
+            throw new IOException($"--detach: {directory} does not hold a shard of a deployment. Nothing was changed.");
         Report(data, old, self);
         if (!isConfirmed && Ask() is { } refusal)
             return refusal;
 
+        if (Detaches)
+            data.State.Detach();
         Replace(files, store, data.State, RosterOfOne(self, old));
         return ExitCode.Success;
     }
@@ -97,6 +105,8 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
             output.WriteLine("- This server has no vote, so no write has waited for it.");
         if (state.Staging.Area is not null || state.Staging.LastCommit.HoldsExpiryUntil is not null)
             output.WriteLine("- A restore or an import was in progress, and must be run again.");
+        if (state.Shard is { } shard)
+            output.WriteLine(DescribeShard(shard));
         if (others is not [])
         {
             output.WriteLine(
@@ -106,6 +116,11 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
         output.WriteLine("If a majority of the old cluster still runs or returns, it remains a separate cluster with different data.");
     }
+
+    private string DescribeShard(ShardState shard) => Detaches
+        ? $"- The store will leave its deployment, keep the keys of shard {shard.Id}, and serve all slots."
+        : $"- The store remains shard {shard.Id}. The other shards accept it only at an address that they list; at any other, run "
+            + $"`akkakv shard replace {shard.Id} ADDRESS`. To use a copy beside the deployment, pass --detach instead.";
 
     /// <returns>The exit code if the operator does not agree; otherwise null.</returns>
     private int? Ask()

@@ -11,6 +11,7 @@ internal static class RecoverCommandLine
     {
         var data = new Option<string>("--data") { Description = "The stopped server's data directory.", HelpName = "DIR", Required = true };
         var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
+        var detach = new Option<bool>("--detach") { Description = "Make a shard's data a separate store, outside its deployment." };
         var config = new Option<string?>("--config")
         {
             Description = "The cluster's configuration, which lists the servers if they have never changed.",
@@ -23,13 +24,16 @@ internal static class RecoverCommandLine
             "Makes a new cluster of one server's data, if a majority is lost for good. Writes may be lost. "
             + "The server keeps its address, except for the hosts and ports that are given.")
         {
-            data, yes, config, id,
+            data, yes, detach, config, id,
         };
         command.SetAction((parsed, _) => Task.Run(() =>
-            new RecoverCommand(parsed.GetValue(data)!, Console.Out, Console.IsInputRedirected ? null : Console.In).Run(
+        {
+            var answers = Console.IsInputRedirected ? null : Console.In;
+            return new RecoverCommand(parsed.GetValue(data)!, Console.Out, answers) { Detaches = parsed.GetValue(detach) }.Run(
                 () => ProgramSettings.Read(parsed.GetValue(config), SettingVariables.OfProcess())?.Roster,
                 new SurvivorAddress(parsed.GetValue(id), address.ReadGiven(parsed)),
-                parsed.GetValue(yes))));
+                parsed.GetValue(yes));
+        }));
         return address.AddTo(command);
     }
 }

@@ -7,13 +7,24 @@ using AkkaKv.Hosting;
 
 namespace AkkaKv.Server.Commands.Shards;
 
-/// <summary>What <c>shard add</c> knows of a store before it changes anything.</summary>
+/// <summary>What a <c>shard</c> subcommand knows of a store before it changes anything.</summary>
 /// <param name="Server">The server that was asked.</param>
 /// <param name="Settings">See <see cref="SharedSettings"/>; empty if the server is not ready.</param>
 internal sealed record StoreFacts(ServerAddress Server, ShardReport Report, IReadOnlyDictionary<string, string> Settings)
 {
     /// <summary>The store's servers that have <c>redis-cluster</c> off. This matters only outside a deployment.</summary>
     public IReadOnlyList<ServerAddress> Standalone { get; init; } = [];
+
+    /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
+    public static StoreFacts Read(StoreClient store)
+    {
+        var report = store.Read();
+        if (report is not { IsReady: true, Listing: { } listing })
+            return new(store.Server, report, new Dictionary<string, string>());
+        store.IsExpected = other => (other.Listing ?? listing).Cluster == listing.Cluster;
+        store.Learn(listing);
+        return new(store.Server, report, store.ReadSharedSettings());
+    }
 }
 
 /// <summary>Decides whether a store can become a shard beside another.</summary>
@@ -25,9 +36,12 @@ internal static class AdmissionRules
     /// <param name="first">Shard 0, or the store that becomes it.</param>
     /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
     public static string? FindProblem(StoreFacts first, StoreFacts added) =>
-        FindUnavailable(first) ?? FindUnavailable(added) ?? FindSame(first, added) ?? FindMismatch(first, added)
-        ?? FindWildcard(first) ?? FindWildcard(added)
-        ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added.Server) : FindUnfit(first, added));
+        FindUnavailable(first) ?? FindUnavailable(added) ?? FindIncompatible(first, added)
+        ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added) : FindUnfit(first, added));
+
+    /// <summary>Returns why a ready store cannot work beside a shard, and what to do; null if it can.</summary>
+    public static string? FindIncompatible(StoreFacts shard, StoreFacts added) =>
+        FindUnavailable(shard) ?? FindSame(shard, added) ?? FindMismatch(shard, added) ?? FindWildcard(shard) ?? FindWildcard(added);
 
     private static string? FindUnavailable(StoreFacts store) => store.Report switch
     {
@@ -57,12 +71,22 @@ internal static class AdmissionRules
                 + $"that `akkakv member list --servers {store.Server}` shows, and restart it with bind-host = \"{server.PeerHost}\"."
             : null;
 
-    private static string? FindForeign(ShardDirectory? directory, ShardState state, ServerAddress server) =>
-        state.Directory.Deployment != directory?.Deployment
-            ? $"The store at {server} is shard {state.Id} of another deployment. Use a store with empty data directories."
-        : state.Listing.IsRemoved || directory.Shards.ElementAtOrDefault(state.Id)?.IsRemoved != false
-            ? $"The store at {server} was shard {state.Id}, which has been removed. Start its servers with empty data directories."
-        : null;
+    private static string? FindForeign(ShardDirectory? directory, ShardState state, StoreFacts store)
+    {
+        var (server, actual) = (store.Server, store.Report.Listing!);
+        if (state.Directory.Deployment != directory?.Deployment)
+            return $"The store at {server} is shard {state.Id} of another deployment. Use a store with empty data directories.";
+        if (state.Listing.IsRemoved || directory.Shards.ElementAtOrDefault(state.Id) is not { IsRemoved: false } listed)
+            return $"The store at {server} was shard {state.Id}, which has been removed. Start its servers with empty data directories.";
+        var isListed = listed.Cluster == actual.Cluster
+            && listed.Servers.IntersectBy(actual.Servers.Select(AddressOf), AddressOf).Any();
+        return isListed && !state.IsSuspended
+            ? null
+            : $"The store at {server} has data of shard {state.Id}, which is listed at {listed.Primary.ClientAddress}. To put it in that "
+                + $"shard's place, run `akkakv shard replace {state.Id} {server}`.";
+
+        static string AddressOf(ShardServer server) => server.ClientAddress;
+    }
 
     private static string? FindUnfit(StoreFacts first, StoreFacts added)
     {
@@ -84,7 +108,7 @@ internal static class AdmissionRules
             from address in directory.Shards[shard].Servers.Select(static listed => listed.ClientAddress)
             where listing.Servers.Any(own => own.ClientAddress == address)
             select $"The store at {server} announces {address}, which is listed for shard {shard}. " + (directory.Shards[shard].HasJoined
-                ? "Give it another address."
+                ? $"Give it another address, or if that shard is lost, run `akkakv shard replace {shard} {server}`."
                 : $"That shard never joined: run `akkakv shard remove {shard}` first.");
         return taken.FirstOrDefault();
     }

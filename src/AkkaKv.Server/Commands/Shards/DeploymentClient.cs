@@ -7,9 +7,6 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <param name="map">A map that has a directory.</param>
 internal sealed class DeploymentClient(DeploymentMap map) : IDisposable
 {
-    /// <summary>The id with which directories are merged. It belongs to no shard, so the newer owner of every slot wins.</summary>
-    private const int Observer = -1;
-
     private readonly Dictionary<int, StoreClient> _clients = [];
     private ShardDirectory _directory = map.Directory!;
 
@@ -31,7 +28,7 @@ internal sealed class DeploymentClient(DeploymentMap map) : IDisposable
     }
 
     /// <summary>Makes all later views include a directory, even if they come from servers that lag behind it.</summary>
-    public void Learn(ShardDirectory other) => _directory = _directory.Merge(other, Observer);
+    public void Learn(ShardDirectory other) => _directory = _directory.Merge(other);
 
     /// <summary>Returns the client of a shard in the directory. This object disposes it.</summary>
     public StoreClient ClientOf(int shard)

@@ -46,6 +46,7 @@ internal sealed record DeploymentView(ShardDirectory Directory, ImmutableArray<S
         {
             { Report: null } => "unreachable",
             { Report.IsReady: false } => "not ready",
+            { Current.IsSuspended: true } => "suspended",
             { Current.Outgoing: { } move } => $"moving slots to {move.Target}",
             { Current.Incoming: { } move } => $"receiving slots from {move.Source}",
             { Current: { Leaving.IsEmpty: false } state } => $"moving slots to {state.Directory.Plan.Goal[state.Leaving.First()].Shard}",

@@ -21,6 +21,9 @@ internal sealed class PlanProgress(ShardDirectory start)
     /// <param name="elapsed">The time since the first view.</param>
     public string? Describe(DeploymentView view, TimeSpan elapsed)
     {
+        // With redis-cluster = off, shard 0 ends the deployment as soon as the last other shard has left.
+        if (view.First.Report is { IsReady: true, State: null })
+            return null;
         _involved.UnionWith(ShardsThatMoveIn(view.Directory));
         var (slots, keys) = (view.Directory.Misplaced.Count, view.Shards.Sum(static shard => shard.Report?.KeysToSend ?? 0));
         _keysPeak = Math.Max(_keysPeak, keys);
@@ -51,13 +54,19 @@ internal sealed class PlanProgress(ShardDirectory start)
         _ => shard.MoveProblem is { } problem ? $"Shard {shard.Id} is retrying a move that failed: {problem}." : null,
     };
 
+    private static bool IsUp(DeploymentView view, int id) => view.Shards.Any(shard => shard.Id == id && shard.Current is not null);
+
     private static string? DescribeCleanup(DeploymentView view, ShardView shard) => shard.Current switch
     {
         null => null,
         _ when !view.HasJoined(shard) => null,
         { Leftover.IsEmpty: false } =>
             FormattableString.Invariant($"Shard {shard.Id} is deleting {shard.Report!.LeftoverKeys:N0} moved keys."),
-        { IsMoving: true } => $"Shard {shard.Id} is finishing a move.",
+
+        // A target that is down learns of an aborted move when it returns. It has no other part in the plan.
+        { Outgoing: not null } or { Incoming: not null } => $"Shard {shard.Id} is finishing a move.",
+        { } state when state.Deferred.Values.Any(move => move.Phase == MovePhase.Released || IsUp(view, move.Target)) =>
+            $"Shard {shard.Id} is finishing a move.",
         _ when view.Directory.Plan.Draining.Contains(shard.Id) => $"Shard {shard.Id} is leaving.",
         { Directory: var own } when !own.Misplaced.IsEmpty || own.Members.Except(view.Directory.Members).Any() =>
             $"Shard {shard.Id} has not received the last changes yet.",

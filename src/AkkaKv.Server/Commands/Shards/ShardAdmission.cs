@@ -21,7 +21,7 @@ internal sealed class ShardAdmission(StoreClient first, StoreClient added)
     /// <exception cref="IOException">The store cannot be added, or has not joined. The message says what to do.</exception>
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        var (existing, fresh) = (Inspect(first), Inspect(added));
+        var (existing, fresh) = (StoreFacts.Read(first), StoreFacts.Read(added));
         if (existing.Report is { State: null, Listing: { } servers })
             existing = existing with { Standalone = [.. FindStandalone(existing, servers)] };
         if (AdmissionRules.FindProblem(existing, fresh) is { } problem)
@@ -45,17 +45,6 @@ internal sealed class ShardAdmission(StoreClient first, StoreClient added)
     }
 
     private static string Remedy(int id) => $"Fix that and run `akkakv shard add` again, or give up with `akkakv shard remove {id}`.";
-
-    /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
-    private static StoreFacts Inspect(StoreClient store)
-    {
-        var report = store.Read();
-        if (report is not { IsReady: true, Listing: { } listing })
-            return new(store.Server, report, new Dictionary<string, string>());
-        store.IsExpected = other => (other.Listing ?? listing).Cluster == listing.Cluster;
-        store.Learn(listing);
-        return new(store.Server, report, store.ReadSharedSettings());
-    }
 
     /// <summary>A server that is down has no clients, and speaks the cluster protocol when it returns as part of a shard.</summary>
     private static IEnumerable<ServerAddress> FindStandalone(StoreFacts store, ShardListing listing) => listing.Servers

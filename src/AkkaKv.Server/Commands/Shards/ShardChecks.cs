@@ -30,13 +30,18 @@ internal static class ShardChecks
             yield return new(
                 Severity.Warning, $"Shard {id} has not joined", $"Run `akkakv shard add` again, or `akkakv shard remove {id}`.");
         }
+        else if (shard.Current is { IsSuspended: true })
+        {
+            yield return new(
+                Severity.Problem, $"Shard {id} serves no slots: its replacement is incomplete", "Run `akkakv shard replace` again.");
+        }
         else if (shard.MoveProblem is { } problem)
         {
             yield return new(
                 Severity.Problem, $"Shard {id} cannot move its slots: {problem}",
-                "It keeps serving them, and retries. Remove the cause, or assign them back with `akkakv shard move`.");
+                "It keeps serving them, and retries. Remove the cause, or give up with `akkakv shard cancel`.");
         }
-        else if (shard.Current?.Outgoing is { Phase: not MovePhase.Copying } move)
+        else if ((shard.Current?.Deferred.Values.FirstOrDefault() ?? shard.Current?.Outgoing) is { Phase: not MovePhase.Copying } move)
         {
             yield return new(
                 Severity.Problem, $"Move {move.Number} from shard {id} to shard {move.Target} does not finish", LinkAdvice);

@@ -55,6 +55,16 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
             .ConfigureAwait(false);
     }
 
+    /// <summary>Puts the store of a server in the place of a shard.</summary>
+    /// <param name="backup">See <see cref="ShardReplacement"/>, also for the later parameters.</param>
+    public async Task ReplaceAsync(int shard, ServerAddress server, string? backup, bool acceptsLoss, int[] alsoLost)
+    {
+        using var store = new StoreClient([named[0] with { Host = server.Host, Port = server.Port }]);
+        using var deployment = Connect(ReadNamed());
+        await new ShardReplacement(deployment, shard, store, output) { Backup = backup, AcceptsLoss = acceptsLoss, AlsoLost = alsoLost }
+            .RunAsync(cancellation).ConfigureAwait(false);
+    }
+
     public Task RebalanceAsync() => ChangePlanAsync(Request<ShardRebalance>(BytesPerSecond), static _ => "The slots are balanced.");
 
     public Task MoveAsync(SlotSet slots, int shard) => ChangePlanAsync(
@@ -63,10 +73,24 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
             ? $"Shard {shard} has the slots {ShardText.FormatRanges(slots)}."
             : throw new IOException($"Another command has changed the plan meanwhile, so shard {shard} does not have all the slots."));
 
-    public Task RemoveAsync(int shard) => ChangePlanAsync(
-        Request<ShardRemove>(shard, BytesPerSecond),
-        view => $"Shard {shard} has been removed. Its servers can be stopped, and their data directories deleted: "
-            + $"{string.Join(", ", view.Directory.Shards[shard].Servers.Select(static server => server.ClientAddress).Order())}.");
+    public async Task RemoveAsync(int shard)
+    {
+        using (var deployment = Connect(ReadNamed()))
+        {
+            var before = await deployment.ReadAsync().ConfigureAwait(false);
+            if (RemovalSpace.FindProblem(before, shard, target => deployment.ClientOf(target).ReadMemory()) is { } problem)
+                throw new IOException($"{problem} Nothing was changed.");
+        }
+
+        await ChangePlanAsync(Request<ShardRemove>(shard, BytesPerSecond), view => view.Directory.Shards[shard] is var left
+            && (left.IsRemoved || view.First.Report is { IsReady: true, State: null })
+            ? $"Shard {shard} has been removed. Its servers can be stopped, and their data directories deleted: "
+                + $"{string.Join(", ", left.Servers.Select(static server => server.ClientAddress).Order())}."
+            : throw new IOException($"Another command has cancelled the removal of shard {shard}. Keep its servers running."))
+            .ConfigureAwait(false);
+    }
+
+    public Task CancelAsync() => ChangePlanAsync(Request<ShardStop>(BytesPerSecond), static _ => "No slot is moving.");
 
     /// <summary>Waits until the current plan is complete.</summary>
     public async Task<DeploymentView> WaitAsync()

@@ -11,10 +11,10 @@ internal static class ShardCommandLine
 {
     public static Command Create() => new(
         "shard",
-        "Lists, adds and removes shards, and moves slots while clients keep working. --servers may name a server of any shard. Each change "
-        + "can be interrupted and run again.")
+        "Lists, adds, removes and replaces shards, and moves slots while clients keep working. --servers may name a server of any shard. "
+        + "Each change can be interrupted and run again.")
     {
-        CreateList(), CreateAdd(), CreateRebalance(), CreateRemove(), CreateMove(),
+        CreateList(), CreateAdd(), CreateRebalance(), CreateRemove(), CreateMove(), CreateCancel(), CreateReplace(),
     };
 
     private static Command CreateList() => Connect(
@@ -22,13 +22,7 @@ internal static class ShardCommandLine
 
     private static Command CreateAdd()
     {
-        var address = new Argument<ServerAddress?>("HOST:CLIENT-PORT")
-        {
-            Description = "Any server of the new store, which must be empty. It is reached with the same login and TLS options.",
-            CustomParser = static parsed => ServerAddress.TryParseList(parsed.Tokens[0].Value, out var list) && list is [var only]
-                ? only
-                : Reject<ServerAddress>(parsed, "address", "example: 10.0.1.1:6379"),
-        };
+        var address = Address("Any server of the new store, which must be empty.");
         var command = new Command("add", "Adds a running store as a shard without slots. The first use makes the existing store shard 0.")
         {
             address,
@@ -38,8 +32,36 @@ internal static class ShardCommandLine
             + "Run `akkakv shard rebalance` to give it its share of the slots."));
     }
 
+    private static Command CreateReplace()
+    {
+        var id = Id("The shard that is lost, or has new addresses.");
+        var address = Address("Any server of the store, which is empty or has the shard's data.");
+        var from = new Option<string?>("--from")
+        {
+            Description = "Fill the empty store with the shard's keys from a backup.",
+            HelpName = "BACKUP",
+        };
+        var empty = new Option<bool>("--empty") { Description = "Give up the shard's keys, and let the empty store serve its slots." };
+        var alsoLost = new Option<int[]>("--also-lost")
+        {
+            Description = "Another shard that is lost too, and will be replaced next. May be repeated.",
+            HelpName = "ID",
+        };
+        var command = new Command("replace", "Puts a store in the place of a shard that is lost, or whose addresses have all changed.")
+        {
+            id, address, from, empty, alsoLost,
+        };
+        return Connect(command, (shards, parsed) => shards.ReplaceAsync(
+            parsed.GetValue(id), parsed.GetValue(address)!, parsed.GetValue(from), parsed.GetValue(empty),
+            parsed.GetValue(alsoLost) ?? []));
+    }
+
     private static Command CreateRebalance() => Connect(
         new Command("rebalance", "Moves slots until all shards have equally many."), static (shards, _) => shards.RebalanceAsync(), new());
+
+    private static Command CreateCancel() => Connect(
+        new Command("cancel", "Stops all moves and removals. Slots that have moved stay where they are."),
+        static (shards, _) => shards.CancelAsync(), new());
 
     private static Command CreateRemove()
     {
@@ -80,6 +102,14 @@ internal static class ShardCommandLine
         });
         return servers.AddTo(command);
     }
+
+    private static Argument<ServerAddress?> Address(string description) => new("HOST:CLIENT-PORT")
+    {
+        Description = $"{description} It is reached with the same login and TLS options.",
+        CustomParser = static parsed => ServerAddress.TryParseList(parsed.Tokens[0].Value, out var list) && list is [var only]
+            ? only
+            : Reject<ServerAddress>(parsed, "address", "example: 10.0.1.1:6379"),
+    };
 
     private static Argument<int> Id(string description) => new("ID")
     {

@@ -91,6 +91,8 @@ internal sealed class StoreClient(IEnumerable<ServerAddress> named) : IDisposabl
     public Dictionary<string, string> ReadSharedSettings() => Connection.Execute("MEMBER", "ROSTER").ThrowIfError().Items.Chunk(2)
         .ToDictionary(static pair => pair[0].Text, static pair => pair[^1].Text);
 
+    public StoreMemory ReadMemory() => StoreMemory.Parse(Connection.Execute("INFO", "memory"));
+
     public void Dispose()
     {
         _connection?.Dispose();

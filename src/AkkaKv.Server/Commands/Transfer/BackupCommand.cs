@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Cli;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -15,31 +16,70 @@ internal static class BackupCommand
 
     /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
     /// <exception cref="IOException">The server refuses the backup, or the file cannot be written.</exception>
-    public static int Run(ImmutableArray<ServerAddress> servers, string file, TextWriter output)
+    public static int Run(ImmutableArray<ServerAddress> servers, string file, TextWriter output, bool allowsPartial = false)
     {
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         ServerAddress? server = null;
-        var (content, length) = BackupFile.Write(file, sink => server = Download(servers, sink, progress), needsAllSlots: true);
+        var (content, length) = BackupFile.Write(
+            file, sink => server = Download(servers, sink, progress, allowsPartial), needsAllSlots: !allowsPartial);
         output.WriteLine(
             $"{BackupFile.NameOf(file)}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, "
             + $"{TextTable.FormatBytes(length)}, read back and verified.");
+        ReportMissing(content, output);
         return ExitCode.Success;
     }
 
+    /// <summary>Names the slots that a partial backup lacks.</summary>
+    public static void ReportMissing(BackupContent content, TextWriter output)
+    {
+        var missing = SlotSet.All.Except(content.Slots);
+        foreach (var owner in missing.GroupBy(slot => content.Parts[0].Shard!.Directory.Slots[slot].Shard))
+            output.WriteLine($"Missing: the slots {ShardText.FormatRanges(SlotSet.Of(owner))} of shard {owner.Key}.");
+    }
+
     /// <summary>Passes the bytes of a new backup to a sink.</summary>
+    /// <param name="allowsPartial">True to leave out the shards that are down.</param>
     /// <returns>The server that sent them; null for several shards.</returns>
-    public static ServerAddress? Download(ImmutableArray<ServerAddress> servers, BackupFile.ChunkSink sink, ProgressReporter progress)
+    public static ServerAddress? Download(
+        ImmutableArray<ServerAddress> servers, BackupFile.ChunkSink sink, ProgressReporter progress, bool allowsPartial)
     {
         for (var started = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryPause))
         {
-            var shards = DeploymentDiscovery.DiscoverReachable(servers).Shards;
-            if (shards is [var store])
+            var map = DeploymentDiscovery.DiscoverReachable(servers);
+            if (map.Shards is [var store])
                 return DownloadStore(store, sink, progress);
-            if (TryDownloadShards(shards, sink, progress) is not { } mismatch)
+            if (TryDownloadShards(ChooseShards(map, allowsPartial, out var lacking), lacking, sink, progress) is not { } mismatch)
                 return null;
             if (Stopwatch.GetElapsedTime(started) > RetryTimeout)
                 throw new IOException($"For {RetryTimeout.TotalSeconds:0} s, no snapshots fit together: {mismatch}. See `shard list`.");
         }
+    }
+
+    /// <summary>Returns the shards that are up.</summary>
+    /// <param name="lacking">The slots of the others; null if there are none.</param>
+    private static List<MappedShard> ChooseShards(DeploymentMap map, bool allowsPartial, out SlotSet? lacking)
+    {
+        lacking = null;
+        if (map.Directory is null)
+            return [.. map.Shards];
+        using var deployment = new DeploymentClient(map);
+        var view = deployment.ReadAsync().GetAwaiter().GetResult();
+
+        // A server that is not ready yet may become so while a whole backup waits for it.
+        var down = view.Shards.Where(shard => allowsPartial ? shard.Current is not { IsSuspended: false }
+                : shard is { Report: null } or { Current.IsSuspended: true })
+            .IntersectBy(map.Shards.Select(static shard => shard.Id), static shard => shard.Id).ToList();
+        if (down.Count == map.Shards.Length)
+            throw new IOException("No shard is ready; see `akkakv status`.");
+        if (down is [var first, ..] && !allowsPartial)
+        {
+            throw new IOException(
+                $"Shard {first.Id} is down. {first.Failure ?? "Its replacement is incomplete."} Pass --allow-partial to leave it out.");
+        }
+
+        if (down.Count > 0)
+            lacking = down.Aggregate(SlotSet.Empty, (all, shard) => all.Union(view.SlotsOf(shard)));
+        return [.. map.Shards.ExceptBy(down.Select(static shard => shard.Id), static shard => shard.Id)];
     }
 
     private static ServerAddress? DownloadStore(MappedShard store, BackupFile.ChunkSink sink, ProgressReporter progress)
@@ -56,7 +96,9 @@ internal static class BackupCommand
     }
 
     /// <summary>Returns why the snapshots do not fit together, in which case the sink has received nothing; otherwise null.</summary>
-    private static string? TryDownloadShards(ImmutableArray<MappedShard> shards, BackupFile.ChunkSink sink, ProgressReporter progress)
+    /// <param name="lacking">The slots that may be missing; null if no shard is left out.</param>
+    private static string? TryDownloadShards(
+        List<MappedShard> shards, SlotSet? lacking, BackupFile.ChunkSink sink, ProgressReporter progress)
     {
         var downloads = shards.Select(static shard => new SnapshotDownload(shard.Servers)).ToList();
         try
@@ -64,10 +106,11 @@ internal static class BackupCommand
             // The closer together the snapshots begin, the less likely a slot moves between them.
             downloads.ForEach(static download => download.Connect());
             downloads.ForEach(static download => download.Begin());
-            if (DeploymentBackupFormat.FindMismatch(downloads.ConvertAll(static download => download.PeekShardState())) is { } mismatch)
+            var states = downloads.ConvertAll(static download => download.PeekShardState());
+            if (DeploymentBackupFormat.FindMismatch(states, lacking) is { } mismatch)
                 return mismatch;
 
-            DeploymentBackupFormat.WriteHeader(sink, downloads.Count);
+            DeploymentBackupFormat.WriteHeader(sink, downloads.Count, isPartial: lacking is not null);
             for (var unfinished = new Queue<int>(Enumerable.Range(0, downloads.Count)); unfinished.TryDequeue(out var part);)
             {
                 if (downloads[part].Next() is not { IsEmpty: false } chunk)

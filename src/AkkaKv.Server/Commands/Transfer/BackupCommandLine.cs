@@ -6,6 +6,9 @@ namespace AkkaKv.Server.Commands.Transfer;
 /// <summary>Defines the subcommand <c>backup</c> and its options.</summary>
 internal static class BackupCommandLine
 {
+    public static Option<bool> AllowPartial() =>
+        new("--allow-partial") { Description = "Leave out the shards that are down, and name the slots that are missing." };
+
     public static Command Create()
     {
         var servers = new ServersOption();
@@ -22,9 +25,10 @@ internal static class BackupCommandLine
             Description = "With --data: an earlier backup to start from, if --until is before the server's snapshot.",
             HelpName = "BACKUP",
         };
+        var partial = AllowPartial();
         var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
         {
-            file, data, until, from,
+            file, data, until, from, partial,
         };
         command.Validators.Add(parsed =>
         {
@@ -37,7 +41,7 @@ internal static class BackupCommandLine
             var messages = target == StandardStreams.FileName ? Console.Error : Console.Out;
             return parsed.GetValue(data) is { } directory
                 ? PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), target, messages)
-                : BackupCommand.Run(servers.Read(parsed), target, messages);
+                : BackupCommand.Run(servers.Read(parsed), target, messages, parsed.GetValue(partial));
         }));
         return servers.AddTo(command);
     }

@@ -158,8 +158,8 @@ internal static class BackupFile
             var buffer = new byte[ReadBytes];
             var preamble = buffer.AsSpan(0, SnapshotFormat.PreambleBytes);
             var length = content.ReadAtLeast(preamble, preamble.Length, throwOnEndOfStream: false);
-            if (DeploymentBackupFormat.IsPreamble(preamble[..length]))
-                return new BackupContent(DeploymentBackupFormat.Read(content, createReader, buffer, progress));
+            if (DeploymentBackupFormat.IsPreamble(preamble[..length], out var isPartial))
+                return new BackupContent(DeploymentBackupFormat.Read(content, isPartial, createReader, buffer, progress));
 
             var reader = createReader(0);
             for (; length > 0; length = content.Read(buffer))

@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Commands.Transfer;
 /// <summary>
 /// The format of a backup of a deployment, which holds one snapshot for each shard. Numbers are little-endian.
 /// <code>
-/// preamble   "AKKV-SNP", version 1001 u32
+/// preamble   "AKKV-SNP", version u32: 1001, or 1002 if shards were left out
 /// parts      the number of snapshots i32
 /// frame...   part i32, length i32, the next bytes of that part's snapshot
 /// </code>
@@ -18,15 +18,20 @@ internal static class DeploymentBackupFormat
 {
     /// <summary>Far above <see cref="SnapshotFormat.Version"/>, with which it shares its position.</summary>
     private const int Version = 1001;
+    private const int PartialVersion = 1002;
 
-    public static bool IsPreamble(ReadOnlySpan<byte> bytes) =>
-        bytes.Length == SnapshotFormat.PreambleBytes && bytes.StartsWith(SnapshotFormat.Magic)
-        && BinaryPrimitives.ReadInt32LittleEndian(bytes[SnapshotFormat.Magic.Length..]) == Version;
+    public static bool IsPreamble(ReadOnlySpan<byte> bytes, out bool isPartial)
+    {
+        var isSnapshot = bytes.Length == SnapshotFormat.PreambleBytes && bytes.StartsWith(SnapshotFormat.Magic);
+        var version = isSnapshot ? BinaryPrimitives.ReadInt32LittleEndian(bytes[SnapshotFormat.Magic.Length..]) : 0;
+        isPartial = version == PartialVersion;
+        return isPartial || version == Version;
+    }
 
-    public static void WriteHeader(BackupFile.ChunkSink sink, int parts)
+    public static void WriteHeader(BackupFile.ChunkSink sink, int parts, bool isPartial = false)
     {
         sink(SnapshotFormat.Magic);
-        WriteInt32(sink, Version);
+        WriteInt32(sink, isPartial ? PartialVersion : Version);
         WriteInt32(sink, parts);
     }
 
@@ -42,7 +47,7 @@ internal static class DeploymentBackupFormat
     /// <exception cref="EndOfStreamException">The content ends inside a frame.</exception>
     /// <exception cref="SnapshotDamagedException">A part is damaged or incomplete.</exception>
     public static List<KeyValueState> Read(
-        Stream content, Func<int, SnapshotReader> createReader, byte[] buffer, ProgressReporter? progress)
+        Stream content, bool isPartial, Func<int, SnapshotReader> createReader, byte[] buffer, ProgressReporter? progress)
     {
         if (ReadInt32(content) is not ({ } parts and > 0 and <= ShardDirectory.ShardsMax))
             throw new InvalidDataException("the number of shards is invalid");
@@ -63,15 +68,16 @@ internal static class DeploymentBackupFormat
         }
 
         var states = readers.ConvertAll(static reader => reader.Complete());
-        return FindMismatch(states.ConvertAll(static state => state.Shard)) is { } mismatch
+        return FindMismatch(states.ConvertAll(static state => state.Shard), isPartial ? SlotSet.All : null) is { } mismatch
             ? throw new InvalidDataException(mismatch)
             : states;
     }
 
     /// <summary>Returns why snapshots with these states do not hold every slot of one deployment exactly once; null if they do.</summary>
-    public static string? FindMismatch(IReadOnlyList<ShardState?> shards)
+    /// <param name="lacking">The slots that may be missing, together with their shards; null if all shards are needed.</param>
+    public static string? FindMismatch(IReadOnlyList<ShardState?> shards, SlotSet? lacking = null)
     {
-        if (shards is not [{ Id: 0 } first, ..])
+        if (shards is not [{ } first, ..] || (first.Id != 0 && lacking is null))
             return "shard 0 is missing";
         var covered = SlotSet.Empty;
         foreach (var shard in shards)
@@ -83,7 +89,11 @@ internal static class DeploymentBackupFormat
             covered = covered.Union(shard.Owned);
         }
 
-        return SlotSet.All.Except(covered) is { IsEmpty: false } missing ? $"slot {missing.First()} is in no shard" : null;
+        // A sealed copy belongs to its source until that says otherwise, so it is missing if the source is.
+        var missing = SlotSet.All.Except(covered).Except(lacking ?? SlotSet.Empty);
+        foreach (var move in lacking is null ? [] : shards.Select(static shard => shard!.Incoming).OfType<IncomingMove>())
+            missing = shards.Any(shard => shard!.Id == move.Source) ? missing : missing.Except(move.Slots);
+        return missing.IsEmpty ? null : $"slot {missing.First()} is in no shard";
     }
 
     private static void WriteInt32(BackupFile.ChunkSink sink, int value)

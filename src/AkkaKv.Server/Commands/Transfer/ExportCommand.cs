@@ -15,6 +15,9 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
 {
     private const string StandardOutput = StandardStreams.FileName;
 
+    /// <summary>True to leave out the shards that are down.</summary>
+    public bool AllowsPartial { get; init; }
+
     /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
     /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
     /// <exception cref="IOException">A file cannot be read or written, or the backup is damaged.</exception>
@@ -26,11 +29,13 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
         using var snapshot = backup is null ? Download(directory) : BackupFile.Open(backup);
         var (keys, content) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
         log.WriteLine($"Exported {keys} keys {content.Origin}. Load them with `redis-cli --pipe`.");
+        BackupCommand.ReportMissing(content, log);
         return ExitCode.Success;
     }
 
     private FileStream Download(string directory) => BackupFile.WriteTemporary(
-        directory, sink => BackupCommand.Download(servers, sink, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes)));
+        directory,
+        sink => BackupCommand.Download(servers, sink, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes), AllowsPartial));
 
     /// <summary>Verifies the snapshot first, because commands that went to a pipe cannot be withdrawn.</summary>
     private (long Keys, BackupContent Content) ExportToStandardOutput(FileStream snapshot)

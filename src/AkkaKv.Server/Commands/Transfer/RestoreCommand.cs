@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
@@ -87,7 +86,8 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         if (restoresUsers)
             throw new IOException($"{subject}, but --users would affect all shards. {StagingClient.Unchanged}");
         return map.Shards.FirstOrDefault(shard => shard.Slots.Equals(backup.Slots)) ?? throw new IOException(
-            $"{subject}, and no shard owns exactly these slots. {StagingClient.Unchanged} Restore it into a store without shards.");
+            $"{subject}, and no shard owns exactly these slots. {StagingClient.Unchanged} Restore it into a store without shards, or "
+            + "use it with `akkakv shard replace --from`.");
     }
 
     /// <summary>Verifies that the shard's part of the backup fits beside the data that it replaces.</summary>
@@ -96,8 +96,8 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     {
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.
         using var connection = Terminal.Connect(shard.Servers);
-        var info = connection.Execute("INFO", "memory").Text.Split("\r\n");
-        var (needed, used, max) = (_scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]), Field("used_memory:"), Field("maxmemory:"));
+        var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
+        var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
         if (max == 0 || used + needed <= max)
             return;
         throw new IOException(needed > max
@@ -105,10 +105,6 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
                 + $"{StagingClient.Unchanged} Raise max-memory."
             : $"The backup needs {TextTable.FormatBytes(needed)}{where} beside the {TextTable.FormatBytes(used)} in use, but max-memory is "
                 + $"{TextTable.FormatBytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
-
-        long Field(string name) => info.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal)) is { } line
-            ? long.Parse(line.AsSpan(name.Length), CultureInfo.InvariantCulture)
-            : 0;
     }
 
     private void Stage(DeploymentStaging staging, int database, Item item)

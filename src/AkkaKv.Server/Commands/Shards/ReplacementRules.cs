@@ -1,0 +1,62 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.Sharding;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>Decides whether a store can take the place of a shard.</summary>
+internal static class ReplacementRules
+{
+    /// <summary>Returns why it cannot, and what to do; null if it can.</summary>
+    /// <param name="alsoLost">The other shards that the operator has declared lost.</param>
+    public static string? FindProblem(DeploymentView view, int id, StoreFacts store, IReadOnlyCollection<int> alsoLost)
+    {
+        if (view.Shards.FirstOrDefault(shard => shard.Id == id) is not { } replaced || !view.HasJoined(replaced))
+            return $"The deployment has no shard {id}, or it has never joined; see `akkakv shard list`.";
+        if (store.Report is not { IsReady: true, Listing: { } listing })
+            return $"The store at {store.Server} is not ready; see `akkakv status --servers {store.Server}`.";
+        var others = view.Shards.Where(shard => shard.Id != id && view.HasJoined(shard)).ToList();
+        if (others.TrueForAll(static shard => shard.Current is null))
+            return "No other shard is reachable. Name one with --servers.";
+        var reports = others.Select(static shard => shard.Report).Append(store.Report);
+        if (reports.Any(static report => report is { IsReady: true, Level: < FeatureLevel.V6 }))
+            return "All servers of all shards, and of the new store, must run release 0.3.0 or later.";
+        if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
+            return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";
+        if (id != 0 && store.Report.State is not { HasDefinitions: true } && view.First.Current is not { IsSuspended: false })
+            return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
+        return store.Report.State is { } state
+            ? FindUnfit(view, id, state, store, others)
+            : FindUnfitEmpty(id, store, others.Where(shard => !alsoLost.Contains(shard.Id)));
+    }
+
+    /// <summary>The store may be an old copy, from before slots were moved.</summary>
+    private static string? FindUnfit(DeploymentView view, int id, ShardState state, StoreFacts store, List<ShardView> others)
+    {
+        if (state.Directory.Deployment != view.Directory.Deployment)
+            return $"The store at {store.Server} is shard {state.Id} of another deployment.";
+        if (state.Id != id)
+            return $"The store at {store.Server} is shard {state.Id}, not shard {id}.";
+        var moving = state.Incoming is { IsSealed: true } sealedCopy ? sealedCopy.Slots : SlotSet.Empty;
+        var doubled =
+            others.Aggregate(SlotSet.Empty, (all, shard) => all.Union(shard.Current?.Owned ?? SlotSet.Empty)).Intersect(state.Owned);
+        var missing = view.Directory.Merge(state.Directory).Slots.SlotsOf(id).Except(state.Owned).Except(moving);
+        return doubled.Union(missing) is { IsEmpty: false } changed
+            ? $"The slots {ShardText.FormatRanges(changed)} have moved since the data of the store at {store.Server} was written. Make it "
+                + "a separate store with `akkakv recover --detach`, back that up, and replace the shard with an empty store and --from."
+            : null;
+    }
+
+    /// <summary>Only the other shards know which slots they have received from the lost one.</summary>
+    private static string? FindUnfitEmpty(int id, StoreFacts store, IEnumerable<ShardView> others)
+    {
+        if (store.Report.Keys is > 0 and var keys)
+            return string.Create(CultureInfo.InvariantCulture, $"The store at {store.Server} holds {keys:N0} keys, and must be empty.");
+        if (store.Report.StagedBytes > 0)
+            return $"A restore or an import is running at {store.Server}, and the store must be empty.";
+        return others.FirstOrDefault(static shard => shard.Current is null) is { } down
+            ? $"Shard {down.Id} is down too, and may have slots of shard {id}. Start it, or if its data is lost as well, pass "
+                + $"--also-lost {down.Id} and replace it next."
+            : null;
+    }
+}

@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Shards;
+using AkkaKv.Resp;
+using AkkaKv.Server.Commands.Transfer;
+
+namespace AkkaKv.Server.Commands.Shards;
+
+/// <summary>Puts a store in the place of a shard (rule S7). Another run continues an interrupted one.</summary>
+/// <param name="store">The store, which is empty or has the shard's data.</param>
+internal sealed class ShardReplacement(DeploymentClient deployment, int id, StoreClient store, TextWriter output)
+{
+    /// <summary>A working link delivers the users and functions within seconds, or after a failover.</summary>
+    private static readonly TimeSpan DefinitionsTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The backup that fills an empty store; null for none.</summary>
+    public string? Backup { get; init; }
+
+    /// <summary>True if the operator accepts that an empty store stays empty.</summary>
+    public bool AcceptsLoss { get; init; }
+
+    /// <summary>The other shards whose data is lost too.</summary>
+    public IReadOnlyCollection<int> AlsoLost { get; init; } = [];
+
+    /// <exception cref="IOException">The store cannot take the shard's place, or a step has failed.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var facts = StoreFacts.Read(store);
+        var view = await deployment.ReadAsync().ConfigureAwait(false);
+        if ((ReplacementRules.FindProblem(view, id, facts, AlsoLost) ?? FindUnwanted(view, facts)) is { } problem)
+            throw new IOException($"{problem} Nothing was changed.");
+        var reference = StoreFacts.Read(deployment.ClientOf(OthersIn(view).First()));
+        if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
+            throw new IOException($"{mismatch} Nothing was changed.");
+        using var filling = Backup is null ? null : new ShardFilling(Backup, view.Directory.Slots.SlotsOf(id), store, output);
+
+        var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
+        var replacement = new Replacement(known, id, facts.Report.Listing!);
+        try
+        {
+            if (facts.Report.State is null)
+            {
+                var settled = SubmitToOthers(view, replacement.Abandon);
+                store.Submit(replacement.TakeOver(settled));
+            }
+            else
+            {
+                SubmitToOthers(view, replacement.Replace);
+            }
+
+            var owned = (await AwaitDefinitionsAsync(cancellation).ConfigureAwait(false)).Owned;
+            filling?.Fill(id, owned);
+            store.Submit(replacement.Replace);
+            output.WriteLine(FormattableString.Invariant($"The store at {store.Server} is now shard {id}, with {owned.Count:N0} slots."));
+        }
+        catch (IOException failure)
+        {
+            throw new IOException($"{failure.Message}\nThe replacement of shard {id} is incomplete. Run the command again.", failure);
+        }
+
+        foreach (var missed in view.Shards.Where(shard => shard.Id != id && shard.Current is null))
+            output.WriteLine($"Shard {missed.Id} was not reachable. It learns of the change from the other shards when they reach it.");
+    }
+
+    private static bool IsBlank(ShardReport report) => report is { State: null } or { State.IsSuspended: true, Keys: 0 };
+
+    private IEnumerable<int> OthersIn(DeploymentView view) =>
+        view.Shards.Where(shard => shard.Id != id && shard.Current is not null).Select(static shard => shard.Id);
+
+    private string? FindUnwanted(DeploymentView view, StoreFacts facts)
+    {
+        if (!IsBlank(facts.Report))
+            return Backup is null ? null : $"The store at {facts.Server} has data of shard {id} already, so leave out --from.";
+        var slots = view.Directory.Slots.SlotsOf(id);
+        return Backup is not null || AcceptsLoss || slots.IsEmpty
+            ? null
+            : $"The store at {facts.Server} is empty, so the keys of the slots {ShardText.FormatRanges(slots)} would be given up. Pass "
+                + "--from with a backup, or --empty. If any server's data directory has survived, use `akkakv recover` instead.";
+    }
+
+    /// <summary>Returns the merged directories that result.</summary>
+    private ShardDirectory SubmitToOthers(DeploymentView view, OwnedRequest request) => OthersIn(view).Aggregate(
+        view.Directory, (merged, other) => merged.Merge(deployment.ClientOf(other).Submit(request).Report.State!.Directory));
+
+    private async Task<ShardState> AwaitDefinitionsAsync(CancellationToken cancellation)
+    {
+        var started = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(started) < DefinitionsTimeout)
+        {
+            if (store.Read() is { IsReady: true, State: { HasDefinitions: true } state })
+                return state;
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+        }
+
+        throw new IOException(
+            $"The store has not received the users and functions from {(id == 0 ? "another shard" : "shard 0")}. That must be up, and able "
+            + "to connect to the store's stream ports; see its log.");
+    }
+}

@@ -1,0 +1,21 @@
+using System.Globalization;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>The memory of a store's data, in bytes.</summary>
+/// <param name="Max">The limit; 0 for none.</param>
+/// <param name="Evicts">Whether the store has an eviction policy.</param>
+internal readonly record struct StoreMemory(long Used, long Max, bool Evicts)
+{
+    /// <summary>Reads the reply to INFO memory. A user without permission for it sees no limit.</summary>
+    public static StoreMemory Parse(RespValue info)
+    {
+        var lines = info.Text.Split("\r\n");
+        return new(Number("used_memory:"), Number("maxmemory:"), Field("maxmemory_policy:") is not (null or "noeviction"));
+
+        string? Field(string name) => lines.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal))?[name.Length..];
+
+        long Number(string name) => long.Parse(Field(name) ?? "0", CultureInfo.InvariantCulture);
+    }
+}
