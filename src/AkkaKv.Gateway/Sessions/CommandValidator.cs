@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Replies;
@@ -52,7 +53,7 @@ internal static class CommandValidator
             client.Transaction!.AddSlot(slot.Value);
 
         // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting.
-        var needsSlots = slot is not null || command.Is(CommandFlags.Script | CommandFlags.Staging);
+        var needsSlots = slot is not null || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
             ? StatusErrors.ForNoSlots(context.Gateway.View)
             : error;

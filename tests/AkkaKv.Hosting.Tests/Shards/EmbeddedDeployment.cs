@@ -20,7 +20,8 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
     public ShardListing ListingOf(int shard) => this[shard].Gateway.Gateway!.OwnListing!;
 
     /// <summary>Starts stores, and joins them into one deployment.</summary>
-    public async Task StartAsync(int shards, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null)
+    public async Task StartAsync(
+        int shards, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null, Func<Task>? beforeJoining = null)
     {
         for (var shard = 0; shard < shards; shard++)
         {
@@ -36,6 +37,7 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
 
         await Task.WhenAll(_hosts.Select(static host => host.StartAsync()));
         await EachAsync(shard => this[shard] is { View.State.Level: FeatureLevel.Current, Gateway.Gateway.OwnListing: not null });
+        await (beforeJoining?.Invoke() ?? Task.CompletedTask);
         await this[0].ExecuteAsync("SHARD", ["CREATE", ShardEncoder.Encode(ListingOf(0))]);
         for (var shard = 1; shard < shards; shard++)
         {
