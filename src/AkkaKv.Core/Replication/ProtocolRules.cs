@@ -61,6 +61,9 @@ internal class ProtocolRules
     /// <summary>R27: a request is resubmitted as a large command only if none of its commands was executed.</summary>
     public virtual bool MayResubmit(int replyBytes) => replyBytes == 0;
 
+    /// <summary>S1: a request for a paused slot goes back to its client. The pause has no bound, and each attempt is logged.</summary>
+    public virtual bool ReturnsPausedRequests => true;
+
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 

@@ -22,6 +22,9 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
     /// <summary>Raised after each request, in the middle of its entry, with the entry's timestamp.</summary>
     public event Action<long>? RequestApplied;
 
+    /// <summary>Raised for each request that has found its slot paused.</summary>
+    public event Action? RequestPaused;
+
     /// <summary>The state machine; null before the first entry.</summary>
     public KeyValueState? State { get; private set; }
 
@@ -60,6 +63,7 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
     {
         RequestApplied?.Invoke(_timestamp);
+        if (outcome == RequestOutcome.SlotPaused) RequestPaused?.Invoke();
         if (sessionId == 0 || outcome is not (RequestOutcome.Executed or RequestOutcome.SlotPaused)) return;
         if (!_executed.Add((sessionId, sequence)))
             throw new SafetyViolationException($"R9: request {sequence} of session {sessionId} was executed twice");

@@ -28,6 +28,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ReusesReadIds { get; init; }
 
+    public bool ResubmitsPausedRequests { get; init; }
+
     public bool ReadsIgnorePending { get; init; }
 
     public bool TrustsMarksOfShortLog { get; init; }
@@ -94,6 +96,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public override bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) =>
         TrustsMarksOfShortLog || base.KnowsMarksUpTo(readIndex, received);
+
+    public override bool ReturnsPausedRequests => !ResubmitsPausedRequests;
 
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 

@@ -17,11 +17,17 @@ internal sealed class SimulatedShard
     private const string HostPrefix = "store";
 
     private readonly List<Pending> _pending = [];
+    private int _submissions;
+    private int _pauses;
 
     public SimulatedShard(int number, SimulatedCluster cluster)
     {
         (Number, Cluster) = (number, cluster);
         cluster.ServerDied += server => _pending.FindAll(pending => pending.Server == server).ForEach(static pending => pending.Lose());
+        cluster.Checks.Reference.RequestPaused += () =>
+        {
+            if (++_pauses > _submissions) throw new SafetyViolationException($"S1: {this} logs requests for a paused slot repeatedly");
+        };
     }
 
     /// <summary>The index among the deployment's stores. It need not be the shard's id.</summary>
@@ -68,6 +74,7 @@ internal sealed class SimulatedShard
     /// <summary>Submits one command. The outcome is uncertain if the server dies.</summary>
     public void Submit(SimulatedServer server, ReadOnlyMemory<byte> command, Action<ClientReply> onReply)
     {
+        _submissions++;
         var (replica, request) = (server.Replica!, new ClientRequest(command, count: 1, new Pending(_pending, server, null, onReply)));
         server.PostToReplica(() => replica.Submit(request));
     }

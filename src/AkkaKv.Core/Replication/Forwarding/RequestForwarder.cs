@@ -196,8 +196,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
                 Complete(sequence, new ClientReply(ReplyStatus.Committed, results, tracer.AppliedTimes, tookLong));
                 break;
             case RequestOutcome.SlotPaused:
-                // The pause has no bound. The client waits for its end, because each attempt would log the whole request again.
-                Complete(sequence, new ClientReply(ReplyStatus.SlotPaused, default));
+                if (rules.ReturnsPausedRequests) Complete(sequence, new ClientReply(ReplyStatus.SlotPaused, default));
+                else _displaced.Add(sequence);
                 break;
             case RequestOutcome.UnknownSession:
                 LoseSession();
