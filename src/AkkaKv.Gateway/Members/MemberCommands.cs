@@ -22,7 +22,7 @@ internal static class MemberCommands
         new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List),
         ReplicaVerdict.Declare(
             "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
-            Request, "TRYAGAIN the replica is busy; the request may still reach the leader"),
+            Request, "UNCERTAIN the replica is busy; the request may still reach the leader"),
         ReplicaVerdict.Declare(
             "server", "MEMBER|INIT [FORCE]", "Permits this server to bootstrap a new cluster during the next seconds, if it has no data.",
             Flags, Init, "TRYAGAIN the replica is busy; repeat the request"),

@@ -24,7 +24,7 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
         replies = replies[(replies.IndexOf((byte)'\n') + 1)..];
         writer.Array(count);
-        var (localBytes, next) = (0, 0);
+        var (localBytes, next, bytesMax) = (0, 0, context.Gateway.Settings.LocalReplyBytesMax);
         for (var index = 0; index < count; index++)
         {
             if (next == locals.Count || locals[next].Index != index)
@@ -35,7 +35,9 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
 
             context.BeginReply();
             locals[next].Command.Run(context, locals[next++].Arguments);
-            if (context.ReplyBytes <= context.Gateway.Settings.LocalReplyBytesMax - localBytes)
+
+            // A command with an effect has a short reply, and ERR would say that it was not executed.
+            if (context.ReplyBytes <= Math.Max(StatusErrors.LocalReplyTooLarge.Length, bytesMax - localBytes))
             {
                 localBytes += context.ReplyBytes;
                 continue;

@@ -84,7 +84,7 @@ internal sealed class MemberChanger(IMemberChannel channel)
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
             listing = await ListAsync(listing, cancellation).ConfigureAwait(false);
             if (goal.Plan(listing, out var problem) is not null || problem is not null)
-                throw new KeyValueStoreException("ERR another request has cancelled or altered the change");
+                throw KeyValueStoreException.FromError("UNCERTAIN another request has cancelled or altered the change");
         }
 
         return listing;
