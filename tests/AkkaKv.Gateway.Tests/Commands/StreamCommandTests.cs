@@ -34,7 +34,8 @@ public sealed class StreamCommandTests : IDisposable
             "XGROUP|CREATE s g 0 => -ERR unknown command 'XGROUP|CREATE', with args beginning with: 's' 'g' '0' ",
             "COMMAND GETKEYS XREADGROUP GROUP streams me COUNT 5 STREAMS s t > > => [s, t]",
             "COMMAND GETKEYS XGROUP DESTROY s g => [s]",
-            "COMMAND INFO xinfo|groups => [[xinfo|groups, 3, [readonly], 2, 2, 1, [@read, @stream, @slow], [], [], []]]",
+            "COMMAND INFO xinfo|groups => [[xinfo|groups, 3, [readonly], 2, 2, 1, [@read, @stream, @slow], [], [[flags, [RO, access], "
+            + "begin_search, [type, index, spec, [index, 2]], find_keys, [type, range, spec, [lastkey, 0, keystep, 1, limit, 0]]]], []]]",
             "MULTI => OK",
             "XADD s * b 2 => QUEUED",
             "XGROUP NONE => -ERR unknown subcommand 'NONE'. Try XGROUP HELP.",

@@ -23,6 +23,7 @@ public sealed partial class ReferenceFileTests
     {
         var inFile = ConfigurationFactory.ParseString(Text).GetConfig("akkakv").AsEnumerable().Select(setting => setting.Key);
         var inCode = Settings.Select(property => property.Name)
+            .Except([nameof(KeyValueStoreOptions.AwaitsDeployment)]) // It is a value of redis-cluster.
             .Select(name => Capital().Replace(name, match => $"-{match.Value}").TrimStart('-').ToLowerInvariant());
 
         Assert.Equal(inCode.Order(StringComparer.Ordinal), inFile.Order(StringComparer.Ordinal));
