@@ -5,6 +5,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
@@ -34,7 +35,11 @@ internal sealed class StagedData
         {
             Level = Fixture.Load(backup).Level,
         };
-        var reader = new SnapshotReader(loadsItems: false, writer.Write);
+        var reader = new SnapshotReader(loadsItems: false, (database, item) =>
+        {
+            writer.Write(database, item);
+            if (writer.Level >= FeatureLevel.V6 && database < Limits.DatabasesMax) PatchAndRevert(writer, database, item);
+        });
         reader.Append(File.ReadAllBytes(backup));
         reader.Complete();
         var command = new OwnedRequest("RPUSH", RespClient.Encode(["staged-by-a-command", _id]));
@@ -49,6 +54,26 @@ internal sealed class StagedData
     {
         SendUpTo(_records.WrittenCount);
         _client.Require(["STAGE", "COMMIT", _id, $"{_sent}", $"{Crc32C.Compute(_records.WrittenSpan)}", .. options]);
+    }
+
+    /// <summary>Patches a staged key to a smaller version and back, so that the log has every kind of edit.</summary>
+    private static void PatchAndRevert(RecordWriter writer, int database, Item item)
+    {
+        var smaller = item is CollectionItem { Elements.Count: > 1 } collection
+            ? new CollectionItem(
+                item.Key.ToArray(), 0, item.Type, collection.Elements.First.Remove(),
+                collection.Index is StreamMetadata metadata ? metadata with { Groups = default } : null, item.Version, item.ExpireAt)
+            : Item.Create(item.Key, null, 0, item.Value[..(item.Value.Length * 7 / 8)], null, item.Version, item.ExpireAt);
+        if (ItemDiff.Between(smaller, item) is not { } back) return;
+        if (ItemDiff.Between(item, smaller) is { } forth) Patch(forth.Edits);
+        else writer.Write(database, smaller);
+        Patch(back.Edits);
+
+        void Patch(IEnumerable<PatchEdit> edits)
+        {
+            writer.BeginPatch(database, item, edits);
+            while (writer.HasFragments) writer.WriteFragment();
+        }
     }
 
     private void SendUpTo(int end)
