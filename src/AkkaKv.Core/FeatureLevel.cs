@@ -29,7 +29,8 @@ internal static class FeatureLevel
 
     /// <summary>
     /// Stores users in a structured form, lets staging accept everything that commands can create, merges a restore's functions and scripts
-    /// at its commit, marks the change ids of a restored store, and lets moves be cancelled and shards be replaced.
+    /// at its commit, marks the change ids of a restored store, applies patches in moves, enforces the cluster flags of scripts, and lets
+    /// moves be cancelled and shards be replaced.
     /// </summary>
     public const int V6 = 6;
 

@@ -209,6 +209,10 @@ internal static class InfoCommand
             Field(text, "deployment_id", shard.Directory.Deployment.ToString());
             Field(text, "shard", shard.Id);
         }
+        else if (gateway.Settings.AwaitsDeployment)
+        {
+            Field(text, "awaits_deployment", 1);
+        }
 
         Field(text, "state", status.Role.ToString().ToLowerInvariant());
         Field(text, "store", status.Mode.ToString().ToLowerInvariant());

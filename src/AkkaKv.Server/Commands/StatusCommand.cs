@@ -55,6 +55,8 @@ internal static class StatusCommand
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         var summary = cluster.Conflict is { } conflict
             ? $"{Format(conflict)}The servers do not form one cluster."
+            : cluster.Servers.Any(static report => report.Text("awaits_deployment") == "1")
+            ? $"{serving} servers are ready, but the store has no slots until `akkakv shard add` or `akkakv shard replace` names it."
             : $"{serving} servers serve reads and writes.";
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{summary}\n";
     }
