@@ -28,6 +28,9 @@ internal sealed class IncomingLink : IDisposable
         _heartbeats = new RequestTicker(SendHeartbeat);
     }
 
+    /// <summary>True if the sender may only read the directory.</summary>
+    public bool IsInquiry { get; init; }
+
     /// <summary>Serves requests until the sender is no longer admitted.</summary>
     /// <exception cref="IOException">The connection has ended.</exception>
     public async Task ServeAsync(Func<bool> isAdmitted)
@@ -35,6 +38,7 @@ internal sealed class IncomingLink : IDisposable
         for (var isOpen = true; isOpen;)
         {
             var (id, kind, length) = await _channel.ReadHeaderAsync().ConfigureAwait(false);
+            if (IsInquiry && (kind != LinkFrameKind.Directory || length > 0)) return;
             _heartbeats.OnBegun();
             var request = new LinkFrame(kind, await _channel.ReadPayloadAsync(length).ConfigureAwait(false));
             isOpen = isAdmitted();

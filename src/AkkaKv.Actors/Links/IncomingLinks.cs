@@ -46,7 +46,7 @@ internal sealed class IncomingLinks(
         {
             using var channel = new LinkChannel(await detached.ConfigureAwait(false));
             using var closing = stopping.Register(channel.Dispose);
-            using var link = new IncomingLink(channel, view, handler, log);
+            using var link = new IncomingLink(channel, view, handler, log) { IsInquiry = hello.IsInquiry };
             await link.ServeAsync(IsStillAdmitted).ConfigureAwait(false);
         }
         catch (Exception failure) when (LinkChannel.IsDisconnect(failure))
@@ -65,7 +65,7 @@ internal sealed class IncomingLinks(
             if (!ReferenceEquals(shard, admittedBy))
             {
                 var isAdmitted = LinkAdmission.Judge(hello, shard, certificate) == LinkVerdict.Accepted;
-                admittedBy = isAdmitted && ClusterOf(shard) == listedAtFirst ? shard : null;
+                admittedBy = isAdmitted && (hello.IsInquiry || ClusterOf(shard) == listedAtFirst) ? shard : null;
             }
 
             return admittedBy is not null;

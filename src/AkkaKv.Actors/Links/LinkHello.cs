@@ -13,7 +13,12 @@ internal readonly record struct LinkHello(ClusterId Deployment, int From, int To
     /// <summary>The link version. It changes only when two builds cannot interoperate.</summary>
     public const byte CurrentVersion = 1;
 
+    /// <summary>Takes the place of the version for a link that only reads the directory. Its sender need not be listed any more.</summary>
+    public const byte InquiryVersion = 0x80 | CurrentVersion;
+
     public const int Bytes = 27;
+
+    public bool IsInquiry => Version == InquiryVersion;
 
     private static ReadOnlySpan<byte> Magic => "AkLink"u8;
 

@@ -23,12 +23,13 @@ internal static class LinkAdmission
     /// <param name="certificate">The sender's certificate, which the CA has issued; null if the servers do not use TLS.</param>
     public static LinkVerdict Judge(LinkHello hello, ShardState? shard, X509Certificate2? certificate)
     {
-        if (hello.Version != LinkHello.CurrentVersion) return LinkVerdict.OtherVersion;
+        if (hello.Version != LinkHello.CurrentVersion && !hello.IsInquiry) return LinkVerdict.OtherVersion;
         if (shard is null) return LinkVerdict.NotAShard;
         if (hello.Deployment != shard.Directory.Deployment) return LinkVerdict.OtherDeployment;
         if (hello.To != shard.Id || hello.From == shard.Id) return LinkVerdict.OtherShard;
         if (shard.Directory.Shards.ElementAtOrDefault(hello.From) is not { } sender) return LinkVerdict.UnknownSender;
         if (sender.IsRemoved) return LinkVerdict.RemovedSender;
+        if (hello.IsInquiry) return LinkVerdict.Accepted;
         return certificate is null || sender.Servers.Any(server => PeerCertificate.MatchesHost(certificate, server.PeerHost))
             ? LinkVerdict.Accepted
             : LinkVerdict.UnlistedHost;

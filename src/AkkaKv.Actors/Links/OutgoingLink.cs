@@ -1,3 +1,5 @@
+using AkkaKv.Core.Sharding;
+
 namespace AkkaKv.Actors;
 
 /// <summary>An open link to one server. It matches replies to requests, and closes itself if the server falls silent.</summary>
@@ -46,6 +48,13 @@ internal sealed class OutgoingLink : IDisposable
         _ = _channel.WriteAsync(id, request);
         return reply.Task;
     }
+
+    /// <summary>Returns the other shard's directory; null if its server is not ready.</summary>
+    /// <exception cref="IOException">The link has failed.</exception>
+    public async Task<ShardDirectory?> ReadDirectoryAsync() =>
+        await ExchangeAsync(new LinkFrame(LinkFrameKind.Directory)).ConfigureAwait(false) is { Kind: LinkFrameKind.Done } reply
+            ? ShardDecoder.DecodeDirectory(reply.Payload.Span)
+            : null;
 
     public void Dispose() => Close("is no longer listed");
 

@@ -43,7 +43,7 @@ internal sealed class ShardLinks(
         if (view.State.Shard is { } own) Call(own.Id, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
     }
 
-    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, Learn, log));
+    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, log));
 
     private async Task CallAsync(int shard, OwnedRequest request, Action<RespValue?> onReply)
     {

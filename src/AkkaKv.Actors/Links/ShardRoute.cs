@@ -8,9 +8,7 @@ namespace AkkaKv.Actors;
 /// <summary>Sends requests to any server of one other shard, over links that it opens on demand. Thread-safe.</summary>
 /// <param name="shard">The id of the other shard.</param>
 /// <param name="requestTimeout">How long a request waits for a shard whose servers reply but are not ready, as in a failover.</param>
-/// <param name="onReplaced">Called with a directory that lists a newer store for this server's shard.</param>
-internal sealed class ShardRoute(
-    int shard, IReplicaView view, LinkConnector connector, TimeSpan requestTimeout, Action<ShardDirectory> onReplaced, ILoggingAdapter log)
+internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector connector, TimeSpan requestTimeout, ILoggingAdapter log)
 {
     /// <summary>How long a server that has failed is tried last, so that a frozen one does not delay every request.</summary>
     private const long PenaltyMilliseconds = 30_000;
@@ -117,22 +115,14 @@ internal sealed class ShardRoute(
     private async Task<bool> IsRecognizedAsync(Peer peer, OutgoingLink link)
     {
         if (peer.Recognizing == link) return true;
-        var reply = await link.ExchangeAsync(new LinkFrame(LinkFrameKind.Directory)).ConfigureAwait(false);
-        var state = view.State;
-        if (reply.Kind != LinkFrameKind.Done || ShardDecoder.DecodeDirectory(reply.Payload.Span) is not { } directory
-            || state.Shard is not { } own)
-        {
-            return false;
-        }
-
-        if (own.IsRecognizedBy(directory, state.Cluster))
+        if (await link.ReadDirectoryAsync().ConfigureAwait(false) is not { } directory || view.State.Shard is not { } own) return false;
+        if (own.IsRecognizedBy(directory, view.State.Cluster))
         {
             peer.Recognizing = link;
             return true;
         }
 
         var listed = directory.Shards[own.Id];
-        if (listed.IsNewerThan(own.Listing) && !own.IsSuspended) onReplaced(directory);
         throw new IOException(
             $"lists another store for shard {own.Id}, at {listed.Primary.ClientAddress}. If this one is to take its place, run "
             + $"`akkakv shard replace {own.Id} ADDRESS`. Otherwise stop it, or make it a separate store with `akkakv recover --detach`");

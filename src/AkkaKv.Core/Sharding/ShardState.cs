@@ -97,6 +97,11 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
             && listed.Servers.Any(server => (server.PeerHost, server.StreamPort) == (leader.PeerHost, leader.StreamPort));
     }
 
+    /// <summary>Returns true if a directory lists a newer store than this one for the shard.</summary>
+    /// <param name="cluster">The id of this store's cluster.</param>
+    public bool IsReplacedIn(ShardDirectory other, ClusterId cluster) =>
+        other.Shards.ElementAtOrDefault(Id) is { } listed && listed.Cluster != cluster && listed.IsNewerThan(Listing);
+
     /// <summary>
     /// Returns true if a server redirects a client without checking again. That excludes an incoming slot: its source may have released it
     /// before this server has applied the seal, and a redirect would then go in a circle.

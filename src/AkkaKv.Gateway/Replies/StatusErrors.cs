@@ -8,6 +8,9 @@ namespace AkkaKv.Gateway.Replies;
 /// </summary>
 internal static class StatusErrors
 {
+    public const string Suspended =
+        "TRYAGAIN this store is about to replace a lost shard, or has been replaced by another; the command was not executed";
+
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 
     public const string TransactionMoved = "TRYAGAIN the slot has just moved to another shard; the transaction was not executed";

@@ -138,7 +138,6 @@ internal sealed class CommandProcessor : IDisposable
     {
         Client.Authentication.InvalidateIfChanged();
         _invalidations.Raise();
-        _slots.OnReceived();
     }
 
     /// <summary>Completes <see cref="ProcessorStep.Gather"/> with the number of bytes received, which may be 0.</summary>
@@ -371,7 +370,7 @@ internal sealed class CommandProcessor : IDisposable
                 _context.BeginReply();
                 return ReadOnReplica(Continuation.AfterSlotSync, (ReadScope.WholeStore, default), null);
             case SlotVerdict.Wait:
-                return WaitForSlot() ?? Reject(StatusErrors.For(ReplyStatus.SlotPaused));
+                return WaitForSlot() ?? Reject(shard.IsSuspended ? StatusErrors.Suspended : StatusErrors.For(ReplyStatus.SlotPaused));
             case SlotVerdict.Redirect:
                 return Reject(shard.MovedError(slot));
             default:
@@ -498,6 +497,7 @@ internal sealed class CommandProcessor : IDisposable
         switch (blocking.Next(Requests.Arguments, _loop.Now, mayWait: !IsDraining))
         {
             case BlockingAction.Wait:
+                _slots.EndCommand();
                 return WaitFor(WaitReason.Command, blocking.RecheckAt);
             case BlockingAction.Attempt:
                 return Reroute(RoutingFlags.Attempt);
@@ -569,7 +569,9 @@ internal sealed class CommandProcessor : IDisposable
 
     /// <summary>Returns null if the client must not wait any longer.</summary>
     private ProcessorStep? WaitForSlot() =>
-        !IsDraining && _slots.NextCheck(_loop.Now, _gateway.Settings.RequestTimeout) is { } until ? WaitFor(WaitReason.Slot, until) : null;
+        !IsDraining && _slots.NextCheck(_gateway.View.State.Shard, _loop.Now, _gateway.Settings.RequestTimeout) is { } until
+            ? WaitFor(WaitReason.Slot, until)
+            : null;
 
     private ProcessorStep RefuseDeferred()
     {

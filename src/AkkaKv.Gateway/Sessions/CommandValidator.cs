@@ -52,8 +52,10 @@ internal static class CommandValidator
         if (slot is not null && client is { IsInTransaction: true, MayCrossSlots: false })
             client.Transaction!.AddSlot(slot.Value);
 
-        // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting.
-        var needsSlots = slot is not null || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
+        // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. A backup
+        // would pass for that of the shard which the store has replaced.
+        var needsSlots = slot is not null || command.Name == "backup|begin"
+            || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
             ? StatusErrors.ForNoSlots(context.Gateway.View)
             : error;

@@ -32,8 +32,8 @@ internal sealed class SlotGate
     private long? _since;
     private bool _isSynchronized;
 
-    /// <summary>True once a wait has timed out. The rest of its pipeline does not wait, or the timeouts would add up.</summary>
-    private bool _hasTimedOut;
+    /// <summary>The pause in which a wait has timed out. Later commands do not wait for it, or the timeouts would add up.</summary>
+    private (long? Outgoing, long? Incoming)? _timedOutIn;
 
     /// <summary>True if the current wait has lasted longer than a healthy hand-over.</summary>
     public bool IsStalled { get; private set; }
@@ -54,17 +54,17 @@ internal sealed class SlotGate
     }
 
     /// <summary>Returns when to check the slot again, or null if the client has waited for the whole timeout.</summary>
-    public long? NextCheck(long now, TimeSpan timeout)
+    public long? NextCheck(ShardState? shard, long now, TimeSpan timeout)
     {
         var since = _since ??= now;
         (_isSynchronized, IsStalled) = (false, now - since >= StalledAfterMilliseconds);
-        _hasTimedOut |= now >= Deadline.After(since, timeout);
-        return _hasTimedOut ? null : now + Math.Clamp((now - since) / 8, 1, PollMillisecondsMax);
+        var pause = (shard?.Outgoing is { Phase: MovePhase.Frozen } frozen ? frozen.Number : (long?)null,
+            shard?.Incoming is { IsSealed: true } copy ? copy.Number : (long?)null);
+        if (now >= Deadline.After(since, timeout))
+            _timedOutIn = pause;
+        return _timedOutIn == pause ? null : now + Math.Clamp((now - since) / 8, 1, PollMillisecondsMax);
     }
 
-    /// <summary>Notes that a command has its reply, or has joined the write batch.</summary>
+    /// <summary>Notes that a command has its reply, has joined the write batch, or blocks.</summary>
     public void EndCommand() => (_since, _isSynchronized) = (null, false);
-
-    /// <summary>Notes that the client has sent more commands, which may wait for the whole timeout again.</summary>
-    public void OnReceived() => _hasTimedOut = false;
 }

@@ -28,6 +28,7 @@ internal sealed class ShardServices
         var connector = new LinkConnector(store.PeerCertificate, stopping.Token);
         _claims = new ShardClaims(store.View, connector, stopping.Token);
         Links = new ShardLinks(store.View, _handler, connector, store.Options.RequestTimeout, log);
+        _ = new ReplacementWatch(store.View, connector, Links).RunAsync(stopping.Token);
         Incoming = new IncomingLinks(store.View, _handler, new DirectoryRefresher(store.View, Links).Request, log, stopping.Token);
     }
 

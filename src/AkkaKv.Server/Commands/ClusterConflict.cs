@@ -19,6 +19,7 @@ internal static class ClusterConflict
     private const string Advice =
         "Each cluster has data of its own, and writes to one do not reach the other. Decide which cluster to keep. Stop the servers of the "
         + "other, save what you need with `akkakv backup FILE --data DIR`, move their data directories aside, and start them with --join. "
+        + "If a shard has lost all its data, put the new cluster in its place with `akkakv shard replace`. "
         + "If the clusters are meant to be separate, query them separately, and remove each one's addresses from the other.";
 
     /// <summary>Returns a problem that names the servers of each cluster; null if there is no conflict.</summary>

@@ -39,6 +39,9 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
 
     public bool IsHealthy => ServingCount == Count && !IsChecksumDisputed && Conflict is null;
 
+    /// <summary>True if the store has <c>redis-cluster = shard</c>, and is in no deployment.</summary>
+    public bool AwaitsDeployment => Servers.Any(static report => report.IsReady && report.Text("awaits_deployment") == "1");
+
     public static Task<ClusterReport> CollectAsync(ImmutableArray<ServerAddress> named) =>
         CollectAsync(named, new ServerSurvey().QueryAsync, ConfirmationDelay);
 

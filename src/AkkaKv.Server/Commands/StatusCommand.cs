@@ -17,7 +17,7 @@ internal static class StatusCommand
         var cluster = await ClusterReport.CollectAsync(servers).ConfigureAwait(false);
         var deployment = await DeploymentReport.CollectAsync(cluster).ConfigureAwait(false);
         output.Write(deployment is null ? Format(cluster) : Format(deployment));
-        return (deployment?.IsHealthy ?? cluster.IsHealthy) ? ExitCode.Success
+        return (deployment?.IsHealthy ?? cluster is { IsHealthy: true, AwaitsDeployment: false }) ? ExitCode.Success
             : cluster.Servers.Any(report => report.Problem is null) ? ExitCode.RuntimeFailure
             : ExitCode.BadConfiguration;
     }
@@ -55,7 +55,7 @@ internal static class StatusCommand
         var serving = cluster.ServingCount == cluster.Count ? "All" : $"{cluster.ServingCount} of {cluster.Count}";
         var summary = cluster.Conflict is { } conflict
             ? $"{Format(conflict)}The servers do not form one cluster."
-            : cluster.Servers.Any(static report => report.Text("awaits_deployment") == "1")
+            : cluster.AwaitsDeployment
             ? $"{serving} servers are ready, but the store has no slots until `akkakv shard add` or `akkakv shard replace` names it."
             : $"{serving} servers serve reads and writes.";
         return $"{new TextTable(rows)}\n{string.Concat(notes)}{summary}\n";

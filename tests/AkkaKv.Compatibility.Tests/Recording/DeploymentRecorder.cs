@@ -36,7 +36,7 @@ internal static class DeploymentRecorder
             // The first moves are aborted, because their target has no memory.
             one.Require("CONFIG", "SET", "maxmemory", "1");
             Run("shard", "rebalance", "--no-wait");
-            first[1].WaitUntil(() => ShardReport.Parse(zero.Require("SHARD", "STATE")).State!.IsStuck, "a move is aborted");
+            first[1].WaitUntil(() => StateOf(zero).IsStuck, "a move is aborted");
             one.Require("CONFIG", "SET", "maxmemory", "0");
             Run("shard", "rebalance");
             ChangeDefinitions(one);
@@ -74,13 +74,20 @@ internal static class DeploymentRecorder
         {
             lost.StartAndConnect(release, settings).Dispose();
             Run("shard", "add", lost.Address(1));
+            zero.Require("SET", $"{{{HashSlot.TagFor(1)}}}lost", new string('x', 1_000_000));
+            Run("shard", "move", "1", "2");
+            Run("shard", "move", "1", "0", "--rate", "64kb", "--no-wait");
+            first[1].WaitUntil(() => StateOf(zero).Incoming is not null, "a copy begins");
             lost.Stop(1);
+            first[1].WaitUntil(() => StateOf(zero).Incoming is null, "the copy is discarded");
             Run("shard", "move", "0", "2", "--no-wait");
-            first[1].WaitUntil(() => !ShardReport.Parse(zero.Require("SHARD", "STATE")).State!.Deferred.IsEmpty, "a move is deferred");
+            first[1].WaitUntil(() => !StateOf(zero).Deferred.IsEmpty, "a move is deferred");
             Run("shard", "cancel");
-            Run("shard", "replace", "2", third.Address(1));
+            Run("shard", "replace", "2", third.Address(1), "--empty");
         }
     }
+
+    private static ShardState StateOf(RespClient client) => ShardReport.Parse(client.Require("SHARD", "STATE")).State!;
 
     private static void ChangeDefinitions(RespClient client) => Corpus.Parse("""
         ACL SETUSER after on >secret ~own:* +@read

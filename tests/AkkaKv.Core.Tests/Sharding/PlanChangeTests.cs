@@ -37,6 +37,27 @@ public sealed class PlanChangeTests : IDisposable
         Assert.Null(_shards[1].State.Staging.Area);
     }
 
+    [Theory]
+    [InlineData("append", true)]
+    [InlineData("release", false)]
+    public void Target_drops_the_copy_of_a_silent_source_unless_it_is_sealed(string lastStep, bool isDropped)
+    {
+        _shards.Do<ShardMove>(0, Slot, 1);
+        _shards.Settle();
+        var isSilent = false;
+        _shards.Delivers = call => !(isSilent |= TestDeployment.NameOf(call) == lastStep) || TestDeployment.NameOf(call) == "discard";
+        _shards.Do<ShardMove>(0, Slot, 2);
+        _shards.RunUntil(() => isSilent);
+
+        var end = _shards[2].Timestamp + 12_000;
+        _shards.RunUntil(() => _shards[2].Timestamp > end);
+
+        Assert.Equal(isDropped, _shards[2].State.Staging.Area is null);
+        _shards.Delivers = static _ => true;
+        _shards.Settle();
+        Assert.Equal("10000", _shards[2].Do("STRLEN", "{a}"));
+    }
+
     [Fact]
     public void Copy_ends_as_soon_as_the_plan_has_changed()
     {

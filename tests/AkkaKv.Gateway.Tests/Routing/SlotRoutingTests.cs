@@ -1,7 +1,9 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 
@@ -155,6 +157,21 @@ public sealed class SlotRoutingTests : IDisposable
 
         _move.Abort();
         Assert.Equal("nil", client.Do("GET", "{a}"));
+    }
+
+    [Fact]
+    public void After_a_timeout_no_command_waits_for_the_same_pause()
+    {
+        var (gate, timeout) = (new SlotGate(), TimeSpan.FromSeconds(1));
+        Assert.NotNull(gate.NextCheck(FrozenIn(move: 5), now: 0, timeout));
+        Assert.Null(gate.NextCheck(FrozenIn(move: 5), now: 2_000, timeout));
+        gate.EndCommand();
+
+        Assert.Null(gate.NextCheck(FrozenIn(move: 5), now: 3_000, timeout));
+        gate.EndCommand();
+        Assert.NotNull(gate.NextCheck(FrozenIn(move: 6), now: 3_000, timeout));
+
+        static ShardState FrozenIn(long move) => new(0, TestShards.Directory(2)) { Outgoing = new(move, 1, SlotSet.All, MovePhase.Frozen) };
     }
 
     [Fact]

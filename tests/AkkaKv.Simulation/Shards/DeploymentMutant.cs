@@ -57,6 +57,11 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             InShards = Replacing(Variant.Of<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
             Scenario = DeploymentScenarios.TargetNeverReturns,
         },
+        new("dead source holds up other moves", "liveness")
+        {
+            InShards = Replacing(Variant.Of<ShardDiscard>(static (ref x, _) => x.Reply.Ok())),
+            Scenario = DeploymentScenarios.SourceNeverReturns,
+        },
         new("sealed copy of a lost shard is dropped", "I1[79]")
         {
             InShards = Replacing(Variant.Of<ShardAbandon>(AbandonSealedCopy)),

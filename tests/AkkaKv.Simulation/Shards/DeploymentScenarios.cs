@@ -63,6 +63,24 @@ internal static class DeploymentScenarios
         dead.Cluster.PowerOn();
     }
 
+    /// <summary>A source dies during a copy. Its target must drop that, and receive a slot from a third shard.</summary>
+    public static void SourceNeverReturns(SimulatedDeployment deployment)
+    {
+        deployment.Assemble();
+        var shards = deployment.Stores.OrderBy(static store => store.State!.Id).ToList();
+        var (dead, target) = (shards[1], shards[2]);
+        deployment.Change(Request<ShardMove>(Slot, 1));
+        deployment.Settle();
+        Fill(deployment, dead, Slot, keys: 40);
+        deployment.Change(Request<ShardMove>(Slot, 2, MovePlan.BytesPerSecondMin));
+        deployment.RunUntil(() => target.State!.Incoming is null ? "the move has not begun" : null);
+        dead.Cluster.PowerOff();
+
+        deployment.Change(Request<ShardMove>(Slot + 1, 2));
+        deployment.RunUntil(() => target.State!.Owned.IsEmpty ? "a move between two healthy shards waits for a third" : null);
+        dead.Cluster.PowerOn();
+    }
+
     /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>
     public static void TargetIsFull(SimulatedDeployment deployment, string policy)
     {

@@ -63,7 +63,7 @@ internal sealed class SimulatedShardLinks(SimulatedDeployment deployment, Prng r
     {
         if (!deployment.Mutant.ChecksRecognition || from.State is not { } own || to.State?.Directory is not { } directory) return true;
         if (own.IsRecognizedBy(directory, from.Data!.Cluster)) return true;
-        if (directory.Shards[own.Id].IsNewerThan(own.Listing) && !own.IsSuspended && caller.IsUp)
+        if (own.IsReplacedIn(directory, from.Data.Cluster) && !own.IsSuspended && caller.IsUp)
             from.Call(caller, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
         return false;
     }

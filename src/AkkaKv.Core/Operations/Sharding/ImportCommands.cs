@@ -139,6 +139,18 @@ internal sealed class ShardCancel() : ImportOperation(490, "CANCEL shard move", 
     }
 }
 
+/// <summary>The target itself submits this. A source can release only a sealed copy, so any other may be dropped (rule S4).</summary>
+internal sealed class ShardDiscard() : ImportOperation(503, "DISCARD shard move", "Drops a copy that is not sealed.")
+{
+    public override int Level => FeatureLevel.V6;
+
+    private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
+    {
+        if (!move.IsSealed) Drop(ref x, shard);
+        return null;
+    }
+}
+
 /// <summary>A step of a move at its target. The first two arguments are the source and the number of the move.</summary>
 internal abstract class ImportOperation(int code, string line, string summary, CommandFlags flags = default, KeySpec keys = default)
     : ShardOperation(code, line, summary, flags | CommandFlags.Composed, keys)

@@ -29,6 +29,7 @@ internal sealed class ShardAgent : IDisposable
             new(_context.Repeat(_ => UpdateListing())),
             new(_sender.Run()),
             new(_context.Repeat(Purge)),
+            new(new StalledCopyCleaner(_context).Run()),
             new(_definitions.Observe()),
         ];
     }

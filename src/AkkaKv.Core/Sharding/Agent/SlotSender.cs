@@ -34,7 +34,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
 
             // The index grows with the keys that are written, so it must not outlast a wait for the target.
             foreach (var wait in new MoveOutcomes(context).Settle(attempt?.Problem ?? "", onDelay: Dispose)) yield return wait;
-            if (attempt is null || failures >= IndexFailuresMax) Dispose();
+            if (attempt is null || failures >= IndexFailuresMax || context.Inputs.State.Tracker != _index?.Tracker) Dispose();
             if (attempt?.Problem is null)
             {
                 failures = 0;

@@ -103,10 +103,12 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
             output.WriteLine("- This server was removed from the cluster, so it has received no writes since.");
         else if (old?.Voters.Contains(self.Slot) == false)
             output.WriteLine("- This server has no vote, so no write has waited for it.");
-        if (state.Staging.Area is not null || state.Staging.LastCommit.HoldsExpiryUntil is not null)
+        if (state.Staging.IsRestoring)
             output.WriteLine("- A restore or an import was in progress, and must be run again.");
         if (state.Shard is { } shard)
             output.WriteLine(DescribeShard(shard));
+        if (Detaches && state.Shard?.Incoming is { IsSealed: true } move)
+            output.WriteLine($"- It will drop the slots {move.Slots}, which shard {move.Source} was handing over, and may no longer have.");
         if (others is not [])
         {
             output.WriteLine(
@@ -118,7 +120,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     }
 
     private string DescribeShard(ShardState shard) => Detaches
-        ? $"- The store will leave its deployment, keep the keys of shard {shard.Id}, and serve all slots."
+        ? $"- The store will leave its deployment, and keep the keys of shard {shard.Id}. Start it with redis-cluster = on or off."
         : $"- The store remains shard {shard.Id}. The other shards accept it only at an address that they list; at any other, run "
             + $"`akkakv shard replace {shard.Id} ADDRESS`. To use a copy beside the deployment, pass --detach instead.";
 

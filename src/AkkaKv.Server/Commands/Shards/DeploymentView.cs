@@ -27,6 +27,11 @@ internal sealed record DeploymentView(ShardDirectory Directory, ImmutableArray<S
     /// <summary>The slots that no shard serves, without those of shards that are down.</summary>
     public SlotSet Unowned => Shards.Aggregate(SlotSet.All, (rest, shard) => rest.Except(SlotsOf(shard)));
 
+    /// <summary>The slots that several shards own. The reports are no snapshot, so a move can make it seem so for a moment.</summary>
+    public SlotSet Doubled => Shards.Select(static shard => shard.Current?.Owned ?? SlotSet.Empty).Aggregate(
+        (Seen: SlotSet.Empty, Doubled: SlotSet.Empty),
+        static (sets, owned) => (sets.Seen.Union(owned), sets.Doubled.Union(sets.Seen.Intersect(owned)))).Doubled;
+
     /// <summary>Shard 0 decides, because a new shard counts itself as joined even if it reaches no other.</summary>
     public bool HasJoined(ShardView shard) =>
         (First.Current?.Directory ?? Directory).Shards.ElementAtOrDefault(shard.Id)?.HasJoined == true;

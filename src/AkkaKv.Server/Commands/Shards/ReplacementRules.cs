@@ -23,6 +23,12 @@ internal static class ReplacementRules
             return "All servers of all shards, and of the new store, must run release 0.3.0 or later.";
         if (replaced is { Current.IsSuspended: false, Report.Listing: { } running } && running.Cluster != listing.Cluster)
             return $"Shard {id} is running at {running.Primary.ClientAddress}. Stop it for good, or use `akkakv shard remove {id}`.";
+        if (replaced.Report is { State.IsSuspended: false, IsReady: false } && store.Report.State is null)
+        {
+            return $"A server of shard {id} answers, and has its data. Start the shard's other servers, or see `akkakv recover`. "
+                + "To give that data up, stop the server first.";
+        }
+
         if (id != 0 && store.Report.State is not { HasDefinitions: true } && view.First.Current is not { IsSuspended: false })
             return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
         return store.Report.State is { } state
@@ -40,8 +46,8 @@ internal static class ReplacementRules
         var moving = state.Incoming is { IsSealed: true } sealedCopy ? sealedCopy.Slots : SlotSet.Empty;
         var doubled =
             others.Aggregate(SlotSet.Empty, (all, shard) => all.Union(shard.Current?.Owned ?? SlotSet.Empty)).Intersect(state.Owned);
-        var missing = view.Directory.Merge(state.Directory).Slots.SlotsOf(id).Except(state.Owned).Except(moving);
-        return doubled.Union(missing) is { IsEmpty: false } changed
+        var listed = view.Directory.Merge(state.Directory).Slots.SlotsOf(id);
+        return doubled.Union(state.Owned.Except(listed)).Union(listed.Except(state.Owned).Except(moving)) is { IsEmpty: false } changed
             ? $"The slots {ShardText.FormatRanges(changed)} have moved since the data of the store at {store.Server} was written. Make it "
                 + "a separate store with `akkakv recover --detach`, back that up, and replace the shard with an empty store and --from."
             : null;

@@ -17,6 +17,13 @@ internal static class ShardChecks
                 $"A move has released them, but its target has not taken them. {LinkAdvice}");
         }
 
+        if (view.Doubled.Intersect(earlier.Doubled) is { IsEmpty: false } doubled)
+        {
+            yield return new(
+                Severity.Problem, $"Two shards serve the slots {ShardText.FormatRanges(doubled)}",
+                "One of them was recovered from data that is older than a move. Stop it, and replace it: see `akkakv shard replace`.");
+        }
+
         var lasting = earlier.Shards.SelectMany(shard => Check(earlier, shard)).ToHashSet();
         foreach (var finding in view.Shards.SelectMany(shard => Check(view, shard)).Where(lasting.Contains))
             yield return finding;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Cli;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
@@ -90,7 +91,16 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
             .ConfigureAwait(false);
     }
 
-    public Task CancelAsync() => ChangePlanAsync(Request<ShardStop>(BytesPerSecond), static _ => "No slot is moving.");
+    public async Task CancelAsync()
+    {
+        using (var deployment = Connect(ReadNamed()))
+        {
+            if ((await deployment.ReadAsync().ConfigureAwait(false)).First.Report is { IsReady: true, Level: < FeatureLevel.V6 })
+                throw new IOException("All servers of shard 0 must run release 0.3.0 or later. Until then, `shard move` the slots back.");
+        }
+
+        await ChangePlanAsync(Request<ShardStop>(BytesPerSecond), static _ => "No slot is moving.").ConfigureAwait(false);
+    }
 
     /// <summary>Waits until the current plan is complete.</summary>
     public async Task<DeploymentView> WaitAsync()

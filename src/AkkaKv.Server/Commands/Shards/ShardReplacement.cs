@@ -34,7 +34,8 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
         var reference = StoreFacts.Read(deployment.ClientOf(OthersIn(view).First()));
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
-        using var filling = Backup is null ? null : new ShardFilling(Backup, view.Directory.Slots.SlotsOf(id), store, output);
+        using var filling =
+            Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, view.Directory.Slots.SlotsOf(id), store, output);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
         var replacement = new Replacement(known, id, facts.Report.Listing!);
@@ -71,8 +72,13 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
 
     private string? FindUnwanted(DeploymentView view, StoreFacts facts)
     {
+        // An earlier run may have filled the store.
         if (!IsBlank(facts.Report))
-            return Backup is null ? null : $"The store at {facts.Server} has data of shard {id} already, so leave out --from.";
+        {
+            var isListed = view.Directory.Shards[id].Cluster == facts.Report.Listing!.Cluster && facts.Report.State!.IsSuspended;
+            return Backup is null || isListed ? null : $"The store at {facts.Server} has data of shard {id} already, so leave out --from.";
+        }
+
         var slots = view.Directory.Slots.SlotsOf(id);
         return Backup is not null || AcceptsLoss || slots.IsEmpty
             ? null
