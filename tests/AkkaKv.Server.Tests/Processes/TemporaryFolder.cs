@@ -13,6 +13,13 @@ internal sealed class TemporaryFolder : IDisposable
     public (string File, int[] Ports) Configure(int servers, string host = "127.0.0.1")
     {
         var ports = FreePorts.Take(3 * servers);
+        for (var i = 0; i < servers; i++)
+        {
+            // The stream port keeps its default, which is 100 above the cluster port.
+            while (!FreePorts.TryTake([ports[3 * i] + 100]))
+                ports[3 * i] = FreePorts.Take(1)[0];
+        }
+
         var list = Enumerable.Range(0, servers)
             .Select(i => Sample.Server(i + 1, ports[3 * i], ports[(3 * i) + 1], ports[(3 * i) + 2], host));
         var file = At($"{servers}.conf");
