@@ -19,6 +19,10 @@ public sealed class MembershipTests
         // A restarted server replaces its previous member, which moves the singleton.
         var first = await LeaderUnderSingletonAsync(cluster, starts: 1);
         await EventuallyAsync(() => Task.FromResult(cluster.Servers.All(server => Count(server, Joined) == 1)));
+
+        // Members that lose their seed before gossip has introduced them form separate clusters, and the singleton may then end anywhere.
+        // No log line shows that, so the test leaves time for six rounds.
+        await Task.Delay(TimeSpan.FromSeconds(3));
         first.Kill();
         await cluster.HealAsync();
         var second = await LeaderUnderSingletonAsync(cluster, starts: 2);
