@@ -104,9 +104,9 @@ public sealed class ShardCommandTests : IDisposable
     {
         while (true)
         {
-            var (file, ports) = _folder.Configure(1);
+            var (file, _) = _folder.Configure(1);
             var layout = LocalLayout.Of(SettingsReader.Read(file).Servers, _folder.At("data"), shards: 2);
-            if (!FreePorts.TryTake(layout.Stores.SelectMany(store => store.Servers[0].Ports).Except(ports)))
+            if (!FreePorts.TryTake(layout.Stores.Skip(1).SelectMany(store => store.Servers[0].Ports)))
                 continue;
             File.AppendAllText(file, $"akkakv.requirepass = {Password}\n");
             return (file, layout);
