@@ -42,7 +42,7 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
 
     public ConcurrentQueue<byte> Delivered { get; } = new();
 
-    public KeyValueState State { get; } = new(ClusterId.None);
+    public KeyValueState State { get; private set; } = new(ClusterId.None);
 
     public ReplicaStatus Status => _idle.Status with { Ready = IsReady };
 
@@ -69,7 +69,12 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
         return directory;
     }
 
-    public void Join(int shard, ShardDirectory directory) => State.Restore(new ShardState(shard, directory));
+    public void Join(int shard, ShardDirectory directory)
+    {
+        var state = new KeyValueState(directory.Shards[shard].Cluster);
+        state.Restore(new ShardState(shard, directory));
+        State = state;
+    }
 
     /// <summary>Returns the text of the reply; null if there is none.</summary>
     public async Task<string?> CallAsync(int shard, string argument)

@@ -164,7 +164,7 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
         var (shard, other) = (_shards[id], _shards[1 - id]);
         Backup(other, $"before {id}");
         await shard.StopAsync();
-        Assert.Throws<Cli.ServerLostException>(() => Backup(other, "incomplete"));
+        Assert.StartsWith($"Shard {id} is down", Assert.Throws<IOException>(() => Backup(other, "incomplete")).Message);
         Assert.False(File.Exists(_folder.At("incomplete")));
 
         using var output = new StringWriter();
