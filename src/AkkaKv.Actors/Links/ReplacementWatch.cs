@@ -15,14 +15,15 @@ internal sealed class ReplacementWatch(IReplicaView view, LinkConnector connecto
     /// <summary>The time for which a replaced store that can reach another shard goes on serving.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private ShardState? Led =>
+    /// <summary>The state of this server's shard, while the server leads it and it may serve slots; otherwise null.</summary>
+    private ShardState? ServingShard =>
         view is { Status.Role: ReplicaRole.Leader, State.Shard: { IsSuspended: false, Listing.IsRemoved: false } own } ? own : null;
 
     public async Task RunAsync(CancellationToken stopping)
     {
         for (var turn = 0L; !stopping.IsCancellationRequested; turn++)
         {
-            if (Led is { } own && ServersAround(own) is { Count: > 0 } servers)
+            if (ServingShard is { } own && ServersAround(own) is { Count: > 0 } servers)
             {
                 var (shard, server) = servers[(int)(turn % servers.Count)];
                 var hello = new LinkHello(own.Directory.Deployment, own.Id, shard, LinkHello.InquiryVersion);
@@ -47,7 +48,7 @@ internal sealed class ReplacementWatch(IReplicaView view, LinkConnector connecto
             for (var question = 0; question < QuestionsPerLink; question++)
             {
                 if (question > 0) await Task.Delay(Interval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (await link.ReadDirectoryAsync().ConfigureAwait(false) is not { } directory || Led is not { } own) return;
+                if (await link.ReadDirectoryAsync().ConfigureAwait(false) is not { } directory || ServingShard is not { } own) return;
                 if (own.IsReplacedIn(directory, view.State.Cluster)) links.Learn(directory);
             }
         }

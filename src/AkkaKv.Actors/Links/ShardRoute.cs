@@ -114,11 +114,11 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
     /// <exception cref="IOException">The other shard lists another store.</exception>
     private async Task<bool> IsRecognizedAsync(Peer peer, OutgoingLink link)
     {
-        if (peer.Recognizing == link) return true;
+        if (peer.VerifiedLink == link) return true;
         if (await link.ReadDirectoryAsync().ConfigureAwait(false) is not { } directory || view.State.Shard is not { } own) return false;
         if (own.IsRecognizedBy(directory, view.State.Cluster))
         {
-            peer.Recognizing = link;
+            peer.VerifiedLink = link;
             return true;
         }
 
@@ -146,7 +146,7 @@ internal sealed class ShardRoute(int shard, IReplicaView view, LinkConnector con
         public Task<OutgoingLink>? Link { get; set; }
 
         /// <summary>The last link whose other end has listed this store.</summary>
-        public OutgoingLink? Recognizing { get; set; }
+        public OutgoingLink? VerifiedLink { get; set; }
 
         /// <summary>The <see cref="EventLoop.Clock"/> of the last attempt, if that has failed.</summary>
         public long FailedAt { get; set; } = long.MinValue;

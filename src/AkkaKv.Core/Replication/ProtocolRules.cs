@@ -64,6 +64,9 @@ internal class ProtocolRules
     /// <summary>S1: a request for a paused slot goes back to its client. The pause has no bound, and each attempt is logged.</summary>
     public virtual bool ReturnsPausedRequests => true;
 
+    /// <summary>S4: no time limit refuses a step of a restore or a move, which may be past the point of no return.</summary>
+    public virtual bool ExemptsStagingFromTimeLimit => true;
+
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 

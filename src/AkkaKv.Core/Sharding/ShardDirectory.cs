@@ -37,7 +37,7 @@ internal sealed record ShardDirectory(ClusterId Deployment, ImmutableArray<Shard
     }
 
     /// <summary>Returns the plan in which no slot moves, and no further shard leaves.</summary>
-    public MovePlan PlanWithoutChanges() => WithoutRemovedTargets(Plan with
+    public MovePlan PlanWithoutMoves() => WithoutRemovedTargets(Plan with
     {
         Goal = Slots.Combine(Slots, static (owner, _) => new SlotOwner(owner.Shard, 0)),
         Draining = Plan.Draining.RemoveAll(shard => !Shards[shard].IsRemoved),

@@ -15,6 +15,9 @@ internal sealed record ShardListing(ClusterId Cluster, ImmutableArray<ShardServe
 
     public bool HasJoined => Version > 0;
 
+    /// <summary>False if the shard still has its first store. A replacement or a recovery raises the version past this bound.</summary>
+    public bool MayBeReplacement => Version >= Limits.RecoveryIndexGap;
+
     public ShardServer Primary => Servers[0];
 
     /// <summary>Returns true if the listings have the same cluster and servers, whatever their versions.</summary>

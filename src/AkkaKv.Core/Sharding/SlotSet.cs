@@ -11,7 +11,11 @@ internal sealed class SlotSet : IReadOnlyCollection<int>, IEquatable<SlotSet>
 
     private readonly ulong[] _bits;
 
-    private SlotSet(ulong[] bits) => (_bits, Count) = (bits, bits.Sum(BitOperations.PopCount));
+    private SlotSet(ulong[] bits)
+    {
+        _bits = bits;
+        foreach (var word in bits) Count += BitOperations.PopCount(word);
+    }
 
     public static SlotSet Empty { get; } = new(new ulong[Words]);
 
@@ -93,7 +97,12 @@ internal sealed class SlotSet : IReadOnlyCollection<int>, IEquatable<SlotSet>
         ? range.First.ToString(CultureInfo.InvariantCulture)
         : string.Create(CultureInfo.InvariantCulture, $"{range.First}-{range.Last}")));
 
-    private SlotSet Combine(SlotSet other, Func<ulong, ulong, ulong> combine) => new([.. _bits.Zip(other._bits, combine)]);
+    private SlotSet Combine(SlotSet other, Func<ulong, ulong, ulong> combine)
+    {
+        var bits = new ulong[Words];
+        for (var word = 0; word < Words; word++) bits[word] = combine(_bits[word], other._bits[word]);
+        return new SlotSet(bits);
+    }
 
     /// <summary>Returns the first member or non-member from a slot on; <see cref="HashSlot.Count"/> if there is none.</summary>
     private int Next(int slot, bool isMember)

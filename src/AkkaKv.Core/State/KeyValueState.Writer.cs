@@ -301,13 +301,21 @@ public sealed partial class KeyValueState
     /// </summary>
     internal void Detach()
     {
+        const int KeysPerPage = 4096;
+
         var (shard, items) = (_shard!, new List<Item>());
-        for (var database = 0; database < Limits.DatabasesMax; database++, items.Clear())
+        for (var database = 0; database < Limits.DatabasesMax; database++)
         {
             if (_databases.Find(database) is not { } store) continue;
-            store.Table.Scan(cursor: 0, int.MaxValue, timestamp: 0, items);
-            foreach (var item in items)
-                if (shard.IsLeftover(item.Key)) store.Drop(item);
+            var cursor = 0L;
+            do
+            {
+                items.Clear();
+                cursor = store.Table.Scan(cursor, KeysPerPage, timestamp: 0, items);
+                foreach (var item in items)
+                    if (shard.IsLeftover(item.Key)) store.Drop(item);
+            }
+            while (cursor != 0);
         }
 
         _shard = _executor.Context.Shard = null;

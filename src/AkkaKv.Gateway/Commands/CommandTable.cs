@@ -69,6 +69,8 @@ internal static class CommandTable
 
     public static readonly CommandSpec Tracking = AllWithSubcommands.Single(static entry => entry.Name == "client|tracking");
 
+    public static readonly CommandSpec BeginBackup = AllWithSubcommands.Single(static entry => entry.Name == "backup|begin");
+
     /// <summary>Returns true if an ACL rule names an existing command or subcommand.</summary>
     public static bool IsKnown(CommandRule rule) => ByName.TryGetValue(rule.Command, out var command)
         && (rule.Command == rule.Name || command is not LocalCommand { Subcommands.IsEmpty: false } parent

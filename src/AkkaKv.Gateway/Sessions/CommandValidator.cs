@@ -54,7 +54,7 @@ internal static class CommandValidator
 
         // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. A backup
         // would pass for that of the shard which the store has replaced.
-        var needsSlots = slot is not null || command.Name == "backup|begin"
+        var needsSlots = slot is not null || command == CommandTable.BeginBackup
             || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
             ? StatusErrors.ForNoSlots(context.Gateway.View)

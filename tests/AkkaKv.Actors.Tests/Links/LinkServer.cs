@@ -21,12 +21,15 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
     {
         var endpoints = StreamServer.CreateEndpoints(1);
         Listed = new ShardServer(1, "127.0.0.1", 1, "127.0.0.1", endpoints[0].Port);
-        Links = new ShardLinks(this, this, new LinkConnector(certificate, _stopping.Token), TimeSpan.Zero, Log);
+        Connector = new LinkConnector(certificate, _stopping.Token);
+        Links = new ShardLinks(this, this, Connector, TimeSpan.Zero, Log);
         var incoming = new IncomingLinks(this, this, new DirectoryRefresher(this, Links).Request, Log, _stopping.Token);
         _streams = new StreamServer(0, endpoints, certificate, incoming);
     }
 
     public ShardServer Listed { get; }
+
+    public LinkConnector Connector { get; }
 
     public ShardLinks Links { get; }
 
@@ -44,7 +47,7 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
 
     public KeyValueState State { get; private set; } = new(ClusterId.None);
 
-    public ReplicaStatus Status => _idle.Status with { Ready = IsReady };
+    public ReplicaStatus Status => _idle.Status with { Ready = IsReady, Role = ReplicaRole.Leader };
 
     ILocalReads IReplicaView.Reads => _idle.Reads;
 
@@ -75,6 +78,8 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
         state.Restore(new ShardState(shard, directory));
         State = state;
     }
+
+    public void WatchForReplacement() => _ = new ReplacementWatch(this, Connector, Links).RunAsync(_stopping.Token);
 
     /// <summary>Returns the text of the reply; null if there is none.</summary>
     public async Task<string?> CallAsync(int shard, string argument)

@@ -118,6 +118,33 @@ public sealed class LinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Replaced_store_loses_its_open_link()
+    {
+        var directory = LinkServer.Deploy(_sender, _receiver);
+        await _sender.CallUntilRepliedAsync(1, "before");
+
+        _receiver.Join(1, directory.With(0, directory.Shards[0] with { Cluster = TestShards.Listing(9).Cluster, Version = 2 }));
+
+        for (var call = 0; call < 3; call++)
+            Assert.Null(await _sender.CallAsync(1, "after"));
+        Assert.All(_receiver.Submitted, argument => Assert.Equal("before"u8.ToArray(), argument));
+    }
+
+    [Theory]
+    [InlineData(nameof(LinkFrameKind.Call))]
+    [InlineData(nameof(LinkFrameKind.Publication))]
+    public async Task Inquiry_may_only_read_the_directory(string kind)
+    {
+        using var client = await OpenAsync(LinkHello.InquiryVersion);
+        using var channel = new LinkChannel(client.GetStream());
+
+        await channel.WriteAsync(1, CallOf("x") with { Kind = Enum.Parse<LinkFrameKind>(kind) });
+
+        await Assert.ThrowsAnyAsync<IOException>(() => channel.ReadHeaderAsync().WaitAsync(StreamServer.Timeout));
+        Assert.True(_receiver.Submitted.IsEmpty && _receiver.Delivered.IsEmpty);
+    }
+
+    [Fact]
     public async Task Publications_arrive_in_order_although_another_shard_is_frozen()
     {
         using var frozen = Listen();
@@ -172,9 +199,9 @@ public sealed class LinkTests : IDisposable
     }
 
     /// <summary>Opens a link to the receiver, and sends its hello one byte at a time.</summary>
-    private async Task<TcpClient> OpenAsync()
+    private async Task<TcpClient> OpenAsync(byte version = LinkHello.CurrentVersion)
     {
-        var hello = new LinkHello(LinkServer.Deploy(_sender, _receiver).Deployment, 0, 1).Encode();
+        var hello = new LinkHello(LinkServer.Deploy(_sender, _receiver).Deployment, 0, 1, version).Encode();
         var (client, verdict) = (new TcpClient("127.0.0.1", _receiver.Listed.StreamPort) { NoDelay = true }, new byte[1]);
         foreach (var next in hello)
             client.GetStream().WriteByte(next);

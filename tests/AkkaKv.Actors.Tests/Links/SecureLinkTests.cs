@@ -79,6 +79,22 @@ public sealed class SecureLinkTests : IDisposable
         Assert.Equal("x", await added.CallUntilRepliedAsync(1, "x"));
     }
 
+    [Fact]
+    public async Task Replaced_store_learns_of_its_successor_although_its_host_is_no_longer_listed()
+    {
+        using LinkServer replaced = new(Certificate("valid")), other = new(Certificate("valid"));
+        var before = LinkServer.Deploy(replaced, other);
+        var successor = TestShards.Listing(9) with { Version = 2 };
+        other.Join(1, before.With(0, successor));
+
+        replaced.WatchForReplacement();
+
+        Assert.True(SpinWait.SpinUntil(() => !replaced.Submitted.IsEmpty, StreamServer.Timeout));
+        Assert.Equal(successor.Cluster, ShardDecoder.DecodeDirectory(replaced.Submitted.First())!.Shards[0].Cluster);
+        Assert.Null(await replaced.CallAsync(1, "x"));
+        Assert.Empty(other.Submitted);
+    }
+
     private PeerCertificate? Certificate(string kind)
     {
         var (certificate, key) = (kind == "from another CA" ? _others : _certificates)

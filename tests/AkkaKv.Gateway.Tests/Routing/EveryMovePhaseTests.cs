@@ -14,6 +14,7 @@ namespace AkkaKv.Gateway.Tests.Routing;
 public sealed class EveryMovePhaseTests
 {
     private const string Paused = "-TRYAGAIN the slot is moving";
+    private const string Suspended = "-TRYAGAIN this store is about to replace a lost shard, or has been replaced";
     private const string NonLocal = "-ERR Script attempted to access a non local key";
     private const string NoSlots = "-CLUSTERDOWN Hash slot not served";
 
@@ -42,6 +43,7 @@ public sealed class EveryMovePhaseTests
         TargetSealed,
         TargetCancelled,
         TargetOwning,
+        Replaced,
     }
 
     private enum Route
@@ -135,7 +137,8 @@ public sealed class EveryMovePhaseTests
             Phase.TargetCopying => ([move.SendAway, move.Import], MovingSlot.Moved),
             Phase.TargetSealed => ([move.SendAway, () => move.Seal()], Paused),
             Phase.TargetCancelled => ([move.SendAway, () => move.Seal(), move.Cancel], MovingSlot.Moved),
-            _ => ([move.SendAway, () => move.Seal(), move.Own], null),
+            Phase.TargetOwning => ([move.SendAway, () => move.Seal(), move.Own], null),
+            _ => ([move.LearnOfReplacement], Suspended),
         };
         Array.ForEach(plan.Steps, static step => step());
         return plan.Refusal;

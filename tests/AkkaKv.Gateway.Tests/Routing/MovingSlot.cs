@@ -72,6 +72,14 @@ internal sealed class MovingSlot(GatewayFixture fixture)
 
     public void Cancel() => Do<ShardCancel>(1, 1);
 
+    /// <summary>Learns that another store is listed for shard 0, which suspends this one.</summary>
+    public void LearnOfReplacement()
+    {
+        Join();
+        var successor = TestShards.Listing(9) with { Version = Limits.RecoveryIndexGap };
+        Do<ShardLearn>(ShardEncoder.Encode(fixture.Replica.State.Shard!.Directory.With(0, successor)));
+    }
+
     private void Do<T>(params object[] arguments)
         where T : ShardOperation => Assert.Equal("OK", fixture.Submit<T>(arguments));
 }

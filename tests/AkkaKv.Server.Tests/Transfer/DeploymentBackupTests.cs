@@ -56,6 +56,25 @@ public sealed class DeploymentBackupTests
     }
 
     [Fact]
+    public void Partial_backup_yields_the_keys_of_its_shards_and_names_the_missing_slots()
+    {
+        var keys = new List<string>();
+        using var output = new StringWriter();
+
+        var content = Read(Backup(isPartial: true, Second), (database, item, _) =>
+            keys.Add($"{database} {Encoding.ASCII.GetString(item.Key)}"));
+        BackupCommand.ReportMissing(content, output);
+
+        Assert.Equal(["0 a", "16 script"], keys.Order(StringComparer.Ordinal));
+        Assert.Equal("Missing: the slots 0-8191 of shard 0.", output.ToString().Trim());
+        AssertInvalid(Backup(isPartial: true, First, Snapshot(1, "8191-16383")), "slot 8191 is in two shards");
+    }
+
+    [Fact]
+    public void Partial_backup_may_lack_only_the_slots_of_the_shards_that_are_left_out() => Assert.Equal(
+        "slot 8192 is in no shard", DeploymentBackupFormat.FindMismatch([State(0, "0-8191")], lacking: SlotSet.Parse("8193-16383")));
+
+    [Fact]
     public void Snapshot_reader_of_earlier_releases_rejects_the_version() => Assert.Contains(
         "version 1001", Assert.Throws<SnapshotDamagedException>(() => new SnapshotReader().Append(Backup(First, Second))).Message);
 
@@ -79,10 +98,12 @@ public sealed class DeploymentBackupTests
         return BackupFile.ReadItems("file", content, onItem);
     }
 
-    private static byte[] Backup(params byte[][] parts)
+    private static byte[] Backup(params byte[][] parts) => Backup(isPartial: false, parts);
+
+    private static byte[] Backup(bool isPartial, params byte[][] parts)
     {
         var file = new ArrayBufferWriter<byte>();
-        DeploymentBackupFormat.WriteHeader(file.Write, parts.Length);
+        DeploymentBackupFormat.WriteHeader(file.Write, parts.Length, isPartial);
         var frames = parts.SelectMany(static (bytes, part) => bytes.Chunk(FrameBytes).Select((chunk, rank) => (rank, part, chunk)));
         foreach (var (_, part, chunk) in frames.OrderBy(static frame => frame.rank))
             DeploymentBackupFormat.WriteFrame(file.Write, part, chunk);

@@ -52,6 +52,7 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
         Restore("three", _shards[..2]);
         await AssertThatPointInTimeBackupCoversOneShardAsync(1);
         await AssertThatPointInTimeBackupCoversOneShardAsync(0);
+        await AssertThatLostShardIsReplacedFromABackupAsync();
     }
 
     private void FillPlainStore()
@@ -175,5 +176,22 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
         await shard.WaitUntilReadyAsync();
         new RestoreCommand([other.Address], replacesData: true, restoresUsers: false, output).Run(_folder.At($"shard {id}"));
         AssertContent(_shards[..2]);
+    }
+
+    private async Task AssertThatLostShardIsReplacedFromABackupAsync()
+    {
+        using var output = new StringWriter();
+        await _shards[1].StopAsync();
+        BackupCommand.Run([_shards[0].Address], _folder.At("partial"), output, allowsPartial: true);
+        Assert.Matches("Missing: the slots .* of shard 1", output.ToString());
+
+        await _plain.WaitUntilReadyAsync();
+        var command = new ShardCommand([_shards[0].Address], output, CancellationToken.None);
+        Task Replace(string? backup) => command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: []);
+        Assert.Contains("Pass --from", (await Assert.ThrowsAsync<IOException>(() => Replace(null))).Message);
+        Assert.Contains("none of the shard's slots", (await Assert.ThrowsAsync<IOException>(() => Replace(_folder.At("partial")))).Message);
+        await Replace(_folder.At("three"));
+
+        AssertContent([_shards[0], _plain]);
     }
 }

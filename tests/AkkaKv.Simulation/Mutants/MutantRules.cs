@@ -30,6 +30,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ResubmitsPausedRequests { get; init; }
 
+    public bool LimitsTimeOfStaging { get; init; }
+
     public bool ReadsIgnorePending { get; init; }
 
     public bool TrustsMarksOfShortLog { get; init; }
@@ -98,6 +100,8 @@ internal sealed class MutantRules : ProtocolRules
         TrustsMarksOfShortLog || base.KnowsMarksUpTo(readIndex, received);
 
     public override bool ReturnsPausedRequests => !ResubmitsPausedRequests;
+
+    public override bool ExemptsStagingFromTimeLimit => !LimitsTimeOfStaging;
 
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 

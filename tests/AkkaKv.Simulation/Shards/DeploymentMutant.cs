@@ -62,6 +62,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             InShards = Replacing(Variant.Of<ShardDiscard>(static (ref x, _) => x.Reply.Ok())),
             Scenario = DeploymentScenarios.SourceNeverReturns,
         },
+        new("time limit refuses a released move", "liveness")
+        {
+            InShards = Mutant.None with { Rules = static (_, _) => new MutantRules { LimitsTimeOfStaging = true } },
+            Plan = DeploymentScenarios.SmallestLimits,
+            Scenario = DeploymentScenarios.SlotExceedsTheLimits,
+        },
         new("sealed copy of a lost shard is dropped", "I1[79]")
         {
             InShards = Replacing(Variant.Of<ShardAbandon>(AbandonSealedCopy)),

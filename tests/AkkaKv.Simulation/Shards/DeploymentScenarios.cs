@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Simulation.Checks;
@@ -9,6 +10,15 @@ namespace AkkaKv.Simulation.Shards;
 internal static class DeploymentScenarios
 {
     private const int Slot = 0;
+
+    /// <summary>Two stores whose clients cannot run large commands.</summary>
+    public static DeploymentPlan SmallestLimits { get; } = new()
+    {
+        Stores =
+        [
+            .. DeploymentPlan.Quiet(stores: 2).Stores.Select(static plan => plan with { CommandTimeMax = LargeCommandLimits.OrdinaryTime }),
+        ],
+    };
 
     /// <summary>Rule S5. A key expires each millisecond, so some do after they were copied and before their slot is released.</summary>
     public static void KeysExpireWhileTheyMoveToALateClock(SimulatedDeployment deployment)
@@ -108,11 +118,21 @@ internal static class DeploymentScenarios
             throw new SafetyViolationException($"the source has slots '{source.State.Owned}', the target {target.Data.MemoryBytes} bytes");
     }
 
-    private static void Fill(SimulatedDeployment deployment, SimulatedShard store, int slot, int keys)
+    /// <summary>The target needs more time to take over a slot than it allows any client's command.</summary>
+    public static void SlotExceedsTheLimits(SimulatedDeployment deployment)
     {
-        foreach (var some in Enumerable.Range(0, keys).Chunk(20))
+        deployment.Assemble();
+        Fill(deployment, deployment.Stores[0], Slot, keys: ShardOwn.InlineKeysMax + 1, valueBytes: 1);
+        deployment.Change(Request<ShardMove>(Slot, 1));
+        deployment.Settle();
+        Execute(deployment, deployment.Stores[1], $"DEL {{{HashSlot.TagFor(Slot)}}}0");
+    }
+
+    private static void Fill(SimulatedDeployment deployment, SimulatedShard store, int slot, int keys, int valueBytes = 2_000)
+    {
+        foreach (var some in Enumerable.Range(0, keys).Chunk(40_000 / (valueBytes + 20)))
         {
-            var pairs = some.Select(key => $"{{{HashSlot.TagFor(slot)}}}{key} {new string('v', 2_000)}");
+            var pairs = some.Select(key => $"{{{HashSlot.TagFor(slot)}}}{key} {new string('v', valueBytes)}");
             Execute(deployment, store, $"MSET {string.Join(' ', pairs)}");
         }
     }

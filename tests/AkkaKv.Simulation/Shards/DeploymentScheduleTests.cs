@@ -43,11 +43,13 @@ public sealed class DeploymentScheduleTests
         if (mutant.Scenario is not null) RunScenario(1, mutant.Plan, mutant.Scenario);
     }
 
-    [Fact]
-    public void Shard_that_is_lost_at_any_moment_can_be_replaced()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Shard_that_is_lost_at_any_moment_can_be_replaced(bool returnsEmpty)
     {
         for (var seed = 1UL; seed <= 12; seed++)
-            RunScenario(seed, LostShardRun.Plan, deployment => LostShardRun.LoseAnyShard(deployment, new Prng(seed)));
+            RunScenario(seed, LostShardRun.Plan, deployment => LostShardRun.LoseAnyShard(deployment, new Prng(seed), returnsEmpty));
     }
 
     [Theory]

@@ -11,7 +11,8 @@ namespace AkkaKv.Simulation.Shards;
 /// Loses one of three shards while slots move, and replaces it with an empty store (rule S7). Checks I19: every slot is then served, and
 /// only the keys of which the lost shard had the only complete copy are gone.
 /// </summary>
-internal sealed class LostShardRun(SimulatedDeployment deployment)
+/// <param name="returnsEmpty">True if the servers return on empty disks. Otherwise the old store returns once replaced.</param>
+internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsEmpty = false)
 {
     private const int Slots = 9;
     private const int KeysPerSlot = 3;
@@ -25,9 +26,9 @@ internal sealed class LostShardRun(SimulatedDeployment deployment)
 
     private SimulatedShard Successor => deployment.Stores[^1];
 
-    public static void LoseAnyShard(SimulatedDeployment deployment, Prng random)
+    public static void LoseAnyShard(SimulatedDeployment deployment, Prng random, bool returnsEmpty)
     {
-        var (run, steps, lost) = (new LostShardRun(deployment), 1 + random.Next(40), random.Next(3));
+        var (run, steps, lost) = (new LostShardRun(deployment, returnsEmpty), 1 + random.Next(40), random.Next(3));
         run.Run(lost, () => --steps == 0);
     }
 
@@ -80,8 +81,10 @@ internal sealed class LostShardRun(SimulatedDeployment deployment)
     {
         var (id, others) = (lost.State!.Id, deployment.Members.Except([lost]).ToList());
         lost.IsLost = true;
+        var kept = others.SelectMany(static other => other.State!.Owned.Where(slot => other.State.AccessTo(slot) == SlotAccess.Served))
+            .Where(static slot => slot < Slots).ToList();
+        if (returnsEmpty) ReturnEmpty(lost, kept);
         var replacement = new Replacement(Merge(others), id, Successor.ListingWith(Successor.Leader!.Id));
-        var kept = new List<int>();
         foreach (var other in others)
         {
             if (other.State!.Incoming is { IsSealed: true } move) kept.AddRange(move.Slots);
@@ -93,11 +96,30 @@ internal sealed class LostShardRun(SimulatedDeployment deployment)
         deployment.Submit(Successor, replacement.Replace);
 
         // The moves continue with the successor, and neither late commands nor the lost store disturb them.
-        lost.Cluster.PowerOn();
         foreach (var other in others) Repeat(other, replacement.Abandon);
-        deployment.RunUntil(() => lost.State.IsSuspended ? null : "the replaced store still serves its slots");
+        if (!returnsEmpty)
+        {
+            lost.Cluster.PowerOn();
+            deployment.RunUntil(() => lost.State.IsSuspended ? null : "the replaced store still serves its slots");
+        }
+
         deployment.Settle();
         Check(kept);
+    }
+
+    /// <summary>Lets the other shards call the empty store before the operator acts. They must go on serving their slots.</summary>
+    private void ReturnEmpty(SimulatedShard lost, List<int> served)
+    {
+        Successor.Host = lost.Host;
+        deployment.RunFor(AgentContext.CallTimeout.TotalMilliseconds + 1_000);
+        if (Successor.Data is not { Shard: null, Count: 0, StagedBytes: 0 })
+            throw new SafetyViolationException("I19: an empty store has become a shard, or has accepted keys, without the operator");
+        foreach (var slot in served)
+        {
+            var owner = deployment.Members.FirstOrDefault(store => store.State!.Owned.Contains(slot))
+                ?? throw new SafetyViolationException($"I19: slot {slot} was given to an empty store");
+            Write(owner, KeyOf(slot, 0));
+        }
     }
 
     private void Repeat(SimulatedShard store, OwnedRequest request) => deployment.Checks.MoveStepped += (_, _) =>

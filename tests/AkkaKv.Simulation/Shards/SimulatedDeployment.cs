@@ -70,7 +70,7 @@ internal sealed class SimulatedDeployment
 
     public bool Injects(DeploymentFaults fault) => !IsHealed && Plan.Has(fault);
 
-    public SimulatedShard StoreOf(ShardListing listing) => Stores[SimulatedShard.NumberOf(listing.Primary.PeerHost)];
+    public SimulatedShard StoreOf(ShardListing listing) => Stores.Last(store => store.Host == listing.Primary.PeerHost);
 
     /// <summary>Returns whether shard 0 lists the store as removed.</summary>
     public bool IsRemoved(SimulatedShard store) =>

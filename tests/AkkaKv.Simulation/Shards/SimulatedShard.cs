@@ -22,7 +22,7 @@ internal sealed class SimulatedShard
 
     public SimulatedShard(int number, SimulatedCluster cluster)
     {
-        (Number, Cluster) = (number, cluster);
+        (Number, Cluster, Host) = (number, cluster, FormattableString.Invariant($"{HostPrefix}{number}"));
         cluster.ServerDied += server => _pending.FindAll(pending => pending.Server == server).ForEach(static pending => pending.Lose());
         cluster.Checks.Reference.RequestPaused += () =>
         {
@@ -34,6 +34,9 @@ internal sealed class SimulatedShard
     public int Number { get; }
 
     public SimulatedCluster Cluster { get; }
+
+    /// <summary>The host of its servers. A later store that takes it over stands for this one's servers on empty disks.</summary>
+    public string Host { get; set; }
 
     /// <summary>The result of the committed log; null before the first entry.</summary>
     public KeyValueState? Data => Cluster.Checks.Reference.State;
@@ -64,7 +67,7 @@ internal sealed class SimulatedShard
         Data!.Cluster,
         [
             .. Cluster.Servers.OrderBy(server => server.Id != primary).Select(
-                server => new ShardServer(server.Id.Slot, ToString(), 7001 + server.Id.Slot, ToString(), 9001 + server.Id.Slot)),
+                server => new ShardServer(server.Id.Slot, Host, 7001 + server.Id.Slot, Host, 9001 + server.Id.Slot)),
         ]);
 
     /// <summary>Returns a random server that is up; null if there is none.</summary>

@@ -129,6 +129,9 @@ internal sealed record Plan
     /// <summary>The size of a chunk of an upload. With a few bytes, most requests with one command are uploaded (rule R28).</summary>
     public int UploadChunkBytes { get; init; } = Limits.EntryBytesTarget;
 
+    /// <summary><c>max-command-time</c>. The default is the least at which a command may exceed the ordinary budget.</summary>
+    public TimeSpan CommandTimeMax { get; init; } = TimeSpan.FromMilliseconds(51);
+
     /// <summary>The eviction policy. Only volatile policies are used, because the checkers do not expect other keys to disappear.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 

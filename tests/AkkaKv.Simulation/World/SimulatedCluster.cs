@@ -346,7 +346,7 @@ internal sealed class SimulatedCluster
         RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         EvictionPolicy = Plan.EvictionPolicy,
-        CommandTimeMax = TimeSpan.FromMilliseconds(51),
+        CommandTimeMax = Plan.CommandTimeMax,
         CommandMemoryBytesMax = (16 + id.Slot) * 1024 * 1024,
         RequestTimeout = TimeSpan.FromSeconds(2),
         HandOverAfter = TimeSpan.FromMilliseconds(300),

@@ -63,25 +63,14 @@ internal sealed class ShardAdd() : PlanOperation(471, "ADD listing", "Lists anot
     }
 }
 
-/// <summary>Marks all keys, because the store stops serving them.</summary>
-internal sealed class ShardJoin() : ShardOperation(
-    472, "JOIN shard directory", "Makes this empty store a shard of a deployment.", CommandFlags.None, KeySpec.WholeStore)
+internal sealed class ShardJoin() : JoinOperation(472, "JOIN shard directory", "Makes this empty store a shard of a deployment.")
 {
-    private protected override string? Run(ref Execution x, ShardState shard) =>
-        shard.Id == x.Integer(2) && shard.Directory.Deployment == ShardDecoder.DecodeDirectory(x[3])!.Deployment
+    private protected override string? FindProblem(int id, ShardDirectory directory) =>
+        directory.Shards.ElementAtOrDefault(id) is { HasJoined: false, IsRemoved: false } && directory.Slots.SlotsOf(id).IsEmpty
             ? null
-            : $"ERR this store is already shard {shard.Id} of a deployment";
+            : $"ERR the directory has no new shard {id}";
 
-    private protected override string? RunOutsideDeployment(ref Execution x)
-    {
-        var (id, directory) = ((int)x.Integer(2), ShardDecoder.DecodeDirectory(x[3])!);
-        if (directory.Shards.ElementAtOrDefault(id) is not { HasJoined: false, IsRemoved: false } || !directory.Slots.SlotsOf(id).IsEmpty)
-            return $"ERR the directory has no new shard {id}";
-        if (x.Log.Staging.LiveKeys is > 0 and var keys) return $"NOTEMPTY the store holds {keys} keys; nothing was changed";
-        x.Log.Shard = new ShardState(id, directory) { SlotsChangedAt = x.Index };
-        x.Log.Databases.NotifyAll();
-        return null;
-    }
+    private protected override ShardState CreateState(int id, ShardDirectory directory) => new(id, directory);
 }
 
 internal sealed class ShardRebalance() : PlanOperation(
@@ -130,6 +119,7 @@ internal sealed class ShardMove() : PlanOperation(475, "MOVE slots shard [bytes-
     }
 }
 
+/// <summary>What <c>akkakv shard cancel</c> sends. SHARD CANCEL is a step of a single move, see <see cref="ShardCancel"/>.</summary>
 internal sealed class ShardStop() : PlanOperation(
     497, "STOP [bytes-per-second]", "Plans to leave all slots where they are, and cancels the removals of shards.")
 {
@@ -137,7 +127,7 @@ internal sealed class ShardStop() : PlanOperation(
 
     private protected override string? Change(ref Execution x, ref ShardDirectory directory)
     {
-        directory = WithPlan(x, directory, directory.PlanWithoutChanges(), rateIndex: 2);
+        directory = WithPlan(x, directory, directory.PlanWithoutMoves(), rateIndex: 2);
         return null;
     }
 }

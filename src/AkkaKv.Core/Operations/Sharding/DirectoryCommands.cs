@@ -28,7 +28,7 @@ internal sealed class ShardLearn() : ShardOperation(
         var repeats = shard.Id == 0 && shard.Directory.Members.Any(member => merged.Shards[member].IsRemoved);
         if (repeats && x.Level >= FeatureLevel.V6 && merged.Plan.Goal.Ranges.Any(range => merged.Shards[range.Owner.Shard].IsRemoved))
             merged = merged with { Plan = merged.WithoutRemovedTargets(merged.Plan) with { Version = shard.NumberOf(x.Index) } };
-        var isReplaced = x.Level >= FeatureLevel.V6 && merged.Shards[shard.Id].Cluster != shard.Listing.Cluster && shard.Listing.HasJoined;
+        var isReplaced = x.Level >= FeatureLevel.V6 && shard.Listing.HasJoined && shard.IsReplacedIn(other, shard.Listing.Cluster);
         x.Log.Shard = shard with
         {
             Directory = merged,

@@ -89,7 +89,7 @@ internal sealed class ShardOwn() : ImportOperation(
     489, "OWN shard move generation time", "Begins to serve the slots of a move.", keys: KeySpec.WholeStore)
 {
     /// <summary>More keys are inserted off the replication thread. This many take about ten milliseconds.</summary>
-    private const int InlineKeysMax = 32 * 1024;
+    public const int InlineKeysMax = 32 * 1024;
 
     private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
     {

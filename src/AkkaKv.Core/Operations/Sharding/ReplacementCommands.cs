@@ -53,32 +53,18 @@ internal sealed class ShardAbandon() : ReplaceOperation(
 }
 
 /// <summary>The directory lists this store for the shard. The store is suspended until <see cref="ShardReplace"/>.</summary>
-internal sealed class ShardTakeOver() : ShardOperation(
-    502, "TAKEOVER shard directory", "Makes this empty store the successor of a lost shard.", CommandFlags.None, KeySpec.WholeStore)
+internal sealed class ShardTakeOver() : JoinOperation(
+    502, "TAKEOVER shard directory", "Makes this empty store the successor of a lost shard.")
 {
     public override int Level => FeatureLevel.V6;
 
-    private protected override string? Run(ref Execution x, ShardState shard) =>
-        shard.Id == x.Integer(2) && shard.Directory.Deployment == ShardDecoder.DecodeDirectory(x[3])!.Deployment
+    private protected override string? FindProblem(int id, ShardDirectory directory) =>
+        directory.Shards.ElementAtOrDefault(id) is { Version: > 0 and <= Replacement.VersionMax, IsRemoved: false }
             ? null
-            : $"ERR this store is already shard {shard.Id} of a deployment";
+            : $"ERR the directory has no shard {id}";
 
-    private protected override string? RunOutsideDeployment(ref Execution x)
-    {
-        var (id, directory) = ((int)x.Integer(2), ShardDecoder.DecodeDirectory(x[3])!);
-        if (directory.Shards.ElementAtOrDefault(id) is not { Version: > 0 and <= Replacement.VersionMax, IsRemoved: false } listing)
-            return $"ERR the directory has no shard {id}";
-        if (x.Log.Staging.LiveKeys is > 0 and var keys) return $"NOTEMPTY the store holds {keys} keys; nothing was changed";
-        x.Log.Shard = new ShardState(id, directory)
-        {
-            IndexOffset = listing.Version,
-            IsSuspended = true,
-            SlotsChangedAt = x.Index,
-            Definitions = default,
-        };
-        x.Log.Databases.NotifyAll();
-        return null;
-    }
+    private protected override ShardState CreateState(int id, ShardDirectory directory) =>
+        new(id, directory) { IndexOffset = directory.Shards[id].Version, IsSuspended = true, Definitions = default };
 }
 
 /// <summary>The first three arguments are a shard, its new listing, and the version of that.</summary>

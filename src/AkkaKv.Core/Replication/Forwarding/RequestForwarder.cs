@@ -294,9 +294,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private void OnTooLarge(long sequence, ReadOnlyMemory<byte> earlier)
     {
         if (Take(sequence)?.Request is not { } request) return;
-
-        // A step of a restore or a move only needs another thread. No limit applies to it, because it may be past the point of no return.
-        var mayBeLarge = LargeCommands.IsEnabled || new OperationReader().AnyIs(request.Commands.Span, CommandFlags.Staging);
+        var mayBeLarge = LargeCommands.IsEnabled
+            || (rules.ExemptsStagingFromTimeLimit && new OperationReader().AnyIs(request.Commands.Span, CommandFlags.Staging));
         if (mayBeLarge && rules.MayResubmit(earlier.Length) && !LargeCommands.IsInFlight(request))
         {
             LargeCommands.Add(request);

@@ -42,8 +42,9 @@ internal sealed class AgentContext
     /// <summary>Waits twice as long after each further failure, up to a bound.</summary>
     public Suspension BackOff(int failures) => Sleep(new TimeSpan(Math.Min(BackoffMin.Ticks << Math.Min(failures, 16), BackoffMax.Ticks)));
 
-    public Suspension Call(int shard, OwnedRequest request, out ShardCall call) =>
-        new(Now + CallTimeout, call = new ShardCall(shard, request));
+    public Suspension Call(int shard, OwnedRequest request, out ShardCall call) => Await(call = new ShardCall(shard, request));
+
+    public Suspension Await(ShardEffect effect) => new(Now + CallTimeout, effect);
 
     /// <summary>Makes the calls that a function returns, one at a time and without end, and backs off while they fail.</summary>
     /// <param name="next">Returns the call that is due, or null. It is given the previous call if that has succeeded.</param>
@@ -52,7 +53,7 @@ internal sealed class AgentContext
         var failures = 0;
         for (var call = next(null); ; call = next(call is { HasSucceeded: true } ? call : null))
         {
-            yield return call is null ? Suspension.Idle : new Suspension(Now + CallTimeout, call);
+            yield return call is null ? Suspension.Idle : Await(call);
             if (call is { HasSucceeded: false }) yield return BackOff(failures++);
             else failures = 0;
         }

@@ -27,7 +27,7 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             failures++;
             DefinitionSet? set = null;
             var read = new StateRead(state => set = state.Shard is null ? null : new DefinitionSet(state));
-            yield return new Suspension(context.Now + AgentContext.CallTimeout, read);
+            yield return context.Await(read);
             if (read.HasSucceeded && set is not null)
             {
                 var requests = RequestsForShardZero(set).ToList();
@@ -56,9 +56,9 @@ internal sealed class DefinitionSender(AgentContext context, MoveLimits limits)
             if (listing.Cluster != cluster) (logged, cluster) = (Unknown, listing.Cluster);
             if (logged == _current?.Version) (basis, sent) = (null, _current);
 
-            // A shard 0 whose listing has a low version has never been replaced, so it need not be asked.
-            var isServed = other == 0 ? logged > 0 || listing.Version < Limits.RecoveryIndexGap : logged >= _current?.Version;
-            if (_current is null || _current.Version < first || isServed || listing.IsRemoved)
+            // Shard 0 is the source of the definitions, and lacks them only if an empty store has replaced it.
+            var isUpToDate = other == 0 ? logged > 0 || !listing.MayBeReplacement : logged >= _current?.Version;
+            if (_current is null || _current.Version < first || isUpToDate || listing.IsRemoved)
             {
                 yield return Suspension.Idle;
                 continue;

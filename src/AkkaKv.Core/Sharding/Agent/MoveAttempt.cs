@@ -26,6 +26,9 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>The slot of a key that changes too fast to be moved.</summary>
     public int? HotSlot { get; private set; }
 
+    /// <summary>True if the move has failed because the target lacks memory.</summary>
+    public bool IsTargetFull { get; private set; }
+
     /// <summary>Runs the steps until one of them fails.</summary>
     public IEnumerable<Suspension> Run() => Steps().SelectMany(static step => step).TakeWhile(_ => Problem is null);
 
@@ -126,6 +129,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
 
         _result = call.Reply?.Integer ?? 0;
         if (call.HasSucceeded) yield break;
+        IsTargetFull = shard == target && call.Reply?.Text.StartsWith("OOM ", StringComparison.Ordinal) == true;
         var problem = call.Reply is not { Text: var error } ? $"shard {shard} does not reply"
             : error.StartsWith("TRYAGAIN", StringComparison.Ordinal) ? ""
             : $"shard {shard} replied '{error}'";

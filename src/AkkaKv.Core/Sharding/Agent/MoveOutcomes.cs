@@ -18,9 +18,9 @@ internal sealed class MoveOutcomes(AgentContext context)
         for (var failures = 0; context.Shard is { Outgoing: { } move } shard;)
         {
             var next = move.IsDecided ? Request<ShardFinish>(move.Number) : Request<ShardAbort>(move.Number, problem);
-            if (move.IsDecided && !shard.Directory.Shards[move.Target].IsRemoved)
+            if (move.IsDecided && DeliveryOf(move) is { } delivery)
             {
-                yield return context.Call(move.Target, OutcomeOf(move), out var delivery);
+                yield return context.Await(delivery);
                 if (!delivery.HasSucceeded)
                 {
                     onDelay();
@@ -51,12 +51,17 @@ internal sealed class MoveOutcomes(AgentContext context)
                 continue;
             }
 
-            ShardCall? call = null;
-            if (!context.Shard.Directory.Shards[target].IsRemoved) yield return context.Call(target, OutcomeOf(move), out call);
-            if (call?.HasSucceeded != false) yield return context.Call(context.Shard.Id, Request<ShardFinish>(move.Number), out call);
+            var call = DeliveryOf(move);
+            if (call is not null) yield return context.Await(call);
+            if (call is null or { HasSucceeded: true })
+                yield return context.Call(context.Shard.Id, Request<ShardFinish>(move.Number), out call);
             if (!call.HasSucceeded) yield return PauseFor(move, failures++);
         }
     }
+
+    /// <summary>Returns the call that tells the target of a decided move; null if that shard has left, and may be gone.</summary>
+    private ShardCall? DeliveryOf(OutgoingMove move) =>
+        context.Shard.Directory.Shards[move.Target].IsRemoved ? null : new ShardCall(move.Target, OutcomeOf(move));
 
     private OwnedRequest OutcomeOf(OutgoingMove move) => move.Phase == MovePhase.Released
         ? Request<ShardOwn>(context.Shard.Id, move.Number, move.Generation, move.ReleasedAt)

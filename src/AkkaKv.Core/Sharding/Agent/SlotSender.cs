@@ -43,8 +43,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             }
 
             _rotation++;
-            if (attempt.Problem.Contains("'OOM ", StringComparison.Ordinal))
-                _keysMax = Math.Max(1, Math.Min(_keysMax, context.Inputs.State.CountIn(batch!.Slots)) / 2);
+            if (attempt.IsTargetFull) _keysMax = Math.Max(1, Math.Min(_keysMax, context.Inputs.State.CountIn(batch!.Slots)) / 2);
             var wasHot = attempt.HotSlot is { } known && _hot.Contains(known);
             if (attempt.HotSlot is { } slot) _hot = _hot.Union(SlotSet.Of([slot]));
             yield return wasHot ? context.Sleep(HotSlotDelay) : context.BackOff(failures++);

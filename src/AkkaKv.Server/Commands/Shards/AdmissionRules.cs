@@ -36,12 +36,22 @@ internal static class AdmissionRules
     /// <param name="first">Shard 0, or the store that becomes it.</param>
     /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
     public static string? FindProblem(StoreFacts first, StoreFacts added) =>
-        FindUnavailable(first) ?? FindUnavailable(added) ?? FindIncompatible(first, added)
+        FindIncompatible(first, added)
         ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added) : FindUnfit(first, added));
 
-    /// <summary>Returns why a ready store cannot work beside a shard, and what to do; null if it can.</summary>
+    /// <summary>Returns why a store cannot work beside a shard, and what to do; null if it can.</summary>
     public static string? FindIncompatible(StoreFacts shard, StoreFacts added) =>
-        FindUnavailable(shard) ?? FindSame(shard, added) ?? FindMismatch(shard, added) ?? FindWildcard(shard) ?? FindWildcard(added);
+        FindUnavailable(shard) ?? FindUnavailable(added) ?? FindSame(shard, added) ?? FindMismatch(shard, added)
+        ?? FindWildcard(shard) ?? FindWildcard(added);
+
+    /// <summary>Returns what a store holds although it must be empty; null if it is.</summary>
+    public static string? FindContent(StoreFacts store) => store.Report switch
+    {
+        { Keys: > 0 and var keys } =>
+            string.Create(CultureInfo.InvariantCulture, $"The store at {store.Server} holds {keys:N0} keys, and must be empty."),
+        { StagedBytes: > 0 } => $"A restore or an import is running at {store.Server}, and the store must be empty.",
+        _ => null,
+    };
 
     private static string? FindUnavailable(StoreFacts store) => store.Report switch
     {
@@ -91,10 +101,8 @@ internal static class AdmissionRules
     private static string? FindUnfit(StoreFacts first, StoreFacts added)
     {
         var (listing, server) = (added.Report.Listing!, added.Server);
-        if (added.Report.Keys is > 0 and var keys)
-            return string.Create(CultureInfo.InvariantCulture, $"The store at {server} holds {keys:N0} keys, and must be empty.");
-        if (added.Report.StagedBytes > 0)
-            return $"A restore or an import is running at {server}, and the store must be empty.";
+        if (FindContent(added) is { } content)
+            return content;
         if (first.Standalone.Count > 0)
         {
             return $"redis-cluster is off at {string.Join(", ", first.Standalone)}, and clients without cluster support would get MOVED "

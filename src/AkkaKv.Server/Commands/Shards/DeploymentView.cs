@@ -28,9 +28,20 @@ internal sealed record DeploymentView(ShardDirectory Directory, ImmutableArray<S
     public SlotSet Unowned => Shards.Aggregate(SlotSet.All, (rest, shard) => rest.Except(SlotsOf(shard)));
 
     /// <summary>The slots that several shards own. The reports are no snapshot, so a move can make it seem so for a moment.</summary>
-    public SlotSet Doubled => Shards.Select(static shard => shard.Current?.Owned ?? SlotSet.Empty).Aggregate(
-        (Seen: SlotSet.Empty, Doubled: SlotSet.Empty),
-        static (sets, owned) => (sets.Seen.Union(owned), sets.Doubled.Union(sets.Seen.Intersect(owned)))).Doubled;
+    public SlotSet Doubled
+    {
+        get
+        {
+            var (seen, doubled) = (SlotSet.Empty, SlotSet.Empty);
+            foreach (var owned in Shards.Select(static shard => shard.Current?.Owned ?? SlotSet.Empty))
+            {
+                doubled = doubled.Union(seen.Intersect(owned));
+                seen = seen.Union(owned);
+            }
+
+            return doubled;
+        }
+    }
 
     /// <summary>Shard 0 decides, because a new shard counts itself as joined even if it reaches no other.</summary>
     public bool HasJoined(ShardView shard) =>

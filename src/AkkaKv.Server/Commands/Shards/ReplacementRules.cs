@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 
@@ -33,7 +32,7 @@ internal static class ReplacementRules
             return "The store needs the users and functions of shard 0, which is down. Start or replace shard 0 first.";
         return store.Report.State is { } state
             ? FindUnfit(view, id, state, store, others)
-            : FindUnfitEmpty(id, store, others.Where(shard => !alsoLost.Contains(shard.Id)));
+            : AdmissionRules.FindContent(store) ?? FindUnreachable(id, others.Where(shard => !alsoLost.Contains(shard.Id)));
     }
 
     /// <summary>The store may be an old copy, from before slots were moved.</summary>
@@ -54,15 +53,9 @@ internal static class ReplacementRules
     }
 
     /// <summary>Only the other shards know which slots they have received from the lost one.</summary>
-    private static string? FindUnfitEmpty(int id, StoreFacts store, IEnumerable<ShardView> others)
-    {
-        if (store.Report.Keys is > 0 and var keys)
-            return string.Create(CultureInfo.InvariantCulture, $"The store at {store.Server} holds {keys:N0} keys, and must be empty.");
-        if (store.Report.StagedBytes > 0)
-            return $"A restore or an import is running at {store.Server}, and the store must be empty.";
-        return others.FirstOrDefault(static shard => shard.Current is null) is { } down
+    private static string? FindUnreachable(int id, IEnumerable<ShardView> others) =>
+        others.FirstOrDefault(static shard => shard.Current is null) is { } down
             ? $"Shard {down.Id} is down too, and may have slots of shard {id}. Start it, or if its data is lost as well, pass "
                 + $"--also-lost {down.Id} and replace it next."
             : null;
-    }
 }

@@ -52,8 +52,8 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
         }
 
         using var deployment = Connect(contact);
-        return await new ShardAdmission(await ReachFirstAsync(deployment).ConfigureAwait(false), added).RunAsync(cancellation)
-            .ConfigureAwait(false);
+        await ReadForChangeAsync(deployment).ConfigureAwait(false);
+        return await new ShardAdmission(deployment.ClientOf(0), added).RunAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Puts the store of a server in the place of a shard.</summary>
@@ -74,33 +74,17 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
             ? $"Shard {shard} has the slots {ShardText.FormatRanges(slots)}."
             : throw new IOException($"Another command has changed the plan meanwhile, so shard {shard} does not have all the slots."));
 
-    public async Task RemoveAsync(int shard)
-    {
-        using (var deployment = Connect(ReadNamed()))
-        {
-            var before = await deployment.ReadAsync().ConfigureAwait(false);
-            if (RemovalSpace.FindProblem(before, shard, target => deployment.ClientOf(target).ReadMemory()) is { } problem)
-                throw new IOException($"{problem} Nothing was changed.");
-        }
+    public Task RemoveAsync(int shard) => ChangePlanAsync(
+        Request<ShardRemove>(shard, BytesPerSecond),
+        view => DescribeRemoval(view, shard),
+        (deployment, view) => RemovalSpace.FindProblem(view, shard, target => deployment.ClientOf(target).ReadMemory()));
 
-        await ChangePlanAsync(Request<ShardRemove>(shard, BytesPerSecond), view => view.Directory.Shards[shard] is var left
-            && (left.IsRemoved || view.First.Report is { IsReady: true, State: null })
-            ? $"Shard {shard} has been removed. Its servers can be stopped, and their data directories deleted: "
-                + $"{string.Join(", ", left.Servers.Select(static server => server.ClientAddress).Order())}."
-            : throw new IOException($"Another command has cancelled the removal of shard {shard}. Keep its servers running."))
-            .ConfigureAwait(false);
-    }
-
-    public async Task CancelAsync()
-    {
-        using (var deployment = Connect(ReadNamed()))
-        {
-            if ((await deployment.ReadAsync().ConfigureAwait(false)).First.Report is { IsReady: true, Level: < FeatureLevel.V6 })
-                throw new IOException("All servers of shard 0 must run release 0.3.0 or later. Until then, `shard move` the slots back.");
-        }
-
-        await ChangePlanAsync(Request<ShardStop>(BytesPerSecond), static _ => "No slot is moving.").ConfigureAwait(false);
-    }
+    public Task CancelAsync() => ChangePlanAsync(
+        Request<ShardStop>(BytesPerSecond),
+        static _ => "No slot is moving.",
+        static (_, view) => view.First.Report is { IsReady: true, Level: < FeatureLevel.V6 }
+            ? "All servers of shard 0 must run release 0.3.0 or later. Until then, `shard move` the slots back."
+            : null);
 
     /// <summary>Waits until the current plan is complete.</summary>
     public async Task<DeploymentView> WaitAsync()
@@ -119,10 +103,24 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     private static string DescribeSingleStore(ServerAddress server) =>
         $"The store at {server} is not part of a deployment, and has all slots. `akkakv shard add` makes it shard 0.";
 
-    private static async Task<StoreClient> ReachFirstAsync(DeploymentClient deployment) =>
-        (await deployment.ReadAsync().ConfigureAwait(false)).First.Failure is { } failure
+    private static string DescribeRemoval(DeploymentView view, int shard)
+    {
+        // Once the last other shard has left, shard 0 may have become a plain store, which has no directory.
+        var (listing, isPlainStore) = (view.Directory.Shards[shard], view.First.Report is { IsReady: true, State: null });
+        if (!listing.IsRemoved && !isPlainStore)
+            throw new IOException($"Another command has cancelled the removal of shard {shard}. Keep its servers running.");
+        return $"Shard {shard} has been removed. Its servers can be stopped, and their data directories deleted: "
+            + $"{string.Join(", ", listing.Servers.Select(static server => server.ClientAddress).Order())}.";
+    }
+
+    /// <summary>Queries all shards. Fails unless shard 0 answers.</summary>
+    private static async Task<DeploymentView> ReadForChangeAsync(DeploymentClient deployment)
+    {
+        var view = await deployment.ReadAsync().ConfigureAwait(false);
+        return view.First.Failure is { } failure
             ? throw new IOException($"Only shard 0 changes the deployment, and it is unreachable. {failure}")
-            : deployment.ClientOf(0);
+            : view;
+    }
 
     private (ShardReport Report, ServerAddress Server) ReadNamed()
     {
@@ -130,10 +128,16 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
         return (store.Read(), store.Server);
     }
 
-    private async Task ChangePlanAsync(OwnedRequest request, Func<DeploymentView, string> describeResult)
+    /// <param name="findProblem">Returns why the request must not be sent; null if it may.</param>
+    private async Task ChangePlanAsync(
+        OwnedRequest request, Func<DeploymentView, string> describeResult,
+        Func<DeploymentClient, DeploymentView, string?>? findProblem = null)
     {
         using var deployment = Connect(ReadNamed());
-        var directory = (await ReachFirstAsync(deployment).ConfigureAwait(false)).Submit(request).Report.State!.Directory;
+        var before = await ReadForChangeAsync(deployment).ConfigureAwait(false);
+        if (findProblem?.Invoke(deployment, before) is { } problem)
+            throw new IOException($"{problem} Nothing was changed.");
+        var directory = deployment.ClientOf(0).Submit(request).Report.State!.Directory;
         deployment.Learn(directory);
         if (directory.Misplaced.Count is > 0 and var slots)
         {

@@ -48,38 +48,43 @@ internal static class BackupCommand
             var map = DeploymentDiscovery.DiscoverReachable(servers);
             if (map.Shards is [var store])
                 return DownloadStore(store, sink, progress);
-            if (TryDownloadShards(ChooseShards(map, allowsPartial, out var lacking), lacking, sink, progress) is not { } mismatch)
+            var (shards, lacking) = ChooseShards(map, allowsPartial);
+            if (TryDownloadShards(shards, lacking, sink, progress) is not { } mismatch)
                 return null;
             if (Stopwatch.GetElapsedTime(started) > RetryTimeout)
                 throw new IOException($"For {RetryTimeout.TotalSeconds:0} s, no snapshots fit together: {mismatch}. See `shard list`.");
         }
     }
 
-    /// <summary>Returns the shards that are up.</summary>
-    /// <param name="lacking">The slots of the others; null if there are none.</param>
-    private static List<MappedShard> ChooseShards(DeploymentMap map, bool allowsPartial, out SlotSet? lacking)
+    /// <summary>Returns the shards to back up, and the slots of those that are left out, which is null if there are none.</summary>
+    private static (List<MappedShard> Shards, SlotSet? Lacking) ChooseShards(DeploymentMap map, bool allowsPartial)
     {
-        lacking = null;
         if (map.Directory is null)
-            return [.. map.Shards];
+            return ([.. map.Shards], null);
         using var deployment = new DeploymentClient(map);
         var view = deployment.ReadAsync().GetAwaiter().GetResult();
-
-        // A server that is not ready yet may become so while a whole backup waits for it.
-        var down = view.Shards.Where(shard => allowsPartial ? shard.Current is not { IsSuspended: false }
-                : shard is { Report: null } or { Current.IsSuspended: true })
-            .IntersectBy(map.Shards.Select(static shard => shard.Id), static shard => shard.Id).ToList();
+        var down = view.Shards.Where(shard => IsDown(shard) && map.Shards.Any(mapped => mapped.Id == shard.Id)).ToList();
+        if (down is not [var first, ..])
+            return ([.. map.Shards], null);
         if (down.Count == map.Shards.Length)
             throw new IOException("No shard is ready; see `akkakv status`.");
-        if (down is [var first, ..] && !allowsPartial)
+        if (!allowsPartial)
         {
             throw new IOException(
                 $"Shard {first.Id} is down. {first.Failure ?? "Its replacement is incomplete."} Pass --allow-partial to leave it out.");
         }
 
-        if (down.Count > 0)
-            lacking = down.Aggregate(SlotSet.Empty, (all, shard) => all.Union(view.SlotsOf(shard)));
-        return [.. map.Shards.ExceptBy(down.Select(static shard => shard.Id), static shard => shard.Id)];
+        var lacking = down.Aggregate(SlotSet.Empty, (all, shard) => all.Union(view.SlotsOf(shard)));
+        return ([.. map.Shards.Where(mapped => !down.Exists(shard => shard.Id == mapped.Id))], lacking);
+
+        bool IsDown(ShardView shard) => shard switch
+        {
+            { Report: null } or { Current.IsSuspended: true } => true,
+
+            // A whole backup waits for a server that answers, but is not ready yet.
+            { Current: null } => allowsPartial,
+            _ => false,
+        };
     }
 
     private static ServerAddress? DownloadStore(MappedShard store, BackupFile.ChunkSink sink, ProgressReporter progress)

@@ -80,10 +80,5 @@ public sealed class AdmissionRulesTests
         AssertRefused("shard1:7001 has the host 0.0.0.0", Check(Existing, OnWildcard(Fresh)));
     }
 
-    private static StoreFacts Facts(ShardReport report) =>
-        new(new(report.Listing!.Primary.ClientHost, report.Listing.Primary.ClientPort), report, new Dictionary<string, string>());
-
     private static string? Check(ShardReport first, ShardReport added) => AdmissionRules.FindProblem(Facts(first), Facts(added));
-
-    private static void AssertRefused(string reason, string? problem) => Assert.Contains(reason, problem, StringComparison.Ordinal);
 }

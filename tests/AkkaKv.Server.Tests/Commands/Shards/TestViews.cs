@@ -19,7 +19,10 @@ internal static class TestViews
     public static ShardDirectory Done { get; } = Planned with { Slots = Idle.Slots.Assign(Moved, new SlotOwner(1, 1)) };
 
     public static ShardReport Ready(int id, ShardState? state) =>
-        new(TestShards.Listing(id), state) { IsReady = true, Level = FeatureLevel.V5 };
+        new(TestShards.Listing(id), state) { IsReady = true, Level = FeatureLevel.Current };
+
+    public static StoreFacts Facts(ShardReport report) =>
+        new(new(report.Listing!.Primary.ClientHost, report.Listing.Primary.ClientPort), report, new Dictionary<string, string>());
 
     public static ShardView Up(ShardState state, long keysToSend = 0) =>
         new(state.Id, Ready(state.Id, state) with { KeysToSend = keysToSend });
@@ -29,4 +32,6 @@ internal static class TestViews
     /// <summary>Returns the view in which every shard is up and has the directory, apart from the given ones.</summary>
     public static DeploymentView View(ShardDirectory directory, params ShardView[] exceptions) => new(
         directory, [.. directory.Members.Select(id => exceptions.FirstOrDefault(shard => shard.Id == id) ?? Up(new(id, directory)))]);
+
+    public static void AssertRefused(string reason, string? problem) => Assert.Contains(reason, problem, StringComparison.Ordinal);
 }
