@@ -28,8 +28,10 @@ internal static class LinkAdmission
         if (hello.Deployment != shard.Directory.Deployment) return LinkVerdict.OtherDeployment;
         if (hello.To != shard.Id || hello.From == shard.Id) return LinkVerdict.OtherShard;
         if (shard.Directory.Shards.ElementAtOrDefault(hello.From) is not { } sender) return LinkVerdict.UnknownSender;
-        if (sender.IsRemoved) return LinkVerdict.RemovedSender;
+
+        // The sender of an inquiry may be a replaced store, whose successor has been removed since.
         if (hello.IsInquiry) return LinkVerdict.Accepted;
+        if (sender.IsRemoved) return LinkVerdict.RemovedSender;
         return certificate is null || sender.Servers.Any(server => PeerCertificate.MatchesHost(certificate, server.PeerHost))
             ? LinkVerdict.Accepted
             : LinkVerdict.UnlistedHost;

@@ -4,8 +4,8 @@ using AkkaKv.Core.Sharding;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Finds out that another store has taken this shard's place (rule S7). The other shards no longer dial a replaced store, so its leader
-/// must ask them. The log then suspends it.
+/// Finds out that another store has taken this shard's place, or some of its slots (rule S7). The other shards no longer dial a replaced
+/// store, and announce only changes, so its leader must ask them. The log then suspends it.
 /// </summary>
 internal sealed class ReplacementWatch(IReplicaView view, LinkConnector connector, ShardLinks links)
 {
@@ -49,7 +49,7 @@ internal sealed class ReplacementWatch(IReplicaView view, LinkConnector connecto
             {
                 if (question > 0) await Task.Delay(Interval, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (await link.ReadDirectoryAsync().ConfigureAwait(false) is not { } directory || ServingShard is not { } own) return;
-                if (own.IsReplacedIn(directory, view.State.Cluster)) links.Learn(directory);
+                if (own.IsReplacedIn(directory, view.State.Cluster) || own.IsOutdatedBy(directory)) links.Learn(directory);
             }
         }
         catch (IOException)

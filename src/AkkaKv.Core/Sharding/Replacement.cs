@@ -23,7 +23,12 @@ internal sealed class Replacement(ShardDirectory known, int shard, ShardListing 
     /// <summary>For every other shard, if the store has the shard's data. Finally for the store itself, in either case.</summary>
     public OwnedRequest Replace => Request<ShardReplace>(shard, ShardEncoder.Encode(listing), _version);
 
-    /// <summary>For the empty store.</summary>
-    /// <param name="settled">The merged directories of all other shards after <see cref="Abandon"/>.</param>
-    public OwnedRequest TakeOver(ShardDirectory settled) => Request<ShardTakeOver>(shard, ShardEncoder.Encode(settled));
+    /// <summary>
+    /// For the empty store. All shards offer a new shard 0 their definitions, and one that has missed a change must not undo it.
+    /// </summary>
+    /// <param name="others">The states of all other shards after <see cref="Abandon"/>.</param>
+    public OwnedRequest TakeOver(IReadOnlyList<ShardState> others) => Request<ShardTakeOver>(
+        shard,
+        ShardEncoder.Encode(others.Aggregate(known, static (merged, other) => merged.Merge(other.Directory))),
+        shard == 0 ? others.Max(static other => other.Definitions.Version) : 0);
 }

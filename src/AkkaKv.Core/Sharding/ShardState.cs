@@ -27,7 +27,9 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// </summary>
     public long IndexOffset { get; init; }
 
-    /// <summary>True while the store serves no slot: it is being prepared to replace another, or has been replaced (rule S7).</summary>
+    /// <summary>
+    /// True while the store serves no slot: it is being prepared to replace another, has been replaced, or has outdated data (rule S7).
+    /// </summary>
     public bool IsSuspended { get; init; }
 
     public OutgoingMove? Outgoing { get; init; }
@@ -57,6 +59,9 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
 
     /// <summary>False until a new shard has received the users, functions and scripts of its deployment.</summary>
     public bool HasDefinitions => Definitions.Version > 0;
+
+    /// <summary>True for the store that has created the deployment, and has kept its own users.</summary>
+    public bool IsFounder => Id == 0 && IndexOffset == 0;
 
     public ShardListing Listing => Directory.Shards[Id];
 
@@ -101,6 +106,12 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// <param name="cluster">The id of this store's cluster.</param>
     public bool IsReplacedIn(ShardDirectory other, ClusterId cluster) =>
         other.Shards.ElementAtOrDefault(Id) is { } listed && listed.Cluster != cluster && listed.IsNewerThan(Listing);
+
+    /// <summary>
+    /// Returns true if a directory shows that a slot of this store has moved on. Only this shard's log can release a slot, so the store
+    /// must have been recovered from data that is older than that move.
+    /// </summary>
+    public bool IsOutdatedBy(ShardDirectory other) => !Owned.Except(Directory.Merge(other).Slots.SlotsOf(Id)).IsEmpty;
 
     /// <summary>
     /// Returns true if a server redirects a client without checking again. That excludes an incoming slot: its source may have released it

@@ -65,7 +65,8 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
         if (_isPermanent || User is not { } user)
             return true;
         User = _users.Find(user.Name);
-        if (!wasOfDeployment && gateway.View.State.Shard is { Id: > 0 } && User is { } current && !AcceptsLoginsOf(current, user))
+        var hasReceivedUsers = !wasOfDeployment && gateway.View.State.Shard is { IsFounder: false };
+        if (hasReceivedUsers && User is { } current && !AcceptsLoginsOf(current, user))
             User = null;
         return User is not null;
     }

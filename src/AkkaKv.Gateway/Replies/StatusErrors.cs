@@ -9,7 +9,7 @@ namespace AkkaKv.Gateway.Replies;
 internal static class StatusErrors
 {
     public const string Suspended =
-        "TRYAGAIN this store is about to replace a lost shard, or has been replaced by another; the command was not executed";
+        "TRYAGAIN this store is about to replace a lost shard, has been replaced, or has outdated data; the command was not executed";
 
     public const string ReplyTooLarge = "ERR the reply would be larger than max-command-memory allows; request less data at once";
 

@@ -130,6 +130,18 @@ public sealed class LinkTests : IDisposable
         Assert.All(_receiver.Submitted, argument => Assert.Equal("before"u8.ToArray(), argument));
     }
 
+    [Fact]
+    public void Store_with_outdated_data_learns_that_a_slot_has_moved_on()
+    {
+        var directory = LinkServer.Deploy(_sender, _receiver);
+        _receiver.Join(1, directory with { Slots = directory.Slots.Assign(SlotSet.Of([7]), new SlotOwner(1, 1)) });
+
+        _sender.WatchForReplacement();
+
+        Assert.True(SpinWait.SpinUntil(() => !_sender.Submitted.IsEmpty, StreamServer.Timeout));
+        Assert.Equal(1, ShardDecoder.DecodeDirectory(_sender.Submitted.First())!.Slots[7].Shard);
+    }
+
     [Theory]
     [InlineData(nameof(LinkFrameKind.Call))]
     [InlineData(nameof(LinkFrameKind.Publication))]

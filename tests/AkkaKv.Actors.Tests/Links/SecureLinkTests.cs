@@ -79,19 +79,21 @@ public sealed class SecureLinkTests : IDisposable
         Assert.Equal("x", await added.CallUntilRepliedAsync(1, "x"));
     }
 
-    [Fact]
-    public async Task Replaced_store_learns_of_its_successor_although_its_host_is_no_longer_listed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Replaced_store_learns_of_its_successor_although_its_host_is_no_longer_listed(bool isRemoved)
     {
         using LinkServer replaced = new(Certificate("valid")), other = new(Certificate("valid"));
-        var before = LinkServer.Deploy(replaced, other);
-        var successor = TestShards.Listing(9) with { Version = 2 };
-        other.Join(1, before.With(0, successor));
+        var before = LinkServer.Deploy(other, replaced);
+        var successor = TestShards.Listing(9) with { Version = 2, IsRemoved = isRemoved };
+        other.Join(0, before.With(1, successor));
 
         replaced.WatchForReplacement();
 
         Assert.True(SpinWait.SpinUntil(() => !replaced.Submitted.IsEmpty, StreamServer.Timeout));
-        Assert.Equal(successor.Cluster, ShardDecoder.DecodeDirectory(replaced.Submitted.First())!.Shards[0].Cluster);
-        Assert.Null(await replaced.CallAsync(1, "x"));
+        Assert.Equal(successor.Cluster, ShardDecoder.DecodeDirectory(replaced.Submitted.First())!.Shards[1].Cluster);
+        Assert.Null(await replaced.CallAsync(0, "x"));
         Assert.Empty(other.Submitted);
     }
 

@@ -96,6 +96,19 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
         Assert.Empty(_changes);
     }
 
+    [Fact]
+    public void Client_of_an_open_store_gains_no_access_when_that_replaces_shard_0()
+    {
+        using var successor = new GatewayFixture(settings => settings with { ShardLinks = this });
+        var client = successor.Connect();
+        Assert.Equal("PONG", client.Do("PING"));
+        Assert.Equal("OK", successor.Submit<ShardTakeOver>(0, ShardEncoder.Encode(TestShards.Directory(3)), Version));
+
+        Define(successor, UserList.WithPassword("secret").ToString());
+
+        Assert.Equal("", client.ReadToEnd());
+    }
+
     void IShardLinks.Call(int shard, OwnedRequest request, Action<RespValue?> onReply)
     {
         var operation = OperationTable.Find(request.Arguments)!;
@@ -118,10 +131,12 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
 
     void IShardLinks.Publish(ReadOnlyMemory<byte> messages) => throw new NotSupportedException();
 
-    private void Define(string users = "")
+    private void Define(string users = "") => Define(_fixture, users);
+
+    private static void Define(GatewayFixture fixture, string users)
     {
         var part = new DefinitionPart(DefinitionKind.Users, default, Encoding.Latin1.GetBytes(users));
-        _fixture.Submit<ShardOffer>(Version, DefinitionPart.Encode([part], int.MaxValue).Single());
-        Assert.Equal("OK", _fixture.Submit<ShardDefine>(Version, 0, 1));
+        fixture.Submit<ShardOffer>(Version, DefinitionPart.Encode([part], int.MaxValue).Single());
+        Assert.Equal("OK", fixture.Submit<ShardDefine>(Version, 0, 1));
     }
 }

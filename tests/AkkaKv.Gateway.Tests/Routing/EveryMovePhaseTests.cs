@@ -14,7 +14,7 @@ namespace AkkaKv.Gateway.Tests.Routing;
 public sealed class EveryMovePhaseTests
 {
     private const string Paused = "-TRYAGAIN the slot is moving";
-    private const string Suspended = "-TRYAGAIN this store is about to replace a lost shard, or has been replaced";
+    private const string Suspended = "-TRYAGAIN this store is about to replace a lost shard, has been replaced";
     private const string NonLocal = "-ERR Script attempted to access a non local key";
     private const string NoSlots = "-CLUSTERDOWN Hash slot not served";
 

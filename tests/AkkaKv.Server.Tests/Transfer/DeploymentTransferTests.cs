@@ -189,7 +189,7 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
         var command = new ShardCommand([_shards[0].Address], output, CancellationToken.None);
         Task Replace(string? backup) => command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: []);
         Assert.Contains("Pass --from", (await Assert.ThrowsAsync<IOException>(() => Replace(null))).Message);
-        Assert.Contains("none of the shard's slots", (await Assert.ThrowsAsync<IOException>(() => Replace(_folder.At("partial")))).Message);
+        Assert.Contains("lacks the slots", (await Assert.ThrowsAsync<IOException>(() => Replace(_folder.At("partial")))).Message);
         await Replace(_folder.At("three"));
 
         AssertContent([_shards[0], _plain]);

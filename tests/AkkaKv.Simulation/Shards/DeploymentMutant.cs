@@ -74,6 +74,18 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Plan = LostShardRun.Plan,
             Scenario = static deployment => LostShardRun.LoseSourceAfterSeal(deployment),
         },
+        new("new shard 0 takes outdated definitions", "I1[89]")
+        {
+            InShards = Replacing(Variant.Of<ShardOffer>(OfferAnyVersion)),
+            Plan = LostShardRun.Plan,
+            Scenario = LostShardRun.LoseShardZeroAfterAChange,
+        },
+        new("outdated store keeps serving", "liveness: .* slots that have moved on")
+        {
+            InShards = Replacing(Variant.Of<ShardLearn>(LearnWithoutSuspending)),
+            Plan = DeploymentPlan.Quiet(stores: 5),
+            Scenario = LostShardRun.RecoverOutdatedData,
+        },
         new("replaced store is recognized", "liveness")
         {
             ChecksRecognition = false,
@@ -171,6 +183,18 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         if (shard.Incoming is { } move && move.Source == x.Integer(2))
             x.Log.Shard = shard with { Incoming = move with { IsSealed = false } };
         Run<ShardAbandon>(ref x);
+    }
+
+    private static void OfferAnyVersion(ref Execution x, ShardState shard)
+    {
+        if (!shard.HasDefinitions && x.Integer(2) < shard.Definitions.Offered) x.Log.Shard = shard with { Definitions = default };
+        Run<ShardOffer>(ref x);
+    }
+
+    private static void LearnWithoutSuspending(ref Execution x, ShardState shard)
+    {
+        Run<ShardLearn>(ref x);
+        x.Log.Shard = x.Log.Shard! with { IsSuspended = shard.IsSuspended };
     }
 
     private static void Run<T>(ref Execution x)

@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
+using AkkaKv.Simulation.World;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Simulation.Shards;
@@ -38,14 +39,52 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         run.Run(1, () => run.Shard(2).State!.Incoming is { Source: 1, IsSealed: true });
     }
 
+    /// <summary>Shard 1 misses a change of the definitions, and is the first to reach the successor of shard 0.</summary>
+    public static void LoseShardZeroAfterAChange(SimulatedDeployment deployment)
+    {
+        var run = new LostShardRun(deployment);
+        run.Prepare();
+        var (lost, lagging, current) = (run.Shard(0), run.Shard(1), run.Shard(2));
+        deployment.Links.Cut(lost, lagging);
+        lost.Submit(lost.Leader!, "SCRIPT LOAD return(2)");
+        deployment.RunUntil(() => current.Data!.ScriptsKept.Scripts == 2 ? null : "shard 2 has not received the script");
+        lost.Cluster.PowerOff();
+        deployment.Links.Cut(current, run.Successor);
+        deployment.Timeline.After(Timeline.Milliseconds(3_000), deployment.Links.RestoreLinks);
+        run.Replace(lost, scripts: 2);
+    }
+
+    /// <summary>
+    /// The last but one store stands for shard 1 as recovered from data that is older than a move. It must stop serving, and is replaced.
+    /// </summary>
+    public static void RecoverOutdatedData(SimulatedDeployment deployment)
+    {
+        var run = new LostShardRun(deployment);
+        run.Prepare();
+        var (lost, recovered) = (run.Shard(1), deployment.Stores[^2]);
+        var outdated = lost.State!.Directory;
+        run.Rotate(by: 1);
+        deployment.Settle();
+        lost.Cluster.PowerOff();
+        (lost.IsLost, recovered.IsLost) = (true, true);
+
+        var replacement = new Replacement(outdated, 1, recovered.ListingWith(recovered.Leader!.Id));
+        foreach (var other in deployment.Members.ToList()) deployment.Submit(other, replacement.Replace);
+        var listed = outdated.With(1, deployment.First.State!.Directory.Shards[1]);
+        deployment.Submit(recovered, Request<ShardTakeOver>(1, ShardEncoder.Encode(listed), 0));
+        deployment.Submit(recovered, replacement.Replace);
+        deployment.Change(Request<ShardStop>());
+        deployment.RunUntil(() => recovered.State!.IsSuspended ? null : "a store serves slots that have moved on");
+        run.Replace(recovered);
+    }
+
     private static byte[] KeyOf(int slot, int number) => Encoding.ASCII.GetBytes($"{{{HashSlot.TagFor(slot)}}}{number}");
 
     private SimulatedShard Shard(int id) => deployment.Members.Single(store => store.State!.Id == id);
 
-    /// <param name="isDue">Called after each step of a move. Returns true if the shard is to be lost now.</param>
-    private void Run(int id, Func<bool> isDue)
+    private void Prepare()
     {
-        deployment.Assemble(spares: 1);
+        deployment.Assemble(spares: deployment.Stores.Count - 3);
         for (var slot = 0; slot < Slots; slot++)
         {
             for (var number = 0; number < KeysPerSlot; number++) Write(Shard(0), KeyOf(slot, number));
@@ -54,7 +93,12 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         deployment.First.Submit(deployment.First.Leader!, "SCRIPT LOAD return(1)");
         Rotate(by: 0);
         deployment.Settle();
+    }
 
+    /// <param name="isDue">Called after each step of a move. Returns true if the shard is to be lost now.</param>
+    private void Run(int id, Func<bool> isDue)
+    {
+        Prepare();
         var (lost, hasStopped) = (Shard(id), false);
         deployment.Checks.MoveStepped += (_, _) =>
         {
@@ -77,7 +121,7 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         deployment.RunUntil(() => pending == 0 || unless?.Invoke() == true ? null : "shard 0 has not replied");
     }
 
-    private void Replace(SimulatedShard lost)
+    private void Replace(SimulatedShard lost, int scripts = 1)
     {
         var (id, others) = (lost.State!.Id, deployment.Members.Except([lost]).ToList());
         lost.IsLost = true;
@@ -91,7 +135,7 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
             deployment.Submit(other, replacement.Abandon);
         }
 
-        deployment.Submit(Successor, replacement.TakeOver(Merge(others)));
+        deployment.Submit(Successor, replacement.TakeOver([.. others.Select(static other => other.State!)]));
         kept.AddRange(Enumerable.Range(0, Slots).Except(Successor.State!.Owned));
         deployment.Submit(Successor, replacement.Replace);
 
@@ -104,7 +148,7 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         }
 
         deployment.Settle();
-        Check(kept);
+        Check(kept, scripts);
     }
 
     /// <summary>Lets the other shards call the empty store before the operator acts. They must go on serving their slots.</summary>
@@ -128,7 +172,7 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
     private static ShardDirectory Merge(List<SimulatedShard> stores) =>
         stores.Select(static store => store.State!.Directory).Aggregate(static (merged, other) => merged.Merge(other));
 
-    private void Check(List<int> kept)
+    private void Check(List<int> kept, int scripts)
     {
         for (var slot = 0; slot < Slots; slot++)
         {
@@ -138,8 +182,8 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
             Write(owner, KeyOf(slot, 0));
         }
 
-        if (deployment.Members.Any(static store => store.Data!.ScriptsKept.Scripts != 1))
-            throw new SafetyViolationException("I19: a shard has lost the loaded script");
+        if (deployment.Members.Any(store => store.Data!.ScriptsKept.Scripts != scripts))
+            throw new SafetyViolationException("I19: a shard has lost a loaded script");
     }
 
     private void Write(SimulatedShard store, byte[] key)

@@ -70,7 +70,7 @@ internal sealed class ShardJoin() : JoinOperation(472, "JOIN shard directory", "
             ? null
             : $"ERR the directory has no new shard {id}";
 
-    private protected override ShardState CreateState(int id, ShardDirectory directory) => new(id, directory);
+    private protected override ShardState CreateState(in Execution x, int id, ShardDirectory directory) => new(id, directory);
 }
 
 internal sealed class ShardRebalance() : PlanOperation(

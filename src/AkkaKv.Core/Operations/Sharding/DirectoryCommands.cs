@@ -28,12 +28,13 @@ internal sealed class ShardLearn() : ShardOperation(
         var repeats = shard.Id == 0 && shard.Directory.Members.Any(member => merged.Shards[member].IsRemoved);
         if (repeats && x.Level >= FeatureLevel.V6 && merged.Plan.Goal.Ranges.Any(range => merged.Shards[range.Owner.Shard].IsRemoved))
             merged = merged with { Plan = merged.WithoutRemovedTargets(merged.Plan) with { Version = shard.NumberOf(x.Index) } };
-        var isReplaced = x.Level >= FeatureLevel.V6 && shard.Listing.HasJoined && shard.IsReplacedIn(other, shard.Listing.Cluster);
+        var mustSuspend = x.Level >= FeatureLevel.V6 && shard.Listing.HasJoined
+            && (shard.IsReplacedIn(other, shard.Listing.Cluster) || shard.IsOutdatedBy(other));
         x.Log.Shard = shard with
         {
             Directory = merged,
             Revision = shard.Revision + (repeats ? 1 : 0),
-            IsSuspended = shard.IsSuspended || isReplaced,
+            IsSuspended = shard.IsSuspended || mustSuspend,
         };
         return null;
     }

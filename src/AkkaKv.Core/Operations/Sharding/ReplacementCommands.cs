@@ -52,9 +52,12 @@ internal sealed class ShardAbandon() : ReplaceOperation(
     }
 }
 
-/// <summary>The directory lists this store for the shard. The store is suspended until <see cref="ShardReplace"/>.</summary>
+/// <summary>
+/// The directory lists this store for the shard. The store is suspended until <see cref="ShardReplace"/>, and refuses definitions that are
+/// older than the version.
+/// </summary>
 internal sealed class ShardTakeOver() : JoinOperation(
-    502, "TAKEOVER shard directory", "Makes this empty store the successor of a lost shard.")
+    502, "TAKEOVER shard directory version", "Makes this empty store the successor of a lost shard.")
 {
     public override int Level => FeatureLevel.V6;
 
@@ -63,8 +66,12 @@ internal sealed class ShardTakeOver() : JoinOperation(
             ? null
             : $"ERR the directory has no shard {id}";
 
-    private protected override ShardState CreateState(int id, ShardDirectory directory) =>
-        new(id, directory) { IndexOffset = directory.Shards[id].Version, IsSuspended = true, Definitions = default };
+    private protected override ShardState CreateState(in Execution x, int id, ShardDirectory directory) => new(id, directory)
+    {
+        IndexOffset = directory.Shards[id].Version,
+        IsSuspended = true,
+        Definitions = new DefinitionState { Offered = x.Integer(4) },
+    };
 }
 
 /// <summary>The first three arguments are a shard, its new listing, and the version of that.</summary>

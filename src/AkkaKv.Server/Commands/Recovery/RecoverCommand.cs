@@ -122,7 +122,8 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     private string DescribeShard(ShardState shard) => Detaches
         ? $"- The store will leave its deployment, and keep the keys of shard {shard.Id}. Start it with redis-cluster = on or off."
         : $"- The store remains shard {shard.Id}. The other shards accept it only at an address that they list; at any other, run "
-            + $"`akkakv shard replace {shard.Id} ADDRESS`. To use a copy beside the deployment, pass --detach instead.";
+            + $"`akkakv shard replace {shard.Id} ADDRESS`. To use a copy beside the deployment, pass --detach instead.\n"
+            + "- If slots have moved since that entry, the shard cannot serve them. Pass --detach then, and replace it from a backup.";
 
     /// <returns>The exit code if the operator does not agree; otherwise null.</returns>
     private int? Ask()

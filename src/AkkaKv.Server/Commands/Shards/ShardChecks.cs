@@ -14,13 +14,14 @@ internal static class ShardChecks
         {
             yield return new(
                 Severity.Problem, $"No shard serves the slots {ShardText.FormatRanges(unowned)}",
-                $"A move has released them, but its target has not taken them. {LinkAdvice}");
+                $"A move has released them, but its target has not taken them. {LinkAdvice} If the target was recovered from data "
+                + "that is older than the move, see `akkakv shard replace`.");
         }
 
         if (view.Doubled.Intersect(earlier.Doubled) is { IsEmpty: false } doubled)
         {
             yield return new(
-                Severity.Problem, $"Two shards serve the slots {ShardText.FormatRanges(doubled)}",
+                Severity.Problem, $"Two shards have the slots {ShardText.FormatRanges(doubled)}",
                 "One of them was recovered from data that is older than a move. Stop it, and replace it: see `akkakv shard replace`.");
         }
 
@@ -40,7 +41,8 @@ internal static class ShardChecks
         else if (shard.Current is { IsSuspended: true })
         {
             yield return new(
-                Severity.Problem, $"Shard {id} serves no slots: its replacement is incomplete", "Run `akkakv shard replace` again.");
+                Severity.Problem, $"Shard {id} serves no slots: its replacement is incomplete, or its data is older than a move",
+                $"Run `akkakv shard replace {id} ADDRESS` with the address of one of its servers.");
         }
         else if (shard.MoveProblem is { } problem)
         {

@@ -41,7 +41,7 @@ internal static class ShardCommandLine
             Description = "Fill the empty store with the shard's keys from a backup.",
             HelpName = "BACKUP",
         };
-        var empty = new Option<bool>("--empty") { Description = "Give up the shard's keys, and let the empty store serve its slots." };
+        var empty = new Option<bool>("--empty") { Description = "Give up the shard's keys, or with --from those that the backup lacks." };
         var alsoLost = new Option<int[]>("--also-lost")
         {
             Description = "Another shard that is lost too, and will be replaced next. May be repeated.",

@@ -18,7 +18,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
     /// <summary>The backup that fills an empty store; null for none.</summary>
     public string? Backup { get; init; }
 
-    /// <summary>True if the operator accepts that an empty store stays empty.</summary>
+    /// <summary>True if the operator accepts that slots which no backup fills stay empty.</summary>
     public bool AcceptsLoss { get; init; }
 
     /// <summary>The other shards whose data is lost too.</summary>
@@ -27,15 +27,15 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
     /// <exception cref="IOException">The store cannot take the shard's place, or a step has failed.</exception>
     public async Task RunAsync(CancellationToken cancellation)
     {
-        var facts = StoreFacts.Read(store);
+        var facts = ReadStore();
         var view = await deployment.ReadAsync().ConfigureAwait(false);
         if ((ReplacementRules.FindProblem(view, id, facts, AlsoLost) ?? FindUnwanted(view, facts)) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
         var reference = StoreFacts.Read(deployment.ClientOf(OthersIn(view).First()));
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
-        using var filling =
-            Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, view.Directory.Slots.SlotsOf(id), store, output);
+        using var filling = Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, store, output);
+        filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
         var replacement = new Replacement(known, id, facts.Report.Listing!);
@@ -67,6 +67,19 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
 
     private static bool IsBlank(ShardReport report) => report is { State: null } or { State.IsSuspended: true, Keys: 0 };
 
+    private StoreFacts ReadStore()
+    {
+        try
+        {
+            return StoreFacts.Read(store);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException(
+                $"{failure.Message} The store must run, and accept the same login as the deployment. Nothing was changed.", failure);
+        }
+    }
+
     private IEnumerable<int> OthersIn(DeploymentView view) =>
         view.Shards.Where(shard => shard.Id != id && shard.Current is not null).Select(static shard => shard.Id);
 
@@ -86,9 +99,9 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
                 + "--from with a backup, or --empty. If any server's data directory has survived, use `akkakv recover` instead.";
     }
 
-    /// <summary>Returns the merged directories that result.</summary>
-    private ShardDirectory SubmitToOthers(DeploymentView view, OwnedRequest request) => OthersIn(view).Aggregate(
-        view.Directory, (merged, other) => merged.Merge(deployment.ClientOf(other).Submit(request).Report.State!.Directory));
+    /// <summary>Returns the states that result.</summary>
+    private List<ShardState> SubmitToOthers(DeploymentView view, OwnedRequest request) =>
+        [.. OthersIn(view).Select(other => deployment.ClientOf(other).Submit(request).Report.State!)];
 
     private async Task<ShardState> AwaitDefinitionsAsync(CancellationToken cancellation)
     {

@@ -28,6 +28,9 @@ internal sealed class StoreClient(IEnumerable<ServerAddress> named) : IDisposabl
     /// <summary>The server of the last report.</summary>
     public ServerAddress Server => _servers[0];
 
+    /// <summary>All known servers, beginning with <see cref="Server"/>.</summary>
+    public IReadOnlyList<ServerAddress> Servers => _servers;
+
     /// <summary>Returns false for the report of another store, to which an announced address may lead from this machine.</summary>
     public Func<ShardReport, bool> IsExpected { get; set; } = static _ => true;
 

@@ -71,7 +71,7 @@ internal static class BackupCommand
         if (!allowsPartial)
         {
             throw new IOException(
-                $"Shard {first.Id} is down. {first.Failure ?? "Its replacement is incomplete."} Pass --allow-partial to leave it out.");
+                $"Shard {first.Id} is down. {first.Failure ?? "See `akkakv status`."} Pass --allow-partial to leave it out.");
         }
 
         var lacking = down.Aggregate(SlotSet.Empty, (all, shard) => all.Union(view.SlotsOf(shard)));
