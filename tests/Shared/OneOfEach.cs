@@ -76,7 +76,7 @@ internal static class OneOfEach
         "SHARD APPEND 1 5 0 bytes", "SHARD SEAL 1 5 0 0 0", "SHARD OWN 1 5 1 0", "SHARD CANCEL 1 5", "SHARD VERSION",
         "SHARD RECIPIENTS", "SHARD OFFER 5 parts", "SHARD DEFINE 5 0 0", "SHARD SHARE 0 scripts", "SHARD CONFIGURE #",
         "SHARD DEFER 5", "SHARD STOP", "SHARD DISSOLVE", "SHARD DISCARD 1 5",
-        $"SHARD REPLACE 1 {Listing} 5", $"SHARD ABANDON 1 {Listing} 5 2", $"SHARD TAKEOVER 1 {Directory} 0",
+        $"SHARD REPLACE 1 {Listing} 5", $"SHARD ABANDON 1 {Listing} 5 2 0", $"SHARD TAKEOVER 1 {Directory} 0",
         "FCALL function 1 key value", "FCALL_RO function 0", "SCRIPT LOAD return(1)", "SCRIPT FLUSH SYNC", "FUNCTION LOAD REPLACE code",
         "FUNCTION DELETE library", "FUNCTION FLUSH ASYNC", "FUNCTION RESTORE \n\0]\u009B\\@\u000F\u007F\u00A2\u00DA FLUSH",
     ];

@@ -74,6 +74,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Plan = LostShardRun.Plan,
             Scenario = static deployment => LostShardRun.LoseSourceAfterSeal(deployment),
         },
+        new("aborted copy of a lost shard is kept", "I16")
+        {
+            InShards = Replacing(Variant.Of<ShardAbandon>(KeepAnySealedCopy)),
+            Plan = LostShardRun.Plan,
+            Scenario = static deployment => LostShardRun.LoseSourceAfterAnAbort(deployment, isReleased: true),
+        },
         new("new shard 0 takes outdated definitions", "I1[89]")
         {
             InShards = Replacing(Variant.Of<ShardOffer>(OfferAnyVersion)),
@@ -182,6 +188,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     {
         if (shard.Incoming is { } move && move.Source == x.Integer(2))
             x.Log.Shard = shard with { Incoming = move with { IsSealed = false } };
+        Run<ShardAbandon>(ref x);
+    }
+
+    private static void KeepAnySealedCopy(ref Execution x, ShardState shard)
+    {
+        if (shard.Incoming is { IsSealed: true } move && move.Source == x.Integer(2)) ShardOwn.TakeSlots(ref x, shard, x.Integer(5));
         Run<ShardAbandon>(ref x);
     }
 

@@ -52,6 +52,10 @@ public sealed class DeploymentScheduleTests
             RunScenario(seed, LostShardRun.Plan, deployment => LostShardRun.LoseAnyShard(deployment, new Prng(seed), returnsEmpty));
     }
 
+    [Fact]
+    public void Only_one_of_two_sealed_copies_of_a_lost_slot_is_kept() =>
+        RunScenario(1, LostShardRun.Plan, static deployment => LostShardRun.LoseSourceAfterAnAbort(deployment, isReleased: false));
+
     [Theory]
     [InlineData("noeviction")]
     [InlineData("allkeys-lru")]

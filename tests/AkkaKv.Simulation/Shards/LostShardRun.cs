@@ -39,6 +39,31 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         run.Run(1, () => run.Shard(2).State!.Incoming is { Source: 1, IsSealed: true });
     }
 
+    /// <summary>Shard 2 misses the abort of a move that it has sealed. Shard 1 then sends the slot to shard 0, and is lost.</summary>
+    /// <param name="isReleased">False if shard 0 too has only a sealed copy by then.</param>
+    public static void LoseSourceAfterAnAbort(SimulatedDeployment deployment, bool isReleased)
+    {
+        const int Slot = 3;
+
+        var run = new LostShardRun(deployment);
+        run.Prepare();
+        var (first, lost, bypassed) = (run.Shard(0), run.Shard(1), run.Shard(2));
+        deployment.Checks.MoveStepped += (source, target) =>
+        {
+            if (!lost.IsLost && target.State!.Incoming is { IsSealed: true } && (target == bypassed || !isReleased))
+                deployment.Links.Cut(source, target);
+        };
+        deployment.Change(Request<ShardMove>(Slot, 2));
+        deployment.RunUntil(() => lost.State!.Deferred.IsEmpty ? "the move is not aborted" : null);
+        deployment.Change(Request<ShardMove>(Slot, 0));
+        var expected = isReleased ? SlotAccess.Served : SlotAccess.Paused;
+        deployment.RunUntil(() => first.State!.AccessTo(Slot) == expected ? null : "shard 0 has not received the slot");
+        lost.Cluster.PowerOff();
+        deployment.RunFor(50);
+        deployment.Links.RestoreLinks();
+        run.Replace(lost);
+    }
+
     /// <summary>Shard 1 misses a change of the definitions, and is the first to reach the successor of shard 0.</summary>
     public static void LoseShardZeroAfterAChange(SimulatedDeployment deployment)
     {
@@ -129,10 +154,12 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
             .Where(static slot => slot < Slots).ToList();
         if (returnsEmpty) ReturnEmpty(lost, kept);
         var replacement = new Replacement(Merge(others), id, Successor.ListingWith(Successor.Leader!.Id));
-        foreach (var other in others)
+        var states = others.ConvertAll(static other => other.State!);
+        var abandons = others.Zip(states.ConvertAll(state => replacement.Abandon(state, states))).ToList();
+        foreach (var (other, abandon) in abandons)
         {
             if (other.State!.Incoming is { IsSealed: true } move) kept.AddRange(move.Slots);
-            deployment.Submit(other, replacement.Abandon);
+            deployment.Submit(other, abandon);
         }
 
         deployment.Submit(Successor, replacement.TakeOver([.. others.Select(static other => other.State!)]));
@@ -140,7 +167,7 @@ internal sealed class LostShardRun(SimulatedDeployment deployment, bool returnsE
         deployment.Submit(Successor, replacement.Replace);
 
         // The moves continue with the successor, and neither late commands nor the lost store disturb them.
-        foreach (var other in others) Repeat(other, replacement.Abandon);
+        foreach (var (other, abandon) in abandons) Repeat(other, abandon);
         if (!returnsEmpty)
         {
             lost.Cluster.PowerOn();

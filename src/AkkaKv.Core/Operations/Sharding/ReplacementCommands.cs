@@ -26,10 +26,11 @@ internal sealed class ShardReplace() : ReplaceOperation(
 
 /// <summary>
 /// Lists an empty store for a shard whose data is lost, and ends the moves from and to the lost one (rule S7). It is sent to every other
-/// shard before the store takes over. The generation is higher than that of any slot.
+/// shard before the store takes over. The generation is higher than that of any slot. The move is one that the lost shard
+/// has aborted without telling this one, or 0.
 /// </summary>
 internal sealed class ShardAbandon() : ReplaceOperation(
-    501, "ABANDON shard listing listing-version generation", "Gives up the data of a lost shard, and lists its successor.")
+    501, "ABANDON shard listing listing-version generation move", "Gives up the data of a lost shard, and lists its successor.")
 {
     private protected override string? Run(ref Execution x, ShardState shard, int id, ShardListing listing)
     {
@@ -44,9 +45,9 @@ internal sealed class ShardAbandon() : ReplaceOperation(
             Deferred = shard.Deferred.Remove(id),
         };
 
-        // A sealed copy is complete, and is all that remains of its slots.
+        // A sealed copy is complete, and is all that remains of its slots, unless they went to another shard.
         if (shard.Incoming?.Source != id) x.Log.Shard = shard;
-        else if (shard.Incoming.IsSealed) ShardOwn.TakeSlots(ref x, shard, x.Integer(5));
+        else if (shard.Incoming.IsSealed && shard.Incoming.Number != x.Integer(6)) ShardOwn.TakeSlots(ref x, shard, x.Integer(5));
         else ImportOperation.Drop(ref x, shard);
         return null;
     }

@@ -31,7 +31,8 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
         var view = await deployment.ReadAsync().ConfigureAwait(false);
         if ((ReplacementRules.FindProblem(view, id, facts, AlsoLost) ?? FindUnwanted(view, facts)) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
-        var reference = StoreFacts.Read(deployment.ClientOf(OthersIn(view).First()));
+        var others = view.Shards.Where(shard => shard.Id != id).Select(static shard => shard.Current).OfType<ShardState>().ToList();
+        var reference = StoreFacts.Read(deployment.ClientOf(others[0].Id));
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
         using var filling = Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, store, output);
@@ -43,12 +44,12 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
         {
             if (facts.Report.State is null)
             {
-                var settled = SubmitToOthers(view, replacement.Abandon);
+                var settled = others.ConvertAll(other => SubmitTo(other.Id, replacement.Abandon(other, others)));
                 store.Submit(replacement.TakeOver(settled));
             }
             else
             {
-                SubmitToOthers(view, replacement.Replace);
+                others.ForEach(other => SubmitTo(other.Id, replacement.Replace));
             }
 
             var owned = (await AwaitDefinitionsAsync(cancellation).ConfigureAwait(false)).Owned;
@@ -80,9 +81,6 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
         }
     }
 
-    private IEnumerable<int> OthersIn(DeploymentView view) =>
-        view.Shards.Where(shard => shard.Id != id && shard.Current is not null).Select(static shard => shard.Id);
-
     private string? FindUnwanted(DeploymentView view, StoreFacts facts)
     {
         // An earlier run may have filled the store.
@@ -99,9 +97,8 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
                 + "--from with a backup, or --empty. If any server's data directory has survived, use `akkakv recover` instead.";
     }
 
-    /// <summary>Returns the states that result.</summary>
-    private List<ShardState> SubmitToOthers(DeploymentView view, OwnedRequest request) =>
-        [.. OthersIn(view).Select(other => deployment.ClientOf(other).Submit(request).Report.State!)];
+    /// <summary>Returns the state that results.</summary>
+    private ShardState SubmitTo(int shard, OwnedRequest request) => deployment.ClientOf(shard).Submit(request).Report.State!;
 
     private async Task<ShardState> AwaitDefinitionsAsync(CancellationToken cancellation)
     {

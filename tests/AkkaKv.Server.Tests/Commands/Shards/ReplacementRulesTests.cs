@@ -1,5 +1,4 @@
 using AkkaKv.Core;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.TestSupport;
