@@ -60,7 +60,7 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
     /// <summary>False until a new shard has received the users, functions and scripts of its deployment.</summary>
     public bool HasDefinitions => Definitions.Version > 0;
 
-    /// <summary>True for the store that has created the deployment, and has kept its own users.</summary>
+    /// <summary>True for shard 0 until <c>shard replace</c> names a store for it. Until then it has its own users.</summary>
     public bool IsFounder => Id == 0 && IndexOffset == 0;
 
     public ShardListing Listing => Directory.Shards[Id];

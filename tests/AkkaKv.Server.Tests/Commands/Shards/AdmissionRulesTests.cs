@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
@@ -79,6 +80,9 @@ public sealed class AdmissionRulesTests
         AssertRefused("shard0:7001 has the host 0.0.0.0", Check(OnWildcard(Existing), Fresh));
         AssertRefused("shard1:7001 has the host 0.0.0.0", Check(Existing, OnWildcard(Fresh)));
     }
+
+    /// <summary>Adding a shard needs only the feature level of release 0.2.0.</summary>
+    private static ShardReport Ready(int id, ShardState? state) => TestViews.Ready(id, state) with { Level = FeatureLevel.V5 };
 
     private static string? Check(ShardReport first, ShardReport added) => AdmissionRules.FindProblem(Facts(first), Facts(added));
 }
