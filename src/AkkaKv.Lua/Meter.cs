@@ -59,6 +59,12 @@ internal sealed class Meter
         if ((StepsLeft -= steps) < 0) ThrowOutOfSteps();
     }
 
+    /// <summary>Charges for a part of pattern matching that is free without <see cref="LuaPrices.HasPatternSurcharge"/>.</summary>
+    public void ChargePattern(long steps)
+    {
+        if (Prices.HasPatternSurcharge) Charge(steps);
+    }
+
     /// <summary>Charges for bytes that are read or copied.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void ChargeScan(long bytes) => Charge(bytes >> ScanShift);

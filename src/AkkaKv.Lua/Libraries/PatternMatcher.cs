@@ -20,6 +20,7 @@ internal ref struct PatternMatcher(
     private readonly ReadOnlySpan<byte> _subject = subject;
     private readonly ReadOnlySpan<byte> _pattern = pattern;
     private readonly Span<Capture> _captures = captures;
+    private readonly bool _hasSurcharge = meter.Prices.HasPatternSurcharge;
     private int _depth;
 
     public struct Capture
@@ -56,6 +57,7 @@ internal ref struct PatternMatcher(
     private int Match(int offset, int item)
     {
         if (++_depth > DepthMax) throw new LuaException("pattern too complex");
+        Surcharge(1);
         var end = MatchItems(offset, item);
         _depth--;
         return end;
@@ -65,7 +67,7 @@ internal ref struct PatternMatcher(
     {
         while (item < _pattern.Length)
         {
-            meter.Charge(1);
+            meter.Charge(_hasSurcharge ? 2 : 1);
             switch (_pattern[item])
             {
                 case (byte)'(':
@@ -121,6 +123,12 @@ internal ref struct PatternMatcher(
         return offset;
     }
 
+    /// <summary>The same as <see cref="Meter.ChargePattern"/>, without looking up the prices for each byte.</summary>
+    private readonly void Surcharge(int steps)
+    {
+        if (_hasSurcharge) meter.Charge(steps);
+    }
+
     private readonly int Next(int item) => item + 1 < _pattern.Length ? _pattern[item + 1] : -1;
 
     private int StartCapture(int offset, int item, int length)
@@ -137,6 +145,7 @@ internal ref struct PatternMatcher(
         var last = CaptureCount - 1;
         while (last >= 0 && _captures[last].Length != UnfinishedCapture) last--;
         if (last < 0) throw new LuaException("invalid pattern capture");
+        Surcharge((CaptureCount - last) / 4);
         _captures[last].Length = offset - _captures[last].Start;
         var end = Match(offset, item);
         if (end < 0) _captures[last].Length = UnfinishedCapture;
@@ -148,6 +157,7 @@ internal ref struct PatternMatcher(
         var count = 0;
         while (IsMatch(offset + count, item, end)) count++;
         meter.Charge(count / 4);
+        Surcharge(count / 2);
         for (; count >= 0; count--)
         {
             if (Match(offset + count, end + 1) is >= 0 and var found) return found;
@@ -180,6 +190,7 @@ internal ref struct PatternMatcher(
         }
 
         meter.Charge((offset - begin) / 4);
+        Surcharge((offset - begin) / 2);
         return depth == 0 ? offset + 1 : -1;
     }
 
@@ -201,7 +212,11 @@ internal ref struct PatternMatcher(
     private readonly int EndOfClass(int item)
     {
         if (_pattern[item] == '%')
+        {
+            Surcharge(1);
             return item + 1 < _pattern.Length ? item + 2 : throw new LuaException("malformed pattern (ends with '%')");
+        }
+
         if (_pattern[item] != '[') return item + 1;
         var end = item + 1;
         if (end < _pattern.Length && _pattern[end] == '^') end++;
@@ -211,6 +226,7 @@ internal ref struct PatternMatcher(
             end += _pattern[end] == '%' ? 2 : 1;
         }
         while (end >= _pattern.Length || _pattern[end] != ']');
+        Surcharge(1 + ((end - item) / 3));
         return end + 1;
     }
 
@@ -232,6 +248,7 @@ internal ref struct PatternMatcher(
         var isIn = true;
         if (_pattern[item + 1] == '^') (isIn, item) = (false, item + 1);
         meter.Charge((last - item) / 8);
+        Surcharge(1 + ((last - item) / 3));
         while (++item < last)
         {
             if (_pattern[item] == '%')

@@ -5,6 +5,18 @@ namespace AkkaKv.Lua;
 /// <summary>Implements <c>find</c>, <c>match</c>, <c>gmatch</c> and <c>gsub</c>.</summary>
 internal static class StringSearch
 {
+    /// <summary>The surcharge for replacing one match, and for each escape in the replacement string.</summary>
+    private const int ReplacementSteps = 3;
+
+    /// <summary>The surcharge for calling a replacement function.</summary>
+    private const int CallbackSteps = 12;
+
+    /// <summary>The bytes that a vectorized search or comparison covers in one step.</summary>
+    private const int BytesPerStep = 64;
+
+    /// <summary>The price of finding and rejecting one offset in a plain search.</summary>
+    private const int CandidateSteps = 3;
+
     private static readonly SearchValues<byte> Special = SearchValues.Create("^$*+?.([%-"u8);
 
     public static void Find(ref LuaCall call) => Search(ref call, isFind: true);
@@ -54,6 +66,7 @@ internal static class StringSearch
             if (end >= 0)
             {
                 count++;
+                call.Meter.ChargePattern(ReplacementSteps);
                 AddReplacement(ref call, ref result, matcher, replacement, text.Span, offset, end);
             }
 
@@ -73,9 +86,20 @@ internal static class StringSearch
         var text = call.String(0);
         var pattern = call.String(1).Span;
         var begin = (int)Math.Min(text.Length, Math.Max(0, StringLibrary.AbsolutePosition(call.Integer(2, 1), text.Length) - 1));
+        call.Meter.ChargePattern(pattern.Length / BytesPerStep);
         if (isFind && (call[3].IsTrue || !pattern.ContainsAny(Special)))
         {
-            FindPlain(ref call, text.Span, pattern, begin);
+            var found = call.Meter.Prices.HasPatternSurcharge
+                ? FindByFirstByte(call.Meter, text.Span, pattern, begin)
+                : FindByPrefix(call.Meter, text.Span, pattern, begin);
+            if (found < 0)
+            {
+                call.Return(default);
+                return;
+            }
+
+            call.Push(found + 1.0);
+            call.Push((double)(found + pattern.Length));
             return;
         }
 
@@ -104,26 +128,41 @@ internal static class StringSearch
     }
 
     /// <summary>
-    /// Searches for a plain substring. The subject may almost match at every offset, so the search is charged as it proceeds.
+    /// Returns the offset of a plain substring, or -1. The subject may almost match at every offset, so each candidate is charged.
     /// </summary>
-    private static void FindPlain(ref LuaCall call, ReadOnlySpan<byte> text, ReadOnlySpan<byte> needle, int begin)
+    private static int FindByFirstByte(Meter meter, ReadOnlySpan<byte> text, ReadOnlySpan<byte> needle, int begin)
+    {
+        if (needle.IsEmpty) return begin;
+        for (var offset = begin; offset + needle.Length <= text.Length; offset++)
+        {
+            var next = text[offset..].IndexOf(needle[0]);
+            meter.Charge(CandidateSteps + ((next < 0 ? text.Length - offset : next) / BytesPerStep));
+            if (next < 0) break;
+            offset += next;
+            var common = text[offset..].CommonPrefixLength(needle);
+            meter.ChargeScan(common);
+            if (common == needle.Length) return offset;
+        }
+
+        return -1;
+    }
+
+    /// <summary>Like <see cref="FindByFirstByte"/>, at the prices without surcharge. It does not see the prefix's near matches.</summary>
+    private static int FindByPrefix(Meter meter, ReadOnlySpan<byte> text, ReadOnlySpan<byte> needle, int begin)
     {
         const int PrefixLength = 16;
         var prefix = needle[..Math.Min(PrefixLength, needle.Length)];
         for (var offset = begin; offset + needle.Length <= text.Length; offset++)
         {
             var next = text[offset..].IndexOf(prefix);
-            call.Work(1 + ((next < 0 ? text.Length - offset : next) / 8));
+            meter.Charge(1 + ((next < 0 ? text.Length - offset : next) / 8));
             if (next < 0 || offset + next + needle.Length > text.Length) break;
             offset += next;
-            call.Meter.ChargeScan(needle.Length);
-            if (!text[offset..].StartsWith(needle)) continue;
-            call.Push(offset + 1.0);
-            call.Push((double)(offset + needle.Length));
-            return;
+            meter.ChargeScan(needle.Length);
+            if (text[offset..].StartsWith(needle)) return offset;
         }
 
-        call.Return(default);
+        return -1;
     }
 
     private static void PushCaptures(ref LuaCall call, scoped in PatternMatcher matcher, int begin, int end)
@@ -151,6 +190,7 @@ internal static class StringSearch
         {
             var captures = new LuaValue[Math.Max(1, matcher.CaptureCount)];
             for (var i = 0; i < captures.Length; i++) captures[i] = matcher.GetCapture(i, begin, end);
+            call.Meter.ChargePattern(CallbackSteps);
             value = call.Call(replacement, captures);
         }
 
@@ -168,6 +208,7 @@ internal static class StringSearch
     {
         while (template.IndexOf((byte)'%') is >= 0 and var percent && percent + 1 < template.Length)
         {
+            call.Meter.ChargePattern(ReplacementSteps);
             result.Add(template[..percent]);
             var name = template[percent + 1];
             template = template[(percent + 2)..];

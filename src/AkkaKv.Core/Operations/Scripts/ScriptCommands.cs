@@ -73,7 +73,9 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.Level >= FeatureLevel.V2 && x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? LuaPrices.ByTime : LuaPrices.Flat;
+        x.Level < FeatureLevel.V2 || !x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? LuaPrices.Flat
+        : x.Level < FeatureLevel.V6 ? LuaPrices.ByTime
+        : LuaPrices.ByTimeWithPatterns;
 
     public static void Set(ref Execution x, bool isLong) =>
         x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);
