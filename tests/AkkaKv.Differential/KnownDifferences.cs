@@ -38,7 +38,7 @@ internal static class KnownDifferences
             && AreClose(d.Expected, d.Actual, tolerance: d.IsInContents ? 1e-11 : 0)),
         ("CLAIM applies to every stream", d => d.Step.Name == "XREADGROUP" && d.Step.Has("CLAIM") && Succeeds(d)
             && d.Step.Arguments.SkipWhile(argument => argument != "STREAMS").Any(id => id is [>= '0' and <= '9', ..]) && d.Step.Has(">")),
-        ("SET, MSETEX and GETEX reject repeated options", d => d.Step.Name is "SET" or "MSETEX" or "GETEX" && d.Actual.IsError
+        ("SET, MSETEX and GETEX validate all of their repeated options", d => d.Step.Name is "SET" or "MSETEX" or "GETEX" && d.Actual.IsError
             && HasRepeatedOption(d.Step)),
         ("a digest is validated even if it is not compared", d => Rejects(d, "ERR must be exactly 16")),
         ("more syntax is accepted", d => d.Expected.IsError && AcceptsMore(d.Step)),
@@ -99,11 +99,10 @@ internal static class KnownDifferences
     /// <summary>True if AkkaKv rejects a number in a notation that only C's conversion functions accept.</summary>
     private static bool HasCNumber(Difference d) => d.Actual.IsError && d.Actual.Text switch
     {
-        "ERR min or max is not a float" => d.Step.Has("", "(", " 1", "1e400", "(1e400"),
         "ERR timeout is not a float or out of range" => d.Step.Has("inf", "1e400"),
         "ERR invalid cursor" => d.Step.Has("", "01", "+1", " 1", "-0", "-1"),
-        _ when Rejects(d, "ERR Invalid stream ID") || Rejects(d, "ERR Unrecognized XCLAIM") => d.Step.Has("+1", " 1"),
-        var error => error.Contains("float", StringComparison.Ordinal) ? d.Step.Has("0x10", "1e400")
+        var error => error.Contains("float", StringComparison.Ordinal) && d.Step.Name.Contains("INCR", StringComparison.Ordinal)
+            ? d.Step.Has("0x10", "1e400")
             : error.StartsWith("ERR invalid longitude", StringComparison.Ordinal) && d.Step.Has("inf"),
     };
 

@@ -66,6 +66,9 @@ internal ref partial struct Execution
     /// <summary>The work that is left in the budget of the current atomic scope.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(_workEnd - Work, _replyEnd - Reply.Length));
 
+    /// <summary>True if a script has called the command.</summary>
+    public readonly bool IsInScript => _scriptSeed is not null;
+
     /// <summary>The engine for scripts in the log.</summary>
     public readonly ScriptEngine Scripts => _apply!.Databases.Scripts;
 

@@ -207,7 +207,8 @@ internal abstract class Operation : CommandSpec
 
     /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
     internal virtual string? CheckAt(int level, RequestArguments arguments) =>
-        _legacy is not null && level < FeatureLevel.V3 ? _legacy.Check(this, arguments) : Check(arguments);
+        LegacySpelling.Check(this, level, arguments)
+        ?? (_legacy is not null && level < FeatureLevel.V3 ? _legacy.Check(this, arguments) : Check(arguments));
 
     /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
     internal void RunAt(int level, ref Execution x)

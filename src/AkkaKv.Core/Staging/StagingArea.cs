@@ -44,7 +44,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
 
     /// <summary>
     /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command; <see cref="Offset"/> tells
-    /// the owner where to continue.
+    /// the owner where to continue. From level 6 it also stops before a command that is too large for that budget. If no byte precedes the
+    /// command, it refuses the chunk, which then returns as a large command.
     /// </summary>
     /// <returns>The reason why a record is invalid, after which the area must be dropped; otherwise null.</returns>
     public string? Append(ref Execution x, scoped ReadOnlySpan<byte> chunk)
@@ -53,8 +54,17 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         var end = x.Work + x.AtomicWorkMax;
         while (!rest.IsEmpty && x.Work < end)
         {
+            var untaken = rest;
+            var held = Pending.IsEmpty ? [] : Pending.ToArray();
             if (Pending.Take(ref rest, x.Level, out var record) is { } problem) return problem;
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
+            if (x.IsRefused)
+            {
+                foreach (var part in held) Pending.Add(part);
+                rest = untaken;
+                x.IsRefused = rest.Length == chunk.Length;
+                break;
+            }
         }
 
         Offset += chunk.Length - rest.Length;
@@ -105,11 +115,24 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         if (error is null)
         {
             using var reply = RecordedReplies.NewSingleReplyWriter();
-            scoped var hidden = new Execution(x.Log.ForStaged(databases), reply) { MayWriteAnyKey = true };
+            var context = x.Log.ForStaged(databases);
+            if (x.Level >= FeatureLevel.V6 && x.Log.LargeLimits is { } limits)
+                context.LargeBudget = new LargeCommandBudget(limits, databases.First.UndoLog);
+            scoped var hidden = new Execution(context, reply) { MayWriteAnyKey = true };
             hidden.Enter(command);
             command.Operation.RunAt(x.Level, ref hidden);
             x.ChargeBytes(hidden.Work);
-            if (hidden.IsRefused) reply.Error("ERR it is too large for one log entry");
+            if (context.LargeBudget is { } large && hidden.IsOverBudget)
+            {
+                reply.Clear();
+                reply.Error(large.IsOutOfMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
+            }
+            else if (hidden.IsRefused)
+            {
+                if (x.Level >= FeatureLevel.V6) x.RefuseAsTooLarge();
+                else reply.Error("ERR it is too large for one log entry");
+            }
+
             if (reply.Written.Span is not [(byte)'-', .. var message]) return null;
             error = Errors.Quote(message.TrimEnd("\r\n"u8));
         }

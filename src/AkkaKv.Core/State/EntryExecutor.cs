@@ -117,7 +117,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
 
             // Staging cannot be rolled back, and limits its own work.
             var replyStart = _replies.Length;
-            context.IsOffThread = large is not null;
+            context.LargeLimits = large;
             var access = context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served;
             if (access == SlotAccess.Served && large is { } limits && !command.Operation.Is(CommandFlags.Staging))
                 LargeCommand.RunWithin(limits, command.Operation, ref x);

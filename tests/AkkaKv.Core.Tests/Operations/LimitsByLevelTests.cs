@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Operations;
 
@@ -131,6 +132,41 @@ public sealed class LimitsByLevelTests
 
         var reply = RunLarge(limits, "XREADGROUP", "GROUP", "g", "a", "STREAMS", "s", ">");
         Assert.InRange(reply.AsSpan().Count("-0, "), count / 10, count - 1);
+    }
+
+    /// <summary>At the prices of level 5, each of these takes at least twice as long as its steps stand for.</summary>
+    [Theory]
+    [InlineData(8, "a:find('.-b')")]
+    [InlineData(9000, "a:find('^[%d%s%a]*')")]
+    [InlineData(3000, "a:find('%f[b]')")]
+    [InlineData(30, "a:find('%bab')")]
+    [InlineData(50_000, "(''):find(set)")]
+    [InlineData(20_000, "ab:find('ababababababaaab', 1, true)")]
+    [InlineData(3000, "a:gsub('', '')")]
+    public void Pattern_matching_is_priced_by_its_time_from_level_6(int rounds, string call)
+    {
+        var script = $"local a, ab = ('a'):rep(999), ('ab'):rep(500) local set = '[' .. a .. ']' for i = 1, {rounds} do {call} end";
+
+        Assert.Equal("nil", TestLog.AtLevel(FeatureLevel.V5).Do("EVAL", script, "0"));
+        Assert.Equal(TestLog.TooLarge, TestLog.AtLevel(FeatureLevel.V6).Do("EVAL", script, "0"));
+    }
+
+    [Fact]
+    public void A_compressed_string_above_64_MiB_is_restored_from_level_6()
+    {
+        const int Runs = 255_000, Length = 1 + (264 * Runs);
+        byte[] compressed = [0, 7, .. Enumerable.Repeat<byte[]>([0xE0, 255, 0], Runs).SelectMany(static run => run)];
+        byte[] value = [0, 0xC3, .. LengthOf(compressed.Length), .. LengthOf(Length), .. compressed, 9, 0];
+        string[] restore = ["RESTORE", "k", "0", TestLog.Text([.. value, .. BitConverter.GetBytes(Crc64.Compute(value))])];
+        var log = TestLog.AtLevel(FeatureLevel.V6);
+
+        Assert.Equal("ERR Bad data format", TestCommands.ValidateAt(FeatureLevel.V5, restore));
+        Assert.Null(TestCommands.ValidateAt(FeatureLevel.V6, restore));
+        var request = new OwnedRequest("restore", [.. restore[1..].Select(TestLog.Bytes)]);
+        void Write(OperationWriter writer) => writer.Write(OperationTable.Named("restore"), request.Arguments, 128 * MiB);
+        Assert.Equal((TestLog.TooLarge, "OK", $"{Length}"), (log.Run(Write), RunLarge(log, Default, Write), log.Do("STRLEN", "k")));
+
+        static byte[] LengthOf(int length) => [0x80, .. BitConverter.GetBytes(length).AsEnumerable().Reverse()];
     }
 
     private string RunLarge(LargeCommandLimits limits, params string[] command) => RunLarge(_log, limits, writer => writer.Add(command));

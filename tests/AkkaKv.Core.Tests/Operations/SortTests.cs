@@ -7,6 +7,33 @@ public sealed class SortTests
 {
     private readonly TestLog _log = new();
 
+    [Fact]
+    public void A_set_that_is_stored_or_read_by_a_script_is_alphabetical_from_level_6()
+    {
+        const string Setup = "SADD ids 5 3 9 1 20 100 42 = 7\nRPUSH l b 0x10 = 2\nRPUSH hex 0x10 2 = 2\nSET w_b 1 = OK";
+        var log = TestLog.AtLevel(FeatureLevel.V5);
+        Transcript.Verify(log, Setup);
+        var unsorted = log.Do("SORT", "ids", "BY", "nosort");
+        Transcript.Verify(log, $"""
+            SORT ids BY nosort STORE to = 7
+            LRANGE to 0 -1 = {unsorted}
+            SORT l BY nosort BY w_* = [0x10, b]
+            SORT hex = -ERR One or more scores can't be converted into double
+            """);
+
+        log.RaiseTo(FeatureLevel.V6);
+
+        Transcript.Verify(log, $"""
+            SORT ids BY nosort DESC LIMIT 1 3 STORE to = 3
+            LRANGE to 0 -1 = [5, 42, 3]
+            EVAL return(redis.call('sort_ro','ids','by','nosort','get','#')) 0 = [1, 100, 20, 3, 42, 5, 9]
+            SORT ids BY nosort = {unsorted}
+            SORT l BY nosort BY w_* STORE to = 2
+            LRANGE to 0 -1 = [b, 0x10]
+            SORT hex = [2, 0x10]
+            """);
+    }
+
     [Theory]
     [InlineData("""
         RPUSH l 3 10 1.5 -2 10 = 5

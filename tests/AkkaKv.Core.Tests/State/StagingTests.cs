@@ -276,6 +276,47 @@ public sealed class StagingTests
         });
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(9)]
+    public void A_staged_command_that_exceeds_the_ordinary_budget_runs_as_a_large_one_from_level_6(int heldBytes)
+    {
+        var (before, large) = (Commands("RPUSH l a"), Commands($"RPUSH l {string.Join(' ', Enumerable.Repeat('b', 40_000))}"));
+        byte[] stream = [.. before, .. large, .. Commands("RPUSH l c")];
+        var offset = before.Length + heldBytes;
+        _log.Do("STAGE", "BEGIN", "5");
+        Assert.EndsWith("it is too large for one log entry", Append(0, stream), StringComparison.Ordinal);
+
+        _log = TestLog.AtLevel(FeatureLevel.V6);
+        _log.Do("STAGE", "BEGIN", "5");
+        Assert.Equal($"{offset}", Append(0, heldBytes == 0 ? stream : stream.AsSpan(0, offset)));
+        Assert.Equal(TestLog.TooLarge, Append(offset, stream.AsSpan(offset)));
+        Restart();
+        var reply = _log.Run(writer =>
+        {
+            LargeCommand.Write(writer, TestLog.LargeLimits with { WorkBytes = 4L * Limits.TransactionWorkBytesMax });
+            writer.Add(["STAGE", "APPEND", "5", $"{offset}", TestLog.Text(stream.AsSpan(offset))]);
+        });
+
+        offset = int.Parse(reply, null);
+        Assert.InRange(offset, before.Length + large.Length, stream.Length);
+        Assert.Equal(($"{stream.Length}", "1"), (Append(offset, stream.AsSpan(offset)), Commit(stream)));
+        Assert.Equal(("40002", "\"c\""), (_log.Do("LLEN", "l"), _log.Do("LINDEX", "l", "-1")));
+    }
+
+    [Fact]
+    public void A_staged_command_that_exceeds_the_large_budget_drops_the_area()
+    {
+        var stream = Commands($"RPUSH l {string.Join(' ', Enumerable.Repeat('b', 40_000))}");
+        _log = TestLog.AtLevel(FeatureLevel.V6);
+        _log.Do("STAGE", "BEGIN", "5");
+
+        var reply = _log.RunEvenIfLarge(writer => writer.Add(["STAGE", "APPEND", "5", "0", TestLog.Text(stream)]));
+
+        Assert.Contains("'rpush' on key 'l' failed: ERR the command needs more time", reply, StringComparison.Ordinal);
+        Assert.StartsWith("-ERR no such staging area", Commit(stream), StringComparison.Ordinal);
+    }
+
     private static KeyValueState Source()
     {
         var source = TestLog.AtLevel(FeatureLevel.V3);

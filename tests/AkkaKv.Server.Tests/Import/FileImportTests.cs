@@ -52,6 +52,20 @@ public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportT
     }
 
     [Fact]
+    public void Log_with_unusual_spellings_and_a_large_command_is_imported()
+    {
+        var file = _folder.At("odd.aof");
+        var entry = string.Concat(Enumerable.Repeat(" f v", 20_000));
+        File.WriteAllBytes(file, Bytes(Requests(
+            "SET a 1 NX NX", "SET a 2 IFEQ 1 XX PXAT junk PXAT 4102444800000", "MSETEX 1 b 3 EX 10 PXAT 4102444800000", "ZADD z 0x10 m",
+            $"XADD s +1-+1{entry}", "XADD s 2 f v")));
+
+        target.AssertImports(import => import.ImportFiles(file));
+
+        Assert.Equal("[2, 3]; 4102444800000; 16; 2", target.CallAll("MGET a b; PEXPIRETIME b; ZSCORE z m; XLEN s"));
+    }
+
+    [Fact]
     public void Every_unsupported_key_is_named_with_its_type()
     {
         var message = target.AssertFails(static import => import.ImportFiles(ImportTarget.FileOf("redis-8.8-unsupported.rdb")));

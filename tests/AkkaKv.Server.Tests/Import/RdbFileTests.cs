@@ -28,6 +28,19 @@ public sealed class RdbFileTests
         Assert.Contains(warning, output.ToString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("\0\u0001k")]
+    [InlineData("\u0002\u0001k\u0001")]
+    public void Compressed_string_or_element_above_64_MiB_is_decoded(string head)
+    {
+        const int Runs = 255_000, Length = 1 + (264 * Runs);
+        var compressed = "\0a" + string.Concat(Enumerable.Repeat("\u00E0\u00FF\0", Runs));
+
+        var item = Assert.Single(Load(Bytes(Rdb($"{head}\u00C3{RdbLength(compressed.Length)}{RdbLength(Length)}{compressed}"))));
+
+        Assert.InRange(item.MemoryBytes, Length, 3L * Length);
+    }
+
     [Fact]
     public void Collection_beyond_the_limits_of_RESTORE_is_decoded()
     {

@@ -22,7 +22,7 @@ internal static class DecimalText
     /// <summary>Returns the error for an invalid increment; otherwise null.</summary>
     /// <param name="notFinite">The error for a number that is infinite or beyond 7.9e28.</param>
     public static string? Validate(ReadOnlySpan<byte> text, string notFinite) =>
-        TryParse(text, out _) ? null : FloatText.TryParse(text, out _) ? notFinite : Errors.NotAFloat;
+        TryParse(text, out _) ? null : FloatText.TryParseDecimal(text, out _) ? notFinite : Errors.NotAFloat;
 
     /// <summary>Adds two numbers. Returns false if the sum is beyond 7.9e28.</summary>
     public static bool TryAdd(decimal left, decimal right, out decimal sum)

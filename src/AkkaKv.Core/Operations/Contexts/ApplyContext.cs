@@ -43,7 +43,10 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public Session? Session { get; set; }
 
     /// <summary>True if the current command is a large one, and so runs off the replication thread (rule R27).</summary>
-    public bool IsOffThread { get; set; }
+    public bool IsOffThread => LargeLimits is not null;
+
+    /// <summary>The limits of the current command if it is a large one. Staging has them, but no <see cref="LargeBudget"/>.</summary>
+    public LargeCommandLimits? LargeLimits { get; set; }
 
     /// <summary>The budget of the current command if it is a large one (rule R27); otherwise null.</summary>
     public LargeCommandBudget? LargeBudget { get; set; }

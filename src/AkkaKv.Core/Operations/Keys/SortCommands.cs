@@ -43,6 +43,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         if (!TryOpen(ref x, out var type, out var elements)) return;
         var options = Read(x.Arguments);
+        if (x.RulesLevel >= FeatureLevel.V6) options = options.WithNoSortRules(type == ItemType.Set && (options.Store > 0 || x.IsInScript));
         var (start, end) = options.Limit((int)elements.Count);
         var work = !options.Sorts ? end - start : WorkOfSorting * elements.Count;
         if (options.Sorts && options.By > 0) work += elements.Count * SortPattern.WorkOf(x[options.By]);
@@ -96,13 +97,16 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             element.Weight = element.Text;
             element.HasWeight = options.By == 0 || SortPattern.TryResolve(ref x, x[options.By], element.Text, out element.Weight);
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
-            if (options.IsAlpha || !element.HasWeight || FloatText.TryParse(element.Weight.Span, out element.Number)) continue;
+            if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.RulesLevel, out element.Number)) continue;
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }
 
         return x.TryChargeElements(WorkOfSorting * comparisonWork);
     }
+
+    private static bool TryParse(ReadOnlySpan<byte> weight, int level, out double number) =>
+        level >= FeatureLevel.V6 ? FloatText.TryParse(weight, out number) : FloatText.TryParseDecimal(weight, out number);
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
     {

@@ -7,6 +7,7 @@ internal struct SortOptions
 {
     private long _offset;
     private long _count;
+    private bool _hasNoSort;
 
     /// <summary>The argument index of the BY pattern, or 0 without BY.</summary>
     public int By { get; private set; }
@@ -29,6 +30,14 @@ internal struct SortOptions
 
     /// <summary>True if a pattern reads keys whose names depend on the elements.</summary>
     public bool ReadsOtherKeys { get; private set; }
+
+    /// <summary>
+    /// Applies Redis's rules for a BY pattern without <c>*</c>, from feature level 6. It disables sorting even before another BY. A set has
+    /// no order of its own, so it is sorted alphabetically if the result is kept.
+    /// </summary>
+    /// <param name="isKeptSet">True for a set whose result is stored or returned to a script.</param>
+    public readonly SortOptions WithNoSortRules(bool isKeptSet) =>
+        _hasNoSort ? this with { Sorts = isKeptSet, IsAlpha = true, By = 0 } : this;
 
     public static SortOptions Read(RequestArguments arguments, bool mayStore)
     {
@@ -66,6 +75,7 @@ internal struct SortOptions
             By = ++i;
             Sorts = SortPattern.HasStar(arguments[i]);
             ReadsOtherKeys |= Sorts;
+            _hasNoSort |= !Sorts;
         }
         else if (arguments.Is(i, "GET"u8) && left >= 1)
         {

@@ -53,12 +53,14 @@ internal static class DumpFormat
             return "ERR DUMP payload version or checksum are wrong";
         if (TypeOf(dump) is { } type)
         {
-            var error = CheckCollection(dump, type, DumpRules.Restore(level, Limits.ValueBytesMax));
+            var valueBytesMax = level >= FeatureLevel.V6 ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
+            var error = CheckCollection(dump, type, DumpRules.Restore(level, valueBytesMax));
             return error == Errors.TooMuchWork && level >= FeatureLevel.V3 ? null : error;
         }
 
         var content = ContentOf(dump);
-        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text) && content.IsEmpty && text.IsValid()
+        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text, level) && content.IsEmpty
+            && text.IsValid()
             ? null
             : DumpedElements.BadFormat;
     }
@@ -69,7 +71,8 @@ internal static class DumpFormat
         if (TypeOf(dump) is not { } type)
         {
             var content = ContentOf(dump);
-            if (!DumpedString.TryRead(ref content, out var text) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
+            if (!DumpedString.TryRead(ref content, out var text, x.RulesLevel) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
+            if (x.RulesLevel >= FeatureLevel.V6 && text.IsCompressed && !x.TryAdmit(elements: 0, text.Length)) return null;
             Invariant.Holds(text.TryOpen(out var value));
             x.Write(target, value, expireAt);
             return null;

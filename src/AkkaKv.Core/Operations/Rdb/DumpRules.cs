@@ -11,7 +11,7 @@ internal readonly record struct DumpRules(int Level, long WorkMax, long Unpacked
     private const int BytesPerWork = 16;
 
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
-    public static DumpRules Import => new(FeatureLevel.Current, long.MaxValue, long.MaxValue, Limits.ValueBytesMax);
+    public static DumpRules Import => new(FeatureLevel.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
 
     /// <summary>The limits of an ordinary RESTORE, which also bound the validation of a payload before it is logged.</summary>
     public static DumpRules Restore(int level, int valueBytesMax) =>

@@ -129,7 +129,7 @@ internal ref struct DumpedElements
     private bool TryReadString(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, _rules.Level)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
@@ -146,8 +146,8 @@ internal ref struct DumpedElements
     private bool TryReadNumber(out double number)
     {
         number = 0;
-        if (_type == DumpType.SortedSetOfTexts) return TryReadShortText(out var text) && FloatText.TryParse(text, out number);
-        if (_type != DumpType.SortedSet) return TryReadText(out var packed) && FloatText.TryParse(packed, out number);
+        if (_type == DumpType.SortedSetOfTexts) return TryReadShortText(out var text) && FloatText.TryParseDecimal(text, out number);
+        if (_type != DumpType.SortedSet) return TryReadText(out var packed) && FloatText.TryParseDecimal(packed, out number);
         if (!TryReadInt64(out var bits)) return false;
         number = BitConverter.Int64BitsToDouble(bits);
         return true;

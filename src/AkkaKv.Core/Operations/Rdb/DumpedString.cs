@@ -7,6 +7,9 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// <summary>An RDB string: length-prefixed bytes, an integer of one, two or four bytes, or LZF-compressed data.</summary>
 internal readonly ref struct DumpedString
 {
+    /// <summary>The longest useful string: the longest value, with the framing of a listpack around it.</summary>
+    public const int LengthMax = Limits.UploadBytesMax;
+
     private const byte Number8 = 0xC0;
     private const byte Number16 = 0xC1;
     private const byte Number32 = 0xC2;
@@ -47,7 +50,8 @@ internal readonly ref struct DumpedString
     }
 
     /// <summary>Consumes a string from the start of <paramref name="source"/>. Compressed data is not validated yet.</summary>
-    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text)
+    /// <param name="level">Below feature level 6, a compressed string has at most 64 MiB.</param>
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text, int level = FeatureLevel.Initial)
     {
         text = default;
         if (source.IsEmpty) return false;
@@ -70,7 +74,8 @@ internal readonly ref struct DumpedString
         }
 
         // Only a compressed string needs a limit, because its length is not backed by bytes of the payload.
-        if (bytes > (ulong)source.Length || length > Math.Max(bytes, Limits.ValueBytesMax)) return false;
+        var unpackedMax = level >= FeatureLevel.V6 ? (ulong)LengthMax : Limits.ValueBytesMax;
+        if (bytes > (ulong)source.Length || length > Math.Max(bytes, unpackedMax)) return false;
         text = new DumpedString(code, source[..(int)bytes], (int)length);
         source = source[(int)bytes..];
         return true;

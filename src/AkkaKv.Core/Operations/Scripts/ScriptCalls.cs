@@ -1,3 +1,5 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -124,7 +126,7 @@ internal sealed class ScriptCalls
         if (Find(arguments) is not { } command || (command is ConnectionCommand && command.Is(CommandFlags.NoScript))) return null;
         if (Context.Caller is not { } caller) return true;
         call.Work((long)length / 16 * caller.KeyPatternCount);
-        return caller.Authorize(command, arguments) is null;
+        return FindDenial(caller, command, arguments) is null;
     }
 
     /// <summary>Ends the script as one that has run out of steps, which it cannot catch.</summary>
@@ -136,13 +138,16 @@ internal sealed class ScriptCalls
             ? operation
             : ConnectionCommand.Find(arguments, Context.Level);
 
+    private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
+        caller.Authorize(command, LegacySpelling.ToAuthorize(command, Context.RulesLevel, arguments))?.ToError(caller.Name);
+
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {
         if (command is null) return "ERR Unknown Redis command called from script";
         if (command.Is(CommandFlags.Internal | CommandFlags.Composed | CommandFlags.NoScript))
             return "ERR This Redis command is not allowed from script";
         if (!command.Accepts(arguments.Count)) return WrongNumberOfArguments;
-        if (Context.Caller is { } caller && caller.Authorize(command, arguments) is { } denial) return denial.ToError(caller.Name);
+        if (Context.Caller is { } caller && FindDenial(caller, command, arguments) is { } denial) return denial;
         if (_onlyReads && command.Is(CommandFlags.Write | CommandFlags.PubSub))
             return "ERR Write commands are not allowed from read-only scripts.";
         if (Slots.Check(command, arguments) is { } foreign) return foreign;

@@ -68,7 +68,7 @@ internal sealed class StageAppend() : StageOperation(
             return;
         }
 
-        x.Reply.Integer(area.Offset);
+        if (!x.IsRefused) x.Reply.Integer(area.Offset);
     }
 }
 

@@ -60,7 +60,7 @@ internal sealed class ShardAppend() : ImportOperation(
             return $"ERR the copy was dropped: {problem}";
         }
 
-        x.Reply.Integer(area.Offset);
+        if (!x.IsRefused) x.Reply.Integer(area.Offset);
         return null;
     }
 }

@@ -64,6 +64,6 @@ internal static class RangeBounds
     private static bool TryReadScore(ReadOnlySpan<byte> bound, out double score, out bool isExcluded)
     {
         isExcluded = !bound.IsEmpty && bound[0] == '(';
-        return FloatText.TryParse(isExcluded ? bound[1..] : bound, out score);
+        return FloatText.TryParseBound(isExcluded ? bound[1..] : bound, out score);
     }
 }

@@ -241,7 +241,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadText(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, rules.Level)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) _error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);

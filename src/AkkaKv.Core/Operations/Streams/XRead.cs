@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -22,7 +23,8 @@ internal sealed class XRead() : Operation(
     public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
 
     internal override string? CheckAt(int level, RequestArguments arguments) =>
-        StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
+        LegacySpelling.Check(this, level, arguments) is { } refusal ? refusal
+        : StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
         : level < FeatureLevel.V4 && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? TooManyArguments(Limits.CollectionArgumentsMax)
         : null;

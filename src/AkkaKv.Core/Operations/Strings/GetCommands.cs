@@ -31,10 +31,7 @@ internal sealed class GetEx() : Operation(
     /// <summary>Without an option, GETEX is equivalent to GET.</summary>
     public override bool IsReadOnly(RequestArguments arguments) => arguments.Count == 2;
 
-    public override string? Check(RequestArguments arguments) =>
-        arguments.Count == 2 || (arguments.Count == 3 && arguments.Is(2, "PERSIST"u8)) ? null
-        : !ExpiryOption.TryRead(arguments, 2, Name, out _, out var error) || arguments.Count > 4 ? error ?? Errors.Syntax
-        : error;
+    public override string? Check(RequestArguments arguments) => ReadExpiry(arguments, out _);
 
     internal override void Run(ref Execution x)
     {
@@ -48,8 +45,23 @@ internal sealed class GetEx() : Operation(
         x.Value(target.Item);
         if (x.IsRefused) return;
         if (target.Item is not { } item) return;
-        ExpiryOption.TryRead(x.Arguments, 2, Name, out var expiry, out _);
+        ReadExpiry(x.Arguments, out var expiry);
         var expireAt = expiry.For(item, x.Now);
         if (expireAt != item.ExpireAt) x.Write(target, item, expireAt);
+    }
+
+    /// <summary>Returns the error, or null. As in Redis, the option may be repeated, and the last one counts.</summary>
+    private string? ReadExpiry(RequestArguments arguments, out Expiry expiry)
+    {
+        expiry = Expiry.None;
+        for (var i = 2; i < arguments.Count; i++)
+        {
+            if (i > 2 && !arguments.Is(i, arguments[2])) return Errors.Syntax;
+            if (arguments.Is(i, "PERSIST"u8)) continue;
+            if (!ExpiryOption.TryRead(arguments, i++, Name, out expiry, out var error)) return Errors.Syntax;
+            if (error is not null) return error;
+        }
+
+        return null;
     }
 }

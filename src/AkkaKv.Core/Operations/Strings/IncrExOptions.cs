@@ -67,7 +67,7 @@ internal struct IncrExOptions
         var isValid = TryParse(arguments[at + 1], out var increment);
         Increment = increment;
         return isValid ? null
-            : IsFloat && FloatText.TryParse(arguments[at + 1], out _) ? "ERR BYFLOAT increment cannot be Infinity"
+            : IsFloat && FloatText.TryParseDecimal(arguments[at + 1], out _) ? "ERR BYFLOAT increment cannot be Infinity"
             : Invalid("Increment");
     }
 
@@ -92,7 +92,7 @@ internal struct IncrExOptions
     private readonly bool TryParseBound(ReadOnlySpan<byte> text, out decimal bound)
     {
         if (TryParse(text, out bound)) return true;
-        if (!IsFloat || !FloatText.TryParse(text, out var large)) return false;
+        if (!IsFloat || !FloatText.TryParseDecimal(text, out var large)) return false;
         bound = large > 0 ? decimal.MaxValue : decimal.MinValue;
         return true;
     }

@@ -27,10 +27,11 @@ internal enum SetCondition : byte
     IfDigestNotEqual,
 }
 
-/// <summary>The options of SET and MSETEX. They come in any order, each at most once, as in Redis.</summary>
+/// <summary>The options of SET and MSETEX. As in Redis, they come in any order, and the last of a repeated one counts.</summary>
 internal struct SetOptions
 {
-    private bool _hasExpiry;
+    /// <summary>The argument index of the expiry option; 0 if there is none.</summary>
+    private int _expiryAt;
 
     public SetCondition Condition { get; private set; }
 
@@ -44,6 +45,9 @@ internal struct SetOptions
 
     /// <summary>True if the command reads the current value, which must then be a string.</summary>
     public readonly bool ReadsValue => ReturnsOld || Condition >= SetCondition.IfEqual;
+
+    /// <summary>The argument index of the first repeated condition or expiry, which needs feature level 6; 0 if there is none.</summary>
+    public int FirstRepeat { get; private set; }
 
     /// <summary>The error reply, or null if the options are valid.</summary>
     public string? Error { get; private set; }
@@ -75,14 +79,15 @@ internal struct SetOptions
             return 1;
         }
 
-        if (ExpiryOption.TryRead(arguments, i, command, out var expiry, out var error)) return SetExpiry(expiry, error, 2);
-        if (arguments.Is(i, "KEEPTTL"u8)) return SetExpiry(Expiry.Keep, null, 1);
+        if (ExpiryOption.TryRead(arguments, i, command, out var expiry, out var error)) return SetExpiry(arguments, i, expiry, error);
+        if (arguments.Is(i, "KEEPTTL"u8)) return SetExpiry(arguments, i, Expiry.Keep, null);
         var condition = arguments.Is(i, "NX"u8) ? SetCondition.IfAbsent
             : arguments.Is(i, "XX"u8) ? SetCondition.IfPresent
             : isSingleKey ? ValueCondition.Find(arguments, i)
             : SetCondition.Always;
         var compares = condition >= SetCondition.IfEqual;
-        Error = condition == SetCondition.Always || Condition != SetCondition.Always ? Errors.Syntax
+        if (FirstRepeat == 0 && Condition != SetCondition.Always) FirstRepeat = i;
+        Error = condition == SetCondition.Always || (Condition != SetCondition.Always && Condition != condition) ? Errors.Syntax
             : compares ? ValueCondition.Check(arguments, i, condition)
             : null;
         if (Error is not null) return 1;
@@ -92,11 +97,11 @@ internal struct SetOptions
         return compares ? 2 : 1;
     }
 
-    private int SetExpiry(Expiry expiry, string? error, int arguments)
+    private int SetExpiry(RequestArguments arguments, int i, Expiry expiry, string? error)
     {
-        Error = _hasExpiry ? Errors.Syntax : error;
-        Expiry = expiry;
-        _hasExpiry = true;
-        return arguments;
+        if (FirstRepeat == 0 && _expiryAt > 0) FirstRepeat = i;
+        Error = _expiryAt > 0 && !arguments.Is(i, arguments[_expiryAt]) ? Errors.Syntax : error;
+        (Expiry, _expiryAt) = (expiry, i);
+        return expiry.Kind == ExpiryKind.Keep ? 1 : 2;
     }
 }

@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Strings;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -42,11 +44,44 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
         {
             _ when Dropped.Contains(name) => [],
             "XADD" or "XTRIM" when command.Length > 2 => [WithPlainStreamOptions(command)],
+            "SET" when command.Length > 4 => [WithLastExpiry(command, optionsAt: 3)],
+            "MSETEX" when command.Length > 1 && ushort.TryParse(command[1].Span, out var pairs) =>
+                [WithLastExpiry(command, 2 + (2 * pairs))],
             "XNACK" when command.Length > 6 => ReleaseEntries(command),
             "RESTORE-ASKING" => [[Arg.Of("RESTORE"), .. command[1..]]],
             "FUNCTION" when command.Length == 3 && command[1].Is("LOAD") => [[command[0], command[1], Arg.Of("REPLACE"), command[2]]],
             _ => CommandSplitter.Split(name, command),
         };
+    }
+
+    /// <summary>
+    /// Reduces options that contradict each other, such as <c>IFEQ value XX</c>, to the last expiry. Redis accepts some of those, and
+    /// propagates a conditional write only if it took effect.
+    /// </summary>
+    private static ReadOnlyMemory<byte>[] WithLastExpiry(ReadOnlyMemory<byte>[] command, int optionsAt)
+    {
+        var options = new OwnedRequest("set", command.AsSpan(Math.Min(optionsAt, command.Length)));
+        if (SetOptions.Read(options.Arguments, 1, "set", isSingleKey: true).Error is null)
+            return command;
+
+        ReadOnlyMemory<byte>[] expiry = [];
+        for (var i = optionsAt; i < command.Length;)
+        {
+            var (length, isExpiry) = Arg.Upper(command[i]) switch
+            {
+                "NX" or "XX" or "GET" => (1, false),
+                "IFEQ" or "IFNE" or "IFDEQ" or "IFDNE" => (2, false),
+                "KEEPTTL" => (1, true),
+                "EX" or "PX" or "EXAT" or "PXAT" => (2, true),
+                _ => (0, false),
+            };
+            if (length == 0 || i + length > command.Length)
+                return command;
+            expiry = isExpiry ? command[i..(i + length)] : expiry;
+            i += length;
+        }
+
+        return [.. command.AsSpan(0, optionsAt), .. expiry];
     }
 
     /// <summary>Removes IDMP, IDMPAUTO and LIMIT. Redis propagates a trim as the exact one that it made, and ignores LIMIT then.</summary>

@@ -40,9 +40,12 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
 
         if (type == ItemType.String)
         {
-            if (!DumpedString.TryRead(ref content, out var text) || !text.TryOpen(out var value))
+            if (!DumpedString.TryRead(ref content, out var text, FeatureLevel.Current) || !text.TryOpen(out var value))
                 return false;
-            Add(key, Item.Create(key.Name.Span, null, 0, value, null, default, key.ExpireAt));
+            if (value.Length > Limits.UploadedValueBytesMax)
+                RejectTooLarge(key, type);
+            else
+                Add(key, Item.Create(key.Name.Span, null, 0, value, null, default, key.ExpireAt));
             return true;
         }
 
@@ -82,7 +85,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
     }
 
     public void RejectTooLarge(SourceKey key, ItemType type) =>
-        Reject(key, $"is a {NameOf(type)} that is too large: the limits are 64 MiB for a string or an element, and 1 GB for a collection");
+        Reject(key, $"is a {NameOf(type)} that is too large: the limits are 512 MiB for a string or an element, and 1 GB for a collection");
 
     /// <exception cref="IOException">The source holds data that the store cannot.</exception>
     public void ThrowIfRejected()

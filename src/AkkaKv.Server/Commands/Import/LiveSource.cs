@@ -85,7 +85,7 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
         if (!PlainKeyReader.Supports(type))
             sink.Reject(key, $"has the type '{type}'");
         else if (new PlainKeyReader(source, key.Name).Read(type) is { } payload && !TryAdd(key, payload))
-            sink.Reject(key, $"is a {type} that is invalid or has a value of more than 64 MiB");
+            sink.Reject(key, $"is a {type} that is invalid or has a value of more than 512 MiB");
     }
 
     private bool TryAdd(SourceKey key, ReadOnlySpan<byte> payload)

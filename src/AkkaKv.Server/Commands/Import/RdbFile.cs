@@ -165,5 +165,5 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
         }
     }
 
-    private ReadOnlyMemory<byte> ReadString() => _scanner.ReadString() ?? throw new InvalidDataException("a name is longer than 64 MiB");
+    private ReadOnlyMemory<byte> ReadString() => _scanner.ReadString() ?? throw new InvalidDataException("a name is longer than 512 MiB");
 }

@@ -62,7 +62,7 @@ internal sealed class RdbScanner(InputBuffer input)
     {
         if (!TryCapture(DumpType.String, ItemType.String, out var content))
             return null;
-        return DumpedString.TryRead(ref content, out var text) && text.TryOpen(out var bytes)
+        return DumpedString.TryRead(ref content, out var text, FeatureLevel.Current) && text.TryOpen(out var bytes)
             ? bytes.ToArray()
             : throw new InvalidDataException("a compressed string is invalid");
     }
@@ -95,7 +95,7 @@ internal sealed class RdbScanner(InputBuffer input)
             Take(1);
         var stored = ReadLength();
         var length = encoding == LzfEncoding ? ReadLength() : stored;
-        if (Math.Max(length, stored) > Limits.ValueBytesMax || _captured.WrittenCount + (long)stored > CapturedBytesMax)
+        if (Math.Max(length, stored) > DumpedString.LengthMax || _captured.WrittenCount + (long)stored > CapturedBytesMax)
             _target = null;
         input.CopyTo(_target, stored);
     }

@@ -69,6 +69,11 @@ internal readonly record struct StreamId(UInt128 Value)
         return buffer[..(length + digits)];
     }
 
-    private static bool TryParse(ReadOnlySpan<byte> text, out ulong number) =>
-        Utf8Parser.TryParse(text, out number, out var consumed) && consumed == text.Length;
+    /// <summary>As in Redis, whitespace and a sign may precede the digits. Of the negative numbers, only zero is valid.</summary>
+    private static bool TryParse(ReadOnlySpan<byte> text, out ulong number)
+    {
+        var signed = text.TrimStart(Operations.FloatText.Whitespace);
+        var digits = signed is [(byte)'+' or (byte)'-', .. var rest] ? rest : signed;
+        return Utf8Parser.TryParse(digits, out number, out var consumed) && consumed == digits.Length && (number == 0 || signed[0] != '-');
+    }
 }
