@@ -147,6 +147,9 @@ internal sealed class GatewayContext
 
     public SlowLog SlowLog { get; } = new();
 
+    /// <summary>The last log index that SAVE or BGSAVE at this server has reported as saved.</summary>
+    public long SavedIndex { get; set; }
+
     public LatencyLog Latency { get; } = new();
 
     /// <summary>The clients that run MONITOR.</summary>

@@ -134,7 +134,8 @@ internal static class InfoCommand
         var status = gateway.View.Status;
         Field(text, "loading", status.Ready ? 0 : 1);
         Field(text, "async_loading", 0);
-        Field(text, "rdb_changes_since_last_save", status.Commit.Value - status.Snapshot.Value); // Entries since the snapshot.
+        var saved = Math.Max(status.Snapshot.Value, gateway.SavedIndex);
+        Field(text, "rdb_changes_since_last_save", Math.Max(0, gateway.View.State.AppliedIndex.Value - saved)); // In log entries.
         Field(text, "rdb_bgsave_in_progress", 0);
         Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
         Field(text, "rdb_last_bgsave_status", status.IsSnapshotUnreadable ? "err" : "ok");

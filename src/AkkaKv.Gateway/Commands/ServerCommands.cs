@@ -31,9 +31,9 @@ internal static class ServerCommands
         new("server", "LASTSAVE", "Returns the current time: acknowledged writes are already on disk.", BaseFlags | CommandFlags.Fast,
             LastSave) { Categories = Categories.Admin | Categories.Dangerous },
         new("server", "SAVE", "Does nothing: acknowledged writes are already on disk.", AdminFlags | CommandFlags.NoMulti,
-            static (context, _) => context.Replies.Ok()),
+            static (context, _) => Save(context, "OK"u8)),
         new("server", "BGSAVE [SCHEDULE]", "Does nothing: acknowledged writes are already on disk.", AdminFlags,
-            static (context, _) => context.Replies.SimpleString("Background saving started"u8)),
+            static (context, _) => Save(context, "Background saving started"u8)),
         new("server", "BGREWRITEAOF", "Does nothing: the log is compacted automatically.", AdminFlags,
             static (context, _) => context.Replies.SimpleString("Background append only file rewriting started"u8)),
         new("server", "MODULE|LIST", "Returns an empty list: there are no modules.", AdminFlags, static (context, _) =>
@@ -82,6 +82,13 @@ internal static class ServerCommands
         context.Replies.Array(2);
         context.Replies.Bulk((now / 1_000_000).ToString(CultureInfo.InvariantCulture));
         context.Replies.Bulk((now % 1_000_000).ToString(CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Resets <c>rdb_changes_since_last_save</c>, for which backup scripts wait.</summary>
+    private static void Save(CommandContext context, ReadOnlySpan<byte> reply)
+    {
+        context.Gateway.SavedIndex = context.Gateway.View.State.AppliedIndex.Value;
+        context.Replies.SimpleString(reply);
     }
 
     private static void LastSave(CommandContext context, RequestArguments arguments) =>

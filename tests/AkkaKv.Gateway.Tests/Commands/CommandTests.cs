@@ -275,6 +275,20 @@ public sealed class CommandTests : IDisposable
         _client.Expect("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n*3\r\n$11\r\nunsubscribe\r\n$4\r\nnews\r\n:0\r\n+OK\r\n");
     }
 
+    [Theory]
+    [InlineData("SAVE")]
+    [InlineData("BGSAVE")]
+    public void Saving_resets_the_count_of_changes(string save)
+    {
+        const string None = "rdb_changes_since_last_save:0\r";
+        Run("SET a 1 => OK");
+        _client.Do(save);
+        Assert.Contains(None, _client.Do("INFO", "persistence"), StringComparison.Ordinal);
+
+        Run("SET a 2 => OK");
+        Assert.DoesNotContain(None, _client.Do("INFO", "persistence"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Save_commands_report_success() => Run(
         "SAVE => OK",
