@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Actor.Setup;
 using Akka.Hosting;
 using AkkaKv.Actors;
 using AkkaKv.Hosting.Configuration;
@@ -36,11 +35,12 @@ public static class HostingExtensions
     public static AkkaConfigurationBuilder WithKeyValueStore(this AkkaConfigurationBuilder akka, KeyValueStore store)
     {
         store.PortGuard.Enforce();
-        akka.AddSetup(new StoreSetup(store));
+        store.Startup.OnConfigured();
+        var isGuest = false;
+        akka.AddSetup(new StoreSetup(store, Start));
         akka.AddSetup(ClusterActors.MembershipOf(store));
         if (store.PeerCertificate is { } certificate)
             akka.AddSetup(certificate);
-        var isGuest = false;
         DeferredConfig.Install(akka, application =>
         {
             isGuest = ApplicationCluster.Exists(application, store.Options);
@@ -53,15 +53,19 @@ public static class HostingExtensions
                 ? AkkaConfigFactory.ForApplicationCluster(store.Options, application, store.MayLead)
                 : AkkaConfigFactory.ForOwnCluster(store.Options, application, store.MayLead);
         });
-        return akka.WithActors((system, _) =>
+        return akka
+            .WithExtension<StoreExtension.Provider>()
+            .WithActors((system, _) => system.WithExtension<StoreExtension, StoreExtension.Provider>().Start().RequireGatewayAsync());
+
+        ServerActors Start(ActorSystem system)
         {
             var actors = ServerActors.Start(store, system);
             if (isGuest)
                 SingletonPlacement.InApplicationCluster.Start(system, actors.Leader, store.Options.Servers.Length);
             else
                 ClusterActors.StartInOwnCluster(system, actors.Leader);
-            return actors.RequireGatewayAsync();
-        });
+            return actors;
+        }
     }
 
     /// <summary>
@@ -82,10 +86,4 @@ public static class HostingExtensions
         system.Settings.Setup.Get<StoreSetup>() is { HasValue: true } setup
             ? setup.Value.Store
             : throw new InvalidOperationException("The actor system has no key-value store. Call WithKeyValueStore in AddAkka.");
-
-    /// <summary>Makes the store available through the actor system's settings.</summary>
-    private sealed class StoreSetup(KeyValueStore store) : Setup
-    {
-        public KeyValueStore Store => store;
-    }
 }

@@ -42,9 +42,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly Action<Exception>? _onFatal;
-    private readonly StartupGate _startup;
     private readonly LocalClient _client;
-    private readonly GatewayClient _commands;
+    private readonly AnyShardClient _anyShard;
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,11 +70,12 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
             PeerCertificate = new PeerCertificate(Certificate!, Peers);
         View = new ReplicaView(options.Self.Slot);
         View.Changes.Add(_watches);
-        _startup = new StartupGate(View, options.StartupTimeout);
-        _client = new LocalClient(_startup, options, View);
-        _commands = new GatewayClient(_startup, options.RequestTimeout);
+        Startup = new StartupGate(View, options.StartupTimeout);
+        _client = new LocalClient(Startup, options, View);
+        Commands = new GatewayClient(Startup, options.RequestTimeout);
+        _anyShard = new AnyShardClient(Startup, Commands, View);
         _meter = new StoreMeter(this);
-        Members = new StoreMembers(new LocalMemberChannel(this));
+        Members = new StoreMembers(new LocalMemberChannel(this), () => Startup.Stopping);
         _onFatal = onFatal;
         ConfiguredUsers = InitialUsers.Read(options);
     }
@@ -98,6 +98,13 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     public StoreMembers Members { get; }
 
     internal ClusterPortGuard PortGuard { get; }
+
+    internal StartupGate Startup { get; }
+
+    internal GatewayClient Commands { get; }
+
+    /// <summary>The log of the actor system that runs the server, or ran it last.</summary>
+    internal ILoggingAdapter? Log { get; private set; }
 
     /// <summary>The users of <c>requirepass</c> or <c>users-file</c>.</summary>
     internal UserList ConfiguredUsers { get; }
@@ -163,11 +170,14 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// </summary>
     /// <returns>True if the cluster was created; false if it existed already.</returns>
     /// <exception cref="KeyValueStoreException">A server is missing, refuses the login, or belongs to an existing store.</exception>
-    public Task<bool> InitAsync(InitOptions? options = null, CancellationToken cancellation = default)
+    public async Task<bool> InitAsync(InitOptions? options = null, CancellationToken cancellation = default)
     {
         options ??= new InitOptions();
+        var timeout = options.Timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : options.Timeout;
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Startup.Stopping);
+        wait.Token.ThrowIfCancellationRequested();
         var login = new JoinOptions { Servers = [Options.Self.ClientAddress], User = options.User, Password = options.Password };
-        return new StoreInitializer(login.WithDefaultsOf(Options), options.Force, options.Timeout).RunAsync(cancellation);
+        return await new StoreInitializer(login.WithDefaultsOf(Options), options.Force, timeout).RunAsync(wait.Token).ConfigureAwait(false);
     }
 
     /// <summary>Returns the server's current statistics.</summary>
@@ -181,12 +191,11 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     /// <summary>The latency of each stage of a write.</summary>
     public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || StoreClient.IsTraced };
 
-    /// <summary>Stops publishing metrics and notifying watchers. The server itself stops with its actor system.</summary>
-    public void Dispose()
-    {
-        _meter.Dispose();
-        View.Changes.Remove(_watches);
-    }
+    /// <summary>
+    /// Stops publishing metrics while no actor system runs the server, which stops with that system. A host disposes the store that it has
+    /// injected, so the store remains usable by the next one.
+    /// </summary>
+    public void Dispose() => _meter.Dispose();
 
     /// <inheritdoc/>
     public async Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default)
@@ -220,21 +229,35 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     }
 
     /// <inheritdoc/>
-    public async Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default) =>
-        (await _client.ExecuteAsync("pexpire", [Utf8.GetBytes(key), Milliseconds(after)], cancellation).ConfigureAwait(false)).Integer == 1;
+    public async Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default)
+    {
+        ReadOnlyMemory<byte> name = Utf8.GetBytes(key);
+        if (after != Timeout.InfiniteTimeSpan)
+            return (await _client.ExecuteAsync("pexpire", [name, Milliseconds(after)], cancellation).ConfigureAwait(false)).Integer == 1;
+
+        // PERSIST replies 0 for a missing key and for one without expiry. PEXPIRETIME tells them apart, unless the key has changed again.
+        while ((await _client.ExecuteAsync("persist", [name], cancellation).ConfigureAwait(false)).Integer == 0)
+        {
+            if ((await _client.ExecuteAsync("pexpiretime", [name], cancellation).ConfigureAwait(false)).Integer is < 0 and var state)
+                return state == -1;
+        }
+
+        return true;
+    }
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<byte[]?> WatchAsync(string key, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         using var watch = _watches.Add(Utf8.GetBytes(key));
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Startup.Stopping);
         byte[]? last = null;
         for (var isFirst = true; ; isFirst = false)
         {
-            var value = await GetWithRetryAsync(key, cancellation).ConfigureAwait(false);
+            var value = await GetWithRetryAsync(key, wait.Token).ConfigureAwait(false);
             if (isFirst || (value is null) != (last is null) || !value.AsSpan().SequenceEqual(last))
                 yield return value;
             last = value;
-            await watch.ChangedAsync(cancellation).ConfigureAwait(false);
+            await watch.ChangedAsync(wait.Token).ConfigureAwait(false);
         }
     }
 
@@ -244,7 +267,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(command);
         ReadOnlyMemory<byte>[] bytes = [.. arguments.Select(static argument => argument.Bytes)];
-        return CommandReply.From(await _commands.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
+        StoreClient client = AnyShardExecutor.IsMarked(arguments) ? _anyShard : Commands;
+        return CommandReply.From(await client.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Opens the store for the actors of one system, and closes it when that system terminates.</summary>
@@ -252,13 +276,16 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     {
         Open();
         var opening = _opening!;
+        Log = Logging.GetLogger(system, typeof(KeyValueStore));
+        _meter.OnStarted();
         WhenClosed = CloseAsync();
         return opening;
 
         async Task CloseAsync()
         {
             await system.WhenTerminated.ConfigureAwait(false);
-            _startup.OnStopped();
+            Startup.OnStopped();
+            _meter.OnStopped();
             await opening.DisposeAsync().ConfigureAwait(false);
             _opening = null;
         }
@@ -273,18 +300,16 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     internal void OnRemoved()
     {
-        _startup.OnStopped();
+        Startup.OnStopped();
         _removed.TrySetResult();
     }
 
     /// <summary>Passes a claim to the replica, if one is running.</summary>
-    internal void OnClaim(Claim claim) => _startup.Actors?.Replica.Tell(claim, ActorRefs.NoSender);
+    internal void OnClaim(Claim claim) => Startup.Actors?.Replica.Tell(claim, ActorRefs.NoSender);
 
     /// <summary>Passes on <see cref="ClusterJoin.Problem"/>, which the server then gives as the reason why it is not ready.</summary>
     internal void OnJoinProblem(string? problem) =>
-        _startup.Actors?.Replica.Tell(new KeyValueActor.JoinAttempted(problem), ActorRefs.NoSender);
-
-    internal void Attach(IActorRef replica, IActorRef gateway) => _startup.OnStarted(new StoreActors(replica, gateway));
+        Startup.Actors?.Replica.Tell(new KeyValueActor.JoinAttempted(problem), ActorRefs.NoSender);
 
     /// <summary>
     /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13).
@@ -292,7 +317,15 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     internal void Fail(ActorSystem system, Exception reason)
     {
         Failure ??= reason;
-        _onFatal?.Invoke(reason);
+        try
+        {
+            _onFatal?.Invoke(reason);
+        }
+        catch (Exception failure)
+        {
+            system.Log.Error(failure, "The application's onFatal callback failed");
+        }
+
         system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
         _ = system.Terminate();
     }
@@ -312,7 +345,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         }
     }
 
-    private static ReadOnlyMemory<byte>[] Expiry(TimeSpan? after) => after is { } time ? ["PX"u8.ToArray(), Milliseconds(time)] : [];
+    private static ReadOnlyMemory<byte>[] Expiry(TimeSpan? after) =>
+        after is { } time && time != Timeout.InfiniteTimeSpan ? ["PX"u8.ToArray(), Milliseconds(time)] : [];
 
     private static byte[] Milliseconds(TimeSpan time) => Encoding.ASCII.GetBytes($"{(long)time.TotalMilliseconds}");
 }

@@ -75,6 +75,56 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     }
 
     [Fact]
+    public async Task Call_with_a_cancelled_token_is_not_executed()
+    {
+        var (cancelled, members) = (new CancellationToken(canceled: true), ((KeyValueStore)_store).Members);
+        await _store.PutStringAsync("kept", "1");
+        Task[] calls =
+        [
+            _store.GetAsync("kept", cancelled), _store.PutStringAsync("kept", "2", null, cancelled), _store.DeleteAsync("kept", cancelled),
+            _store.CompareAndSetAsync("kept", Bytes("1"), null, null, cancelled), _store.ExpireAsync("kept", TimeSpan.Zero, cancelled),
+            _store.IncrementAsync("kept", 1, cancelled), _store.CommitAsync(new KeyValueBatch().Delete("kept"), cancelled),
+            _store.LockAsync("unlocked", null, cancelled), _store.WatchAsync("kept", cancelled).FirstAsync().AsTask(),
+            members.ListAsync(cancelled), members.RemoveAsync(1, null, cancelled), ((KeyValueStore)_store).InitAsync(null, cancelled),
+        ];
+
+        foreach (var call in calls)
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+        Assert.Equal("1", await _store.GetStringAsync("kept"));
+    }
+
+    [Fact]
+    public async Task Infinite_time_to_live_means_no_expiry()
+    {
+        var (never, longest) = (Timeout.InfiniteTimeSpan, TimeSpan.MaxValue);
+        await _store.PutStringAsync("ttl:put", "", never);
+        await _store.CompareAndSetAsync("ttl:swap", null, [], never);
+        await _store.CommitAsync(new KeyValueBatch()
+            .Put("ttl:batch", "", never).Put("ttl:step", "", longest).Expire("ttl:step", never).Put("ttl:set", "", longest));
+
+        Assert.True(await _store.ExpireAsync("ttl:put", longest));
+        Assert.Equal((true, true), (await _store.ExpireAsync("ttl:put", never), await _store.ExpireAsync("ttl:set", never)));
+        Assert.Equal((true, false), (await _store.ExpireAsync("ttl:put", never), await _store.ExpireAsync("ttl:none", never)));
+        foreach (var key in (string[])["ttl:put", "ttl:swap", "ttl:batch", "ttl:step", "ttl:set"])
+            Assert.Equal(-1, (await _store.ExecuteAsync("PTTL", [key])).AsInt64());
+    }
+
+    [Fact]
+    public void Numeric_arguments_keep_all_their_digits()
+    {
+        CommandArgument[] numbers =
+        [
+            ulong.MaxValue, nuint.MaxValue, long.MinValue, (nint)(-1), uint.MaxValue, 0, (short)-2, (ushort)3, (sbyte)-4, (byte)5,
+            0.1234567890123456789012345678m, 0.1 + 0.2, 0.5f,
+        ];
+
+        Assert.Equal(
+            "18446744073709551615 18446744073709551615 -9223372036854775808 -1 4294967295 0 -2 3 -4 5 0.1234567890123456789012345678 "
+            + "0.30000000000000004 0.5",
+            string.Join(' ', numbers.Select(static number => Encoding.ASCII.GetString(number.Bytes.Span))));
+    }
+
+    [Fact]
     public async Task Oversized_value_is_rejected_with_the_limit_in_the_message()
     {
         var refused = await Assert.ThrowsAsync<KeyValueStoreException>(() => _store.PutAsync("large", new byte[65 * 1024]));
@@ -99,7 +149,11 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
         Directory.CreateDirectory(options.DataDirectory);
         await File.WriteAllTextAsync(Path.Combine(options.DataDirectory, "identity"), "of something else");
         var fatal = new TaskCompletionSource<Exception>();
-        using var host = ApplicationFixture.Build(options, reason => fatal.TrySetResult(reason));
+        using var host = ApplicationFixture.Build(options, reason =>
+        {
+            fatal.TrySetResult(reason);
+            throw new InvalidOperationException("A callback that fails must not keep the application running.");
+        });
         var stopping = new TaskCompletionSource();
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
 

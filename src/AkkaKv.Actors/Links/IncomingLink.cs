@@ -81,6 +81,8 @@ internal sealed class IncomingLink : IDisposable
         {
             case LinkFrameKind.Call:
                 return await _handler.SubmitAsync(request.Payload).ConfigureAwait(false);
+            case LinkFrameKind.Command:
+                return await _handler.ExecuteAsync(request.Payload).ConfigureAwait(false);
             case LinkFrameKind.Publication:
                 await Task.Run(() => _handler.Deliver(request.Payload.Span)).ConfigureAwait(false);
                 return new LinkFrame(LinkFrameKind.Done);

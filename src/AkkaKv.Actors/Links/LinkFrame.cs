@@ -12,7 +12,10 @@ internal enum LinkFrameKind : byte
     /// <summary>A request for the receiver's encoded directory.</summary>
     Directory = 3,
 
-    /// <summary>The request was executed. For a call, the payload is its reply in RESP2.</summary>
+    /// <summary>A request in RESP for the receiver's gateway, such as a command of a lock. Release 0.2.0 replies as unavailable.</summary>
+    Command = 4,
+
+    /// <summary>The request was executed. For a call or a command, the payload is its reply in RESP2.</summary>
     Done = 16,
 
     /// <summary>The request was not executed, and another server may be able to execute it.</summary>
@@ -33,6 +36,9 @@ internal interface ILinkHandler
 {
     /// <summary>Submits a command to this server's replica, and returns the reply frame. The bytes have not been validated.</summary>
     Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command);
+
+    /// <summary>Executes a request in RESP as a client's, and returns the reply frame. The bytes have not been validated.</summary>
+    Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request);
 
     /// <summary>Delivers published messages to the subscribers of this shard. The bytes have not been validated.</summary>
     void Deliver(ReadOnlySpan<byte> messages);

@@ -31,6 +31,16 @@ internal sealed class ShardLinks(
         }
     }
 
+    /// <summary>Executes a request in RESP at any server of another shard. Returns null if its outcome is unknown.</summary>
+    public async Task<RespValue?> ExecuteAsync(int shard, ReadOnlyMemory<byte> request)
+    {
+        RespValue? reply = null;
+        var frame = new LinkFrame(LinkFrameKind.Command, request);
+        if (await RouteTo(shard).SendAsync(frame, isRepeatable: false).ConfigureAwait(false) is { } bytes)
+            _ = new ReplyReader().Read(bytes.Span, out reply, out _);
+        return reply;
+    }
+
     /// <summary>Returns another shard's copy of the directory; null if that shard is unreachable.</summary>
     public async Task<ShardDirectory?> ReadDirectoryAsync(int shard) =>
         await RouteTo(shard).SendAsync(new LinkFrame(LinkFrameKind.Directory), isRepeatable: true).ConfigureAwait(false) is { } bytes

@@ -17,6 +17,17 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
 
     public static implicit operator CommandArgument(long number) => number.ToString(CultureInfo.InvariantCulture);
 
+    public static implicit operator CommandArgument(ulong number) => number.ToString(CultureInfo.InvariantCulture);
+
+    // Without the next three, the narrower integer types would be ambiguous between long and ulong.
+    public static implicit operator CommandArgument(int number) => (long)number;
+
+    public static implicit operator CommandArgument(uint number) => (long)number;
+
+    public static implicit operator CommandArgument(ushort number) => (long)number;
+
+    public static implicit operator CommandArgument(decimal number) => number.ToString(CultureInfo.InvariantCulture);
+
     public static implicit operator CommandArgument(double number) =>
         double.IsInfinity(number) ? (number > 0 ? "+inf" : "-inf") : number.ToString(CultureInfo.InvariantCulture);
 }

@@ -21,7 +21,7 @@ public interface IKeyValueStore : ICommandExecutor
     Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default);
 
     /// <summary>Sets the value of a key.</summary>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     Task PutAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default);
 
     /// <summary>Deletes a key of any type.</summary>
@@ -31,12 +31,15 @@ public interface IKeyValueStore : ICommandExecutor
     /// <summary>Atomically sets or deletes a key if it has the expected value.</summary>
     /// <param name="expected">The value that the key must have; null if the key must not exist.</param>
     /// <param name="value">The new value; null deletes the key.</param>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     /// <returns>False if the key had another value, in which case nothing changed.</returns>
     Task<bool> CompareAndSetAsync(
         string key, byte[]? expected, byte[]? value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default);
 
     /// <summary>Sets the time to live of a key.</summary>
+    /// <param name="after">
+    /// <see cref="Timeout.InfiniteTimeSpan"/> removes the expiry. Any other time below one millisecond has passed, and deletes the key.
+    /// </param>
     /// <returns>False if the key does not exist.</returns>
     Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default);
 
@@ -44,5 +47,6 @@ public interface IKeyValueStore : ICommandExecutor
     /// Yields the current value of a key and then each new value, until cancelled. A slow consumer may skip intermediate values, but always
     /// receives the latest. Transient failures are retried.
     /// </summary>
+    /// <exception cref="OperationCanceledException">The token was cancelled, or the application is stopping.</exception>
     IAsyncEnumerable<byte[]?> WatchAsync(string key, CancellationToken cancellation = default);
 }

@@ -19,6 +19,7 @@ public sealed class KeyValueBatch
           elseif step == 'exists' then if redis.call('EXISTS', key) ~= tonumber(value) then return 0 end
           elseif step == 'probe' then redis.call('SET', key, '', redis.call('EXISTS', key) == 1 and 'NX' or 'XX')
           elseif step == 'delete' then redis.call('DEL', key)
+          elseif step == 'expire' and ttl == '' then redis.call('PERSIST', key)
           elseif step == 'expire' then redis.call('PEXPIRE', key, ttl)
           elseif ttl == '' then redis.call('SET', key, value)
           else redis.call('SET', key, value, 'PX', ttl) end
@@ -40,7 +41,7 @@ public sealed class KeyValueBatch
     public KeyValueBatch IfEquals(string key, CommandArgument value) => Add(_conditions, new(key, "equals", value));
 
     /// <summary>Sets the value of a key.</summary>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     public KeyValueBatch Put(string key, CommandArgument value, TimeSpan? expiresAfter = null)
     {
         var timeToLive = expiresAfter is { } time ? Milliseconds(time, nameof(expiresAfter)) : default;
@@ -54,7 +55,7 @@ public sealed class KeyValueBatch
     public KeyValueBatch Delete(string key) => Add(_changes, new(key, "delete"));
 
     /// <summary>Sets the time to live of a key, if it exists.</summary>
-    /// <param name="after">At least one millisecond.</param>
+    /// <param name="after">At least one millisecond; <see cref="Timeout.InfiniteTimeSpan"/> removes the expiry.</param>
     public KeyValueBatch Expire(string key, TimeSpan after) =>
         Add(_changes, new(key, "expire", TimeToLive: Milliseconds(after, nameof(after))));
 
@@ -68,10 +69,12 @@ public sealed class KeyValueBatch
         ];
     }
 
+    /// <summary>Returns an empty argument for no expiry. The store accepts even the longest time span.</summary>
     private static CommandArgument Milliseconds(TimeSpan time, string parameter)
     {
+        if (time == Timeout.InfiniteTimeSpan)
+            return default;
         ArgumentOutOfRangeException.ThrowIfLessThan(time, TimeSpan.FromMilliseconds(1), parameter);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(time, TimeSpan.FromDays(365_000), parameter);
         return (long)time.TotalMilliseconds;
     }
 

@@ -16,7 +16,7 @@ public static class KeyValueStoreExtensions
         await store.GetAsync(key, cancellation).ConfigureAwait(false) is { } value ? Encoding.UTF8.GetString(value) : null;
 
     /// <summary>Sets a key to a string, encoded as UTF-8.</summary>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     public static Task PutStringAsync(
         this IKeyValueStore store, string key, string value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
         store.PutAsync(key, KeyValueStore.Utf8.GetBytes(value), expiresAfter, cancellation);
@@ -36,14 +36,14 @@ public static class KeyValueStoreExtensions
         await store.GetAsync(key, cancellation).ConfigureAwait(false) is { } value ? JsonSerializer.Deserialize(value, typeInfo) : default;
 
     /// <summary>Sets a key to the JSON of a value, with the default options of <see cref="JsonSerializer"/>.</summary>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
     public static Task PutJsonAsync<T>(
         this IKeyValueStore store, string key, T value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
         store.PutJsonAsync(key, value, DefaultTypeInfo<T>(), expiresAfter, cancellation);
 
     /// <summary>Sets a key to the JSON of a value, with source-generated or customized metadata.</summary>
-    /// <param name="expiresAfter">The time to live, at least one millisecond; null for no expiry.</param>
+    /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     public static Task PutJsonAsync<T>(
         this IKeyValueStore store, string key, T value, JsonTypeInfo<T> typeInfo, TimeSpan? expiresAfter = null,
         CancellationToken cancellation = default) =>

@@ -31,7 +31,7 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
 
     private readonly ConcurrentQueue<InProcessTransport> _idle = new();
 
-    protected override async Task<RespValue> SendAsync(
+    public override async Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var spec = CommandTable.Find(new OwnedRequest(command, [.. arguments.Take(1)]).Arguments) ?? CommandTable.Unknown;
@@ -42,11 +42,12 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
         }
 
         var request = Encode(command, arguments);
+        var stopping = Blocks(spec, command, arguments) ? Stopping : default;
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
             var connection = _idle.TryDequeue(out var idle) ? idle : await ConnectAsync(actors.Gateway, cancellation).ConfigureAwait(false);
-            if (await ExchangeAsync(connection, request, cancellation).ConfigureAwait(false) is { } reply)
+            if (await ExchangeAsync(connection, request, stopping, cancellation).ConfigureAwait(false) is { } reply)
                 return reply;
 
             // An idle connection may have been closed long ago, by the idle timeout or by CLIENT KILL.
@@ -55,7 +56,12 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
         }
     }
 
-    private static ReadOnlyMemory<byte> Encode(string command, ReadOnlyMemory<byte>[] arguments)
+    private static bool Blocks(CommandSpec spec, string command, ReadOnlyMemory<byte>[] arguments) =>
+        spec is Operation operation and IBlockingCommand blocking && new OwnedRequest(command, arguments).Arguments is var request
+        && operation.Accepts(request.Count) && operation.Check(request) is null && blocking.TimeoutIn(request) is not null;
+
+    /// <summary>Returns a request in RESP.</summary>
+    public static ReadOnlyMemory<byte> Encode(string command, ReadOnlyMemory<byte>[] arguments)
     {
         var bytes = arguments.Sum(static argument => (long)argument.Length + RespLimits.HeaderBytesMax + 2);
         if (bytes > Limits.UploadBytesMax)
@@ -89,14 +95,16 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
     }
 
     /// <summary>Sends a request and reads its reply. Returns null if the server closes the connection first.</summary>
+    /// <param name="stopping">Ends the server's input. A reply that is on its way, such as a popped element, still arrives.</param>
     private async Task<RespValue?> ExchangeAsync(
-        InProcessTransport connection, ReadOnlyMemory<byte> request, CancellationToken cancellation)
+        InProcessTransport connection, ReadOnlyMemory<byte> request, CancellationToken stopping, CancellationToken cancellation)
     {
         var (reader, input) = (new ReplyReader(), new ArrayBufferWriter<byte>());
         RespValue? reply = null;
         connection.Submit(request);
         try
         {
+            using var closing = stopping.UnsafeRegister(static transport => ((InProcessTransport)transport!).Close(), connection);
             while (reply is null && await connection.Replies.WaitToReadAsync(cancellation).ConfigureAwait(false))
             {
                 while (connection.Replies.TryRead(out var chunk))
@@ -110,7 +118,7 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
         finally
         {
             // Closing the connection is also what ends a blocking command that was cancelled.
-            if (reply is not null && connection.IsRequestReceived && _idle.Count < IdleConnectionsMax)
+            if (reply is not null && connection.IsRequestReceived && !stopping.IsCancellationRequested && _idle.Count < IdleConnectionsMax)
                 _idle.Enqueue(connection);
             else
                 connection.Close();

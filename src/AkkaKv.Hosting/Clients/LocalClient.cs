@@ -41,7 +41,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         }
     }
 
-    protected override async Task<RespValue> SendAsync(
+    public override async Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);

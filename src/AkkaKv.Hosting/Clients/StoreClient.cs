@@ -8,12 +8,17 @@ internal abstract class StoreClient(StartupGate startup)
 {
     protected static readonly ActivitySource Activities = new(KeyValueStore.ActivitySourceName);
 
+    /// <inheritdoc cref="StartupGate.Stopping"/>
+    protected CancellationToken Stopping => startup.Stopping;
+
     /// <summary>Whether any listener traces the calls.</summary>
     public static bool IsTraced => Activities.HasListeners();
 
     /// <exception cref="KeyValueStoreException">The command failed, or its outcome is unknown.</exception>
     public async Task<RespValue> ExecuteAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
+        cancellation.ThrowIfCancellationRequested();
+
         // A child of the application's current activity; null without listeners.
         using var activity = Activities.StartActivity(command.ToUpperInvariant(), ActivityKind.Client);
         activity?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", activity.OperationName);
@@ -30,6 +35,7 @@ internal abstract class StoreClient(StartupGate startup)
         }
     }
 
-    protected abstract Task<RespValue> SendAsync(
+    /// <summary>Sends a command to a server that has started. The reply may be an error.</summary>
+    public abstract Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 
 namespace AkkaKv.Hosting;
@@ -12,28 +13,63 @@ internal sealed class StoreMeter : IDisposable
     private const int CacheMilliseconds = 200;
 
     private readonly Lock _lock = new();
-    private readonly Meter _meter;
     private readonly KeyValueStore _store;
+
+    /// <summary>Guards the next three fields. A meter must not be created under the lock that its instruments take.</summary>
+    private readonly Lock _lifetimeLock = new();
+
+    [SuppressMessage("Usage", "CA2213", Justification = "Change disposes it.")]
+    private Meter? _meter;
+    private bool _isRunning;
+    private bool _isDisposed;
     private Moment? _statistics;
     private long _readAt;
 
     public StoreMeter(KeyValueStore store)
     {
         _store = store;
-        _meter = new Meter(KeyValueStore.MeterName, null, [new("server", store.Options.ServerId)]);
+        _meter = CreateMeter();
+    }
+
+    /// <summary>Publishes the metrics again if an earlier host has disposed the store.</summary>
+    public void OnStarted() => Change(() => (_isRunning, _isDisposed) = (true, false));
+
+    public void OnStopped() => Change(() => _isRunning = false);
+
+    /// <summary>Ends the metrics once the server has stopped.</summary>
+    public void Dispose() => Change(() => _isDisposed = true);
+
+    private void Change(Action change)
+    {
+        lock (_lifetimeLock)
+        {
+            change();
+            if (_isRunning || !_isDisposed)
+            {
+                _meter ??= CreateMeter();
+                return;
+            }
+
+            _meter?.Dispose();
+            _meter = null;
+        }
+    }
+
+    private Meter CreateMeter()
+    {
+        var meter = new Meter(KeyValueStore.MeterName, null, [new("server", _store.Options.ServerId)]);
         foreach (var metric in Figure.All)
         {
             if (metric.IsCounter)
-                _meter.CreateObservableCounter(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
+                meter.CreateObservableCounter(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
             else
-                _meter.CreateObservableGauge(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
+                meter.CreateObservableGauge(metric.Name, () => metric.Read(GetStatistics()), metric.Unit, metric.Help);
         }
 
         foreach (var metric in LabelledMetric.All)
-            _meter.CreateObservableGauge(metric.Name, () => Measure(metric), metric.Unit, metric.Help);
+            meter.CreateObservableGauge(metric.Name, () => Measure(metric), metric.Unit, metric.Help);
+        return meter;
     }
-
-    public void Dispose() => _meter.Dispose();
 
     private IEnumerable<Measurement<double>> Measure(LabelledMetric metric) => metric
         .Read(_store, GetStatistics())

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
+using Akka.Event;
 
 namespace AkkaKv.Hosting;
 
@@ -14,16 +15,23 @@ public sealed class KeyValueLock : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly LockCommands _commands;
+    private readonly ILoggingAdapter? _log;
 
-    [SuppressMessage("Usage", "CA2213", Justification = "The token outlives the lock, and cancellation frees the timer.")]
+    [SuppressMessage("Usage", "CA2213", Justification = "The token outlives the lock.")]
     private readonly CancellationTokenSource _lost = new();
+
+    /// <summary>Ends the lock's validity. The token's own timer would end the process if a callback of the application threw.</summary>
+    [SuppressMessage("Usage", "CA2213", Justification = "LoseAsync disposes it.")]
+    private readonly Timer _expiry;
 
     /// <summary>When the last successful renewal was sent. The store cannot have started the lock's duration before that.</summary>
     private long _renewedAt;
 
-    internal KeyValueLock(LockCommands commands, long token, long sentAt)
+    /// <param name="log">Receives the exceptions of the application's callbacks; null for <see cref="Trace"/>.</param>
+    internal KeyValueLock(LockCommands commands, long token, long sentAt, ILoggingAdapter? log)
     {
-        (_commands, FencingToken, _renewedAt) = (commands, token, sentAt);
+        (_commands, FencingToken, _renewedAt, _log) = (commands, token, sentAt, log);
+        _expiry = new Timer(state => _ = LoseAsync());
         Extend(sentAt);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
             _ = Task.Run(RenewUntilLostAsync); // Renewals do not belong to the caller's trace.
@@ -36,6 +44,7 @@ public sealed class KeyValueLock : IAsyncDisposable
     public long FencingToken { get; }
 
     /// <summary>Cancelled when the lock is released or lost, before the store lets another holder acquire it.</summary>
+    /// <remarks>An exception from a callback is logged.</remarks>
     public CancellationToken Lost => _lost.Token;
 
     /// <summary>True until the lock is released or lost. It reads the clock, so it is correct even when timers are late.</summary>
@@ -46,7 +55,7 @@ public sealed class KeyValueLock : IAsyncDisposable
             lock (_lock)
             {
                 if (Stopwatch.GetElapsedTime(_renewedAt) >= Options.Validity)
-                    _ = _lost.CancelAsync();
+                    _ = LoseAsync();
                 return !_lost.IsCancellationRequested;
             }
         }
@@ -61,19 +70,38 @@ public sealed class KeyValueLock : IAsyncDisposable
     /// <exception cref="KeyValueStoreException">The store is unavailable. The lock is no longer renewed, and expires.</exception>
     public async Task ReleaseAsync(CancellationToken cancellation = default)
     {
-        await _lost.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await LoseAsync().ConfigureAwait(false);
         await _commands.ReleaseAsync(cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Releases the lock. If the store is unavailable, the lock is left to expire and no exception is thrown.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _lost.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await LoseAsync().ConfigureAwait(false);
         await _commands.TryReleaseAsync().ConfigureAwait(false);
     }
 
     private static TimeSpan TimeLeft(TimeSpan period, long since) =>
         TimeSpan.FromTicks(Math.Max(0, (period - Stopwatch.GetElapsedTime(since)).Ticks));
+
+    /// <summary>Cancels <see cref="Lost"/> before it returns. The task completes when the callbacks have run, and never fails.</summary>
+    private async Task LoseAsync()
+    {
+        Task callbacks;
+        lock (_lock)
+        {
+            callbacks = _lost.CancelAsync();
+            _expiry.Dispose();
+        }
+
+        await callbacks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (callbacks.Exception?.GetBaseException() is not { } failure)
+            return;
+        if (_log is null)
+            Trace.TraceError($"A callback for the loss of the lock '{Key}' failed: {failure}");
+        else
+            _log.Error(failure, "A callback for the loss of the lock '{0}' failed", Key);
+    }
 
     /// <summary>Moves the loss of the lock to the end of a renewal's validity. A lock that was lost stays lost.</summary>
     private void Extend(long sentAt)
@@ -83,7 +111,7 @@ public sealed class KeyValueLock : IAsyncDisposable
             if (!IsHeld)
                 return;
             _renewedAt = sentAt;
-            _lost.CancelAfter(TimeLeft(Options.Validity, sentAt));
+            _expiry.Change(TimeLeft(Options.Validity, sentAt), Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -115,7 +143,7 @@ public sealed class KeyValueLock : IAsyncDisposable
             else if (IsHeld)
             {
                 RenewalFailure = new KeyValueStoreException($"ERR the key of the lock '{Key}' was deleted or overwritten");
-                _ = _lost.CancelAsync();
+                _ = LoseAsync();
             }
         }
         catch (OperationCanceledException timeout)

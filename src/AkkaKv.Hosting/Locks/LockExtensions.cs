@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Event;
 
 namespace AkkaKv.Hosting;
 
@@ -17,10 +18,11 @@ public static class LockExtensions
     public static async Task<KeyValueLock?> TryLockAsync(
         this ICommandExecutor store, string key, LockOptions? options = null, CancellationToken cancellation = default)
     {
-        var commands = new LockCommands(store, key, (options ?? new()).Validate());
+        var commands = new LockCommands(new AnyShardExecutor(store), key, (options ?? new()).Validate());
+        cancellation.ThrowIfCancellationRequested();
         try
         {
-            return await AcquireAsync(commands, cancellation).ConfigureAwait(false);
+            return await AcquireAsync(commands, (store as KeyValueStore)?.Log, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is KeyValueStoreException or OperationCanceledException)
         {
@@ -33,15 +35,19 @@ public static class LockExtensions
     /// <param name="key">The key that represents the lock. It must not be used for anything else.</param>
     /// <param name="cancellation">Ends the wait. It has no effect on the returned lock.</param>
     /// <returns>The lock, which the caller must dispose.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled, or the application is stopping.</exception>
     public static async Task<KeyValueLock> LockAsync(
         this ICommandExecutor store, string key, LockOptions? options = null, CancellationToken cancellation = default)
     {
+        var stopping = (store as KeyValueStore)?.Startup.Stopping ?? default;
+        using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
+        var owner = new AnyShardExecutor(store);
         for (var isFirst = true; ; isFirst = false)
         {
             try
             {
                 // Waiters poll with a read, which the server answers from its own memory.
-                var isFree = isFirst || (await store.ExecuteAsync("EXISTS", [key], cancellation).ConfigureAwait(false)).AsInt64() == 0;
+                var isFree = isFirst || (await owner.ExecuteAsync("EXISTS", [key], cancellation).ConfigureAwait(false)).AsInt64() == 0;
                 if (isFree && await store.TryLockAsync(key, options, cancellation).ConfigureAwait(false) is { } held)
                     return held;
             }
@@ -50,11 +56,11 @@ public static class LockExtensions
                 // The store may be available again at the next poll.
             }
 
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            await Task.Delay(PollInterval, wait.Token).ConfigureAwait(false);
         }
     }
 
-    private static async Task<KeyValueLock?> AcquireAsync(LockCommands commands, CancellationToken cancellation)
+    private static async Task<KeyValueLock?> AcquireAsync(LockCommands commands, ILoggingAdapter? log, CancellationToken cancellation)
     {
         for (var attempt = 1; attempt <= AttemptsMax; attempt++)
         {
@@ -64,7 +70,7 @@ public static class LockExtensions
                 if (await commands.AcquireAsync(cancellation).ConfigureAwait(false) is not { } token)
                     return null;
                 if (Stopwatch.GetElapsedTime(sentAt) < commands.Options.Duration / 2)
-                    return new KeyValueLock(commands, token, sentAt);
+                    return new KeyValueLock(commands, token, sentAt, log);
             }
             catch (KeyValueStoreException failure) when (failure.IsUncertain && attempt < AttemptsMax)
             {

@@ -27,14 +27,20 @@ public sealed record MemberChangeOptions
 /// </summary>
 public sealed class StoreMembers
 {
+    private readonly IMemberChannel _channel;
     private readonly MemberChanger _changer;
+    private readonly Func<CancellationToken> _stopping;
 
-    internal StoreMembers(IMemberChannel channel) => _changer = new MemberChanger(channel);
+    internal StoreMembers(IMemberChannel channel, Func<CancellationToken> stopping) =>
+        (_channel, _changer, _stopping) = (channel, new MemberChanger(channel), stopping);
 
     /// <summary>Returns the members in the order of their ids, once this server is ready.</summary>
     /// <exception cref="KeyValueStoreException">This server has not been ready for a minute.</exception>
-    public async Task<IReadOnlyList<StoreMember>> ListAsync(CancellationToken cancellation = default) =>
-        Describe(await _changer.ListAsync(null, cancellation).ConfigureAwait(false));
+    public async Task<IReadOnlyList<StoreMember>> ListAsync(CancellationToken cancellation = default)
+    {
+        using var wait = BeginWait(cancellation);
+        return Describe(await _changer.ListAsync(null, wait.Token).ConfigureAwait(false));
+    }
 
     /// <summary>Adds a voter, or promotes a read replica. A new server must then be started to join the cluster.</summary>
     /// <exception cref="KeyValueStoreException">The change is refused, or its outcome is unknown.</exception>
@@ -60,12 +66,30 @@ public sealed class StoreMembers
     private static StoreMember[] Describe(MemberListing listing) =>
         [.. listing.Members.Select(static member => new StoreMember(member.ToEndpoint(), member.Role, member.Condition, member.Lag))];
 
+    /// <summary>A call ends when the application begins to stop. One that is made later is part of the shutdown, and runs on.</summary>
+    private CancellationTokenSource BeginWait(CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var stopping = _stopping();
+        return CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping.IsCancellationRequested ? default : stopping);
+    }
+
     private async Task ChangeAsync(MemberGoal goal, MemberChangeOptions? options, CancellationToken cancellation)
     {
         StoreMember[] reported = [];
-        var listing = await _changer.BeginAsync(goal, cancellation).ConfigureAwait(false);
-        if (options?.Wait != false)
-            await _changer.CompleteAsync(goal, listing, Report, cancellation).ConfigureAwait(false);
+        using var wait = BeginWait(cancellation);
+        try
+        {
+            var listing = await _changer.BeginAsync(goal, wait.Token).ConfigureAwait(false);
+            if (options?.Wait != false)
+                await _changer.CompleteAsync(goal, listing, Report, wait.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            // A server that removes itself stops because the change has succeeded.
+            if (!goal.IsReached(await _channel.ListAsync(cancellation).ConfigureAwait(false), _channel.OnlyServer))
+                throw;
+        }
 
         void Report(MemberListing current)
         {

@@ -10,7 +10,7 @@ public sealed record InitOptions
     /// </summary>
     public bool Force { get; init; }
 
-    /// <summary>How long to wait for servers that are still starting.</summary>
+    /// <summary>How long to wait for servers that are still starting. It may be infinite.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>An ACL user that may run <c>MEMBER</c>.</summary>

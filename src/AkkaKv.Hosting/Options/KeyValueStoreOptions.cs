@@ -226,6 +226,7 @@ public sealed record KeyValueStoreOptions
     /// <exception cref="ConfigurationProblemException">As for <see cref="For"/> and <see cref="JoinAsync"/>.</exception>
     public async Task<KeyValueStoreOptions> ForAsync(int id, string? directory = null, CancellationToken cancellation = default)
     {
+        cancellation.ThrowIfCancellationRequested();
         if (Join.IsEmpty) return For(id, directory);
         var join = new ClusterJoin(Select(id, directory), new JoinOptions { Servers = Join }) { IsFromSetting = true };
         return await join.TryAsync(cancellation).ConfigureAwait(false) switch
@@ -251,6 +252,7 @@ public sealed record KeyValueStoreOptions
     public async Task<KeyValueStoreOptions> JoinAsync(
         int id, JoinOptions join, string? directory = null, CancellationToken cancellation = default)
     {
+        cancellation.ThrowIfCancellationRequested();
         if (join.Servers.IsDefaultOrEmpty)
             throw new ConfigurationProblemException("Cannot join: JoinOptions.Servers is empty");
         return await new ClusterJoin(Select(id, directory), join).RunAsync(cancellation).ConfigureAwait(false);

@@ -1,9 +1,11 @@
+using System.Buffers;
 using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
@@ -11,7 +13,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Hosting;
 
 /// <summary>Validates what arrives over links, and passes it to this server's replica or gateway.</summary>
-internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, TimeSpan requestTimeout) : ILinkHandler
+internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, GatewayClient commands, TimeSpan requestTimeout) : ILinkHandler
 {
     /// <summary>The replica's actor. It is set before the server is ready.</summary>
     public IActorRef Replica { get; set; } = ActorRefs.Nobody;
@@ -37,6 +39,27 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Tim
     }
 
     /// <inheritdoc/>
+    public async Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request)
+    {
+        if (new ReplyReader().Read(request.Span, out var parsed, out _) != OperationStatus.Done || parsed!.Items is not [var name, ..])
+            return Error("ERR the command from another shard is malformed");
+        ReadOnlyMemory<byte>[] arguments = [.. parsed.Items.Skip(1).Select(static argument => argument.Bytes)];
+        if (!IsOnKeys(new OwnedRequest(name.Text, arguments).Arguments))
+            return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
+        try
+        {
+            using var writer = new ReplyWriter(256);
+            Write(await commands.ExecuteAsync(name.Text, arguments, CancellationToken.None).ConfigureAwait(false), writer);
+            return new LinkFrame(LinkFrameKind.Done, writer.Written.ToArray());
+        }
+        catch (KeyValueStoreException failure)
+        {
+            // Another server of this shard may be able to execute the command.
+            return failure.IsTransient ? new LinkFrame(LinkFrameKind.Unavailable) : Error(failure.Message);
+        }
+    }
+
+    /// <inheritdoc/>
     public void Deliver(ReadOnlySpan<byte> messages) => gateway.Gateway?.CrossShardMessages.Deliver(messages);
 
     private static string? FindProblem(ReadOnlySpan<byte> bytes, int level)
@@ -49,7 +72,22 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Tim
         return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level);
     }
 
-    /// <summary>A link moves slots, and changes users, functions and scripts. It runs no command on keys.</summary>
+    /// <summary>Returns true for a data command that names a key, and that cannot block.</summary>
+    private static bool IsOnKeys(RequestArguments arguments) =>
+        OperationTable.Find(arguments) is { IsInternal: false } operation and not IBlockingCommand && operation.Accepts(arguments.Count)
+        && new RequestSlots(operation.Keys, arguments).GetEnumerator().MoveNext();
+
+    private static void Write(RespValue reply, ReplyWriter writer)
+    {
+        if (reply.IsNull) writer.Null();
+        else if (reply.IsError) writer.Error(reply.Text);
+        else if (reply.Kind == RespKind.Integer) writer.Integer(reply.Integer);
+        else if (reply.Kind == RespKind.Array) writer.Array(reply.Items.Count);
+        else writer.Bulk(reply.Bytes.Span);
+        foreach (var item in reply.Items) Write(item, writer);
+    }
+
+    /// <summary>A call moves slots, or changes users, functions and scripts. Commands on keys need the gateway's checks.</summary>
     private static bool IsAllowed(Operation operation) => operation is ShardOperation or UsersOperation
         || (operation.Is(CommandFlags.Write) && operation.Name.Split('|') is ["function" or "script", _]);
 

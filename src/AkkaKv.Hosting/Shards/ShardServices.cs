@@ -24,7 +24,7 @@ internal sealed class ShardServices
         (_store, _system) = (store, system);
         var (log, stopping) = (Logging.GetLogger(system, typeof(KeyValueStore)), new CancellationTokenSource());
         system.RegisterOnTermination(stopping.Cancel);
-        _handler = new LinkHandler(store.View, store.Gateway, store.Options.RequestTimeout);
+        _handler = new LinkHandler(store.View, store.Gateway, store.Commands, store.Options.RequestTimeout);
         var connector = new LinkConnector(store.PeerCertificate, stopping.Token);
         _claims = new ShardClaims(store.View, connector, stopping.Token);
         Links = new ShardLinks(store.View, _handler, connector, store.Options.RequestTimeout, log);

@@ -112,6 +112,8 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
         return new LinkFrame(LinkFrameKind.Done, reply.Written.ToArray());
     }
 
+    public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request) => throw new NotSupportedException();
+
     public void Deliver(ReadOnlySpan<byte> messages)
     {
         foreach (var message in messages)

@@ -41,6 +41,7 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
         await using var first = await link.LockAsync("cut-off", Brief, _timeout.Token);
         await link.WaitForCallsAsync(42, _timeout.Token); // The renewals have outlasted the duration.
         Assert.Null(await _store.TryLockAsync("cut-off"));
+        first.Lost.Register(static () => throw new InvalidOperationException("A callback that fails must not end the process."));
 
         link.Fault = (_, cancellation) => new TaskCompletionSource<CommandReply>().Task.WaitAsync(cancellation);
         await using var second = await _store.LockAsync("cut-off", cancellation: _timeout.Token);

@@ -132,12 +132,8 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         var store = host.Services.GetRequiredService<KeyValueStore>();
         var large = new byte[4 << 20];
         new Random(1).NextBytes(large);
-        using var cancellation = new CancellationTokenSource();
-        var cancelled = store.GetAsync("early", cancellation.Token);
         Task[] early = [store.PutStringAsync("early", "yes"), store.IncrementAsync("starts"), store.ExecuteAsync("SET", ["large", large])];
 
-        await cancellation.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
         await host.StartAsync();
         await Task.WhenAll(early);
 
@@ -153,6 +149,18 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         await Assert.ThrowsAsync<KeyValueStoreException>(() => blocked);
         Assert.True((await Assert.ThrowsAsync<KeyValueStoreException>(() => store.IncrementAsync("starts"))).IsTransient);
         folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Wait_for_startup_is_cancellable()
+    {
+        using var store = new KeyValueStore(ApplicationFixture.OptionsFor("unused"));
+        using var cancellation = new CancellationTokenSource();
+        var waiting = store.GetAsync("early", cancellation.Token);
+
+        await cancellation.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
     [Fact]

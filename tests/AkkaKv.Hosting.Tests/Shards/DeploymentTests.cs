@@ -15,9 +15,12 @@ public sealed class DeploymentTests
         await using var deployment = new EmbeddedDeployment();
         await deployment.StartAsync(3);
         await Task.WhenAll(Enumerable.Range(0, Keys).Select(key => deployment[0].PutAsync($"key:{key}", ValueOf(key))));
+        var options = new LockOptions { Duration = TimeSpan.FromHours(1), RenewalInterval = TimeSpan.FromSeconds(0.1) };
+        var locks = await Task.WhenAll("abc".Select(name => deployment[0].LockAsync($"{name}", options)));
 
         await deployment.PlanAsync("REBALANCE");
 
+        await AssertLocksWorkAtEveryShardAsync(deployment, locks);
         Assert.All([0, 1, 2], shard => Assert.InRange(deployment.StateOf(shard).Owned.Count, 5461, 5462));
         await AssertKeysAreAtTheirOwnersAsync(deployment);
 
@@ -80,6 +83,26 @@ public sealed class DeploymentTests
 
     /// <summary>The values of each move fill several chunks.</summary>
     private static byte[] ValueOf(int key) => Encoding.ASCII.GetBytes($"{key}".PadRight(1024, '.'));
+
+    private static async Task AssertLocksWorkAtEveryShardAsync(EmbeddedDeployment deployment, KeyValueLock[] locks)
+    {
+        var owners = locks.Select(held => deployment.StateOf(0).Directory.Slots[HashSlot.Of(Encoding.ASCII.GetBytes(held.Key))].Shard);
+        Assert.Contains(owners, static owner => owner != 0);
+        foreach (var held in locks)
+        {
+            Assert.Null(await deployment[1].TryLockAsync(held.Key));
+            var waiter = deployment[2].LockAsync(held.Key);
+            await held.ReleaseAsync();
+            await using var next = await waiter.WaitAsync(ApplicationFixture.Timeout);
+            Assert.True(next.FencingToken > held.FencingToken);
+        }
+
+        foreach (var store in deployment.StateOf(0).Directory.Members.Select(shard => deployment[shard]))
+        {
+            await foreach (var key in store.ListKeysAsync("akkakv:fencing-token:"))
+                await store.DeleteAsync(key);
+        }
+    }
 
     private static async Task AssertKeysAreAtTheirOwnersAsync(EmbeddedDeployment deployment)
     {
