@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Coordination;
+using Akka.Event;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Coordination;
@@ -11,6 +12,7 @@ public sealed class AkkaKvLease : Lease
 {
     private readonly Lock _lock = new();
     private readonly ICommandExecutor _store;
+    private readonly ILoggingAdapter _log;
     private readonly string _key;
     private readonly LockOptions _lockOptions;
     private Task _lastOperation = Task.CompletedTask;
@@ -26,6 +28,7 @@ public sealed class AkkaKvLease : Lease
         var options = system.Settings.Setup.Get<LeaseSetup>() is { HasValue: true } setup ? setup.Value.Options : new();
         var connectionString = settings.LeaseConfig.GetString("connection-string", options.ConnectionString);
         _store = LeaseStores.Get(system).For(connectionString, options.ConfigureConnection);
+        _log = Logging.GetLogger(system, typeof(AkkaKvLease));
         _key = settings.LeaseConfig.GetString("key-prefix", options.KeyPrefix) + settings.LeaseName;
         _lockOptions = new LockOptions
         {
@@ -47,6 +50,9 @@ public sealed class AkkaKvLease : Lease
     /// <inheritdoc/>
     public override Task<bool> Acquire(Action<Exception?> leaseLostCallback)
     {
+        // Akka.NET's own leases take null for no callback.
+        if (leaseLostCallback is null)
+            return Acquire();
         lock (_lock)
         {
             // A separate step, because the callback must not run before the returned task has completed.
@@ -86,8 +92,17 @@ public sealed class AkkaKvLease : Lease
         if (!acquisition.IsCompletedSuccessfully || _held is not { } held)
             return;
         _lostCallback.Unregister();
-        _lostCallback = held.Lost.Register(
-            () => callback(new LeaseException($"The lease '{Settings.LeaseName}' was lost.", held.RenewalFailure)));
+        _lostCallback = held.Lost.Register(() =>
+        {
+            try
+            {
+                callback(new LeaseException($"The lease '{Settings.LeaseName}' was lost.", held.RenewalFailure));
+            }
+            catch (Exception failure)
+            {
+                _log.Error(failure, "The callback for the loss of the lease '{0}' failed", Settings.LeaseName);
+            }
+        });
     }
 
     private Task<bool> Enqueue(string verb, Func<CancellationToken, Task<bool>> operation)

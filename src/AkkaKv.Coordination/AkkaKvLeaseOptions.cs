@@ -15,6 +15,9 @@ public sealed class AkkaKvLeaseOptions : LeaseOptionBase
 {
     internal const string DefaultKeyPrefix = "akkakv:lease:";
 
+    /// <summary>About the longest time that a .NET timer accepts.</summary>
+    private static readonly TimeSpan OperationTimeoutMax = TimeSpan.FromDays(49);
+
     /// <inheritdoc/>
     public override string ConfigPath => "akka.coordination.lease.akkakv";
 
@@ -42,18 +45,27 @@ public sealed class AkkaKvLeaseOptions : LeaseOptionBase
     /// <summary>How long an acquisition or a release is retried before it fails. It should exceed the store's failover time.</summary>
     public TimeSpan OperationTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    private TimeSpan Interval => HeartbeatInterval ?? HeartbeatTimeout / 5;
+
     /// <inheritdoc/>
-    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="ArgumentException">An option is invalid, or the builder has other lease options already.</exception>
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
-        var interval = HeartbeatInterval ?? HeartbeatTimeout / 5;
+        var interval = Interval;
         ArgumentOutOfRangeException.ThrowIfLessThan(HeartbeatTimeout, LockOptions.DurationMin);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(HeartbeatTimeout, LockOptions.DurationMax);
         ArgumentOutOfRangeException.ThrowIfLessThan(interval, TimeSpan.FromMilliseconds(1), nameof(HeartbeatInterval));
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(interval, HeartbeatTimeout / 2, nameof(HeartbeatInterval));
         ArgumentOutOfRangeException.ThrowIfLessThan(OperationTimeout, TimeSpan.FromMilliseconds(1));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(OperationTimeout, OperationTimeoutMax);
         if (ConnectionString is not null)
             RemoteServers.Parse(ConnectionString);
+        if (builder.Setups.OfType<LeaseSetup>().FirstOrDefault() is { } earlier && FindDifference(earlier.Options) is { } option)
+        {
+            throw new ArgumentException(
+                $"The actor system has AkkaKvLeaseOptions with another {option} already. All its leases share one set of options: pass the "
+                + "same to WithAkkaKvLease and to each LeaseImplementation.");
+        }
 
         builder.AddSetup(new LeaseSetup(this));
         builder.AddHocon(
@@ -67,6 +79,16 @@ public sealed class AkkaKvLeaseOptions : LeaseOptionBase
                 """),
             HoconAddMode.Append);
     }
+
+    /// <summary>Returns the name of an option that differs; null if there is none. Values may contain a password.</summary>
+    private string? FindDifference(AkkaKvLeaseOptions other) =>
+        ConnectionString != other.ConnectionString ? nameof(ConnectionString)
+        : !Equals(ConfigureConnection?.Method, other.ConfigureConnection?.Method) ? nameof(ConfigureConnection)
+        : KeyPrefix != other.KeyPrefix ? nameof(KeyPrefix)
+        : HeartbeatTimeout != other.HeartbeatTimeout ? nameof(HeartbeatTimeout)
+        : Interval != other.Interval ? nameof(HeartbeatInterval)
+        : OperationTimeout != other.OperationTimeout ? nameof(OperationTimeout)
+        : null;
 }
 
 /// <summary>Carries the options past the configuration, which may be logged and must not contain a password.</summary>

@@ -6,7 +6,7 @@ namespace AkkaKv.Coordination;
 public static class LeaseHostingExtensions
 {
     /// <summary>Makes <see cref="AkkaKvLease"/> available to everything that names these options as its lease implementation.</summary>
-    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    /// <exception cref="ArgumentException">An option is invalid, or an earlier call had other options.</exception>
     public static AkkaConfigurationBuilder WithAkkaKvLease(this AkkaConfigurationBuilder akka, AkkaKvLeaseOptions options)
     {
         options.Apply(akka);

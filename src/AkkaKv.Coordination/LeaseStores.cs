@@ -29,7 +29,7 @@ internal sealed class LeaseStores(ExtendedActorSystem system) : IExtension
                 _ = servers.CloseAfterAsync(system.WhenTerminated);
             }
 
-            return new RetryingStore(servers, system.WhenTerminated);
+            return new RetryingStore(new RemoteStore(servers), system.WhenTerminated);
         }
     }
 

@@ -1,34 +1,30 @@
-using AkkaKv.Hosting;
+using System.Net;
 using StackExchange.Redis;
 
 namespace AkkaKv.Coordination;
 
-/// <summary>
-/// Sends commands to one server of a separate cluster, and moves on to the next server after any failure. Each server has a multiplexer of
-/// its own: a shared one waits for servers that are down, and keeps using one that is connected but has lost its majority.
-/// </summary>
-internal sealed class RemoteServers : ICommandExecutor
+/// <summary>The servers of a separate cluster: those of the connection string, and those that redirections have named.</summary>
+internal sealed class RemoteServers
 {
-    /// <summary>The wait for one server's reply. It exceeds a change of leader, and leaves time to try another server.</summary>
-    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(2);
-
-    private readonly Task<ConnectionMultiplexer>[] _servers;
-    private volatile int _preferred;
+    private readonly Lock _lock = new();
+    private readonly OrderedDictionary<EndPoint, RemoteServer> _servers = [];
+    private readonly ConfigurationOptions _cluster;
+    private readonly Action<ConfigurationOptions>? _configure;
 
     public RemoteServers(string connectionString, Action<ConfigurationOptions>? configure)
     {
-        var cluster = Parse(connectionString);
-        _servers = [.. cluster.EndPoints.Select(endpoint =>
+        (_cluster, _configure) = (Parse(connectionString), configure);
+        foreach (var endpoint in _cluster.EndPoints)
+            At(endpoint);
+    }
+
+    private RemoteServer[] All
+    {
+        get
         {
-            var options = cluster.Clone();
-            options.EndPoints.Clear();
-            options.EndPoints.Add(endpoint);
-            configure?.Invoke(options);
-            options.AbortOnConnectFail = false;
-            options.BacklogPolicy = BacklogPolicy.FailFast;
-            options.TieBreaker = options.ConfigurationChannel = "";
-            return ConnectionMultiplexer.ConnectAsync(options);
-        })];
+            lock (_lock)
+                return [.. _servers.Values];
+        }
     }
 
     /// <exception cref="ArgumentException">The connection string is malformed, or does not list the servers.</exception>
@@ -39,42 +35,37 @@ internal sealed class RemoteServers : ICommandExecutor
                 "The lease needs the servers' client ports and no serviceName (example: kv1:6379,kv2:6379,kv3:6379).",
                 nameof(connectionString));
 
-    public async Task<CommandReply> ExecuteAsync(string command, IReadOnlyList<CommandArgument> arguments, CancellationToken cancellation)
+    /// <summary>Returns the server at an address, and connects to it if it is new.</summary>
+    public RemoteServer At(EndPoint endpoint)
     {
-        // The first server in turn whose initial connection attempt has ended.
-        var first = _preferred;
-        var server = await Task.WhenAny([.. _servers[first..], .. _servers[..first]]).WaitAsync(cancellation).ConfigureAwait(false);
-        var index = Array.IndexOf(_servers, server);
-        RedisResult? result = null;
-        try
+        lock (_lock)
         {
-            var database = (await server.ConfigureAwait(false)).GetDatabase();
-            var reply = database.ExecuteAsync(command, [.. arguments.Select(static argument => (object)(RedisValue)argument.Bytes)]);
-            result = await reply.WaitAsync(ReplyTimeout, cancellation).ConfigureAwait(false);
-            return ToReply(result);
+            if (_servers.TryGetValue(endpoint, out var server))
+                return server;
+            var options = _cluster.Clone();
+            options.EndPoints.Clear();
+            options.EndPoints.Add(endpoint);
+            _configure?.Invoke(options);
+            return _servers[endpoint] = new RemoteServer(options);
         }
-        catch (RedisServerException error)
-        {
-            throw KeyValueStoreException.FromError(error.Message);
-        }
-        catch (Exception failure) when (failure is RedisConnectionException or TimeoutException)
-        {
-            throw KeyValueStoreException.FromError($"UNCERTAIN {failure.Message}");
-        }
-        finally
-        {
-            _preferred = result is null ? (index + 1) % _servers.Length : index;
-        }
+    }
+
+    /// <summary>Returns the next server in turn whose first connection attempt has ended. Silent servers come last.</summary>
+    /// <param name="previous">The server that was tried last; null to begin with the first.</param>
+    public async Task<RemoteServer> NextAsync(RemoteServer? previous, CancellationToken cancellation)
+    {
+        var all = All;
+        await Task.WhenAny(all.Select(static server => server.Connection)).WaitAsync(cancellation).ConfigureAwait(false);
+        var first = Array.IndexOf(all, previous) + 1;
+        return all[first..].Concat(all[..first]).Where(static server => server.Connection.IsCompleted)
+            .MinBy(static server => server.IsSilent)!;
     }
 
     /// <summary>Closes the connections once a task has completed.</summary>
     public async Task CloseAfterAsync(Task end)
     {
         await end.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Task.WhenAll(_servers.Select(static async server =>
-            await (await server.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false))).ConfigureAwait(false);
+        await Task.WhenAll(All.Select(static async server =>
+            await (await server.Connection.ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false))).ConfigureAwait(false);
     }
-
-    /// <summary>The commands of a lock reply with nil, an integer or a string, all of which convert to bytes.</summary>
-    private static CommandReply ToReply(RedisResult result) => result.IsNull ? CommandReply.Null : CommandReply.FromBytes((byte[])result!);
 }

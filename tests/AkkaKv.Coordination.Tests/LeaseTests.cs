@@ -1,4 +1,6 @@
+using Akka.Actor.Dsl;
 using Akka.Coordination;
+using Akka.Event;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -44,6 +46,59 @@ public sealed class LeaseTests(SeparateStore separate)
     }
 
     [Fact]
+    public async Task Callback_may_be_null_or_fail()
+    {
+        await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(separate.LeaseOptions()));
+        var (silent, failing) = (LeaseOf(node, "silent", "me"), LeaseOf(node, "failing", "me"));
+        var logged = new TaskCompletionSource<Error>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = node.System.ActorOf(actor => actor.Receive<Error>((error, _) => logged.TrySetResult(error)));
+        node.System.EventStream.Subscribe(listener, typeof(Error));
+        Assert.True(await silent.Acquire(null!) && await failing.Acquire(_ => throw new InvalidOperationException("on purpose")));
+
+        await separate.Store.DeleteAsync("akkakv:lease:silent");
+        await TestNode.EventuallyAsync(() => !silent.CheckLease());
+        await separate.Store.DeleteAsync("akkakv:lease:failing");
+
+        Assert.Equal("on purpose", (await logged.Task.WaitAsync(TestNode.WaitMax)).Cause.Message);
+    }
+
+    [Fact]
+    public async Task Lease_follows_its_slot_and_leaves_a_frozen_server()
+    {
+        using MockServer source = new(), primary = new(), replica = new(), unlisted = new();
+        var options = new AkkaKvLeaseOptions
+        {
+            ConnectionString = $"{source.Address},{primary.Address},{replica.Address}",
+            HeartbeatTimeout = TimeSpan.FromMinutes(10),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(20),
+            OperationTimeout = TestNode.WaitMax,
+        };
+        await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(options));
+        var lease = LeaseOf(node, "moving", "me");
+        source.Reply = replica.Reply = $"-MOVED 1 {primary.Address}";
+        Assert.True(await lease.Acquire());
+
+        // The source still names the frozen primary.
+        (primary.Reply, replica.Reply) = (null, ":1");
+        await TestNode.EventuallyAsync(() => replica.Requests > 5);
+        replica.Reply = $"-MOVED 1 {unlisted.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal)}";
+        await TestNode.EventuallyAsync(() => unlisted.Requests > 5);
+
+        Assert.True(lease.CheckLease());
+    }
+
+    [Fact]
+    public void Second_set_of_options_must_equal_the_first()
+    {
+        var akka = new AkkaConfigurationBuilder(new ServiceCollection(), TestNode.SystemName);
+        akka.WithAkkaKvLease(separate.LeaseOptions()).WithAkkaKvLease(separate.LeaseOptions());
+
+        var refusal = Assert.Throws<ArgumentException>(() => akka.WithAkkaKvLease(separate.LeaseOptions(heartbeatSeconds: 5)));
+
+        Assert.Contains("another HeartbeatTimeout", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Wrong_password_fails_the_acquisition_and_names_the_cause()
     {
         var options = separate.LeaseOptions("password=wrong,connectTimeout=500,connectRetry=1", operationSeconds: 1);
@@ -64,7 +119,7 @@ public sealed class LeaseTests(SeparateStore separate)
         [
             new() { ConnectionString = "" }, new() { ConnectionString = "password=x" }, new() { ConnectionString = "kv,serviceName=x" },
             new() { HeartbeatTimeout = TimeSpan.Zero }, new() { HeartbeatInterval = TimeSpan.FromHours(1) },
-            new() { OperationTimeout = TimeSpan.Zero },
+            new() { OperationTimeout = TimeSpan.Zero }, new() { OperationTimeout = TimeSpan.MaxValue },
         ];
 
         Assert.All(invalid, options => Assert.ThrowsAny<ArgumentException>(() => akka.WithAkkaKvLease(options)));
