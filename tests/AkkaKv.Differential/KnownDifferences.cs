@@ -38,7 +38,7 @@ internal static class KnownDifferences
             && AreClose(d.Expected, d.Actual, tolerance: d.IsInContents ? 1e-11 : 0)),
         ("CLAIM applies to every stream", d => d.Step.Name == "XREADGROUP" && d.Step.Has("CLAIM") && Succeeds(d)
             && d.Step.Arguments.SkipWhile(argument => argument != "STREAMS").Any(id => id is [>= '0' and <= '9', ..]) && d.Step.Has(">")),
-        ("SET, MSETEX and GETEX validate all of their repeated options", d => d.Step.Name is "SET" or "MSETEX" or "GETEX" && d.Actual.IsError
+        ("SET, MSETEX and GETEX reject some repeated options", d => d.Step.Name is "SET" or "MSETEX" or "GETEX" && d.Actual.IsError
             && HasRepeatedOption(d.Step)),
         ("a digest is validated even if it is not compared", d => Rejects(d, "ERR must be exactly 16")),
         ("more syntax is accepted", d => d.Expected.IsError && AcceptsMore(d.Step)),

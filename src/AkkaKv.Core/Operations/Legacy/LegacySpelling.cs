@@ -70,6 +70,8 @@ internal static class LegacySpelling
     {
         if (text.StartsWith((byte)'(')) text = text[1..];
         if (text.EndsWith("-*"u8)) text = text[..^2];
-        return StreamId.TryParse(text, 0, out _) && (text.ContainsAnyExcept("0123456789-"u8) || text.Count((byte)'-') > 1);
+
+        // In a valid id, only a plus and whitespace come before the dash in ASCII. A second dash is a sign.
+        return StreamId.TryParse(text, 0, out _) && (text.ContainsAnyInRange((byte)0, (byte)'+') || text.Count((byte)'-') > 1);
     }
 }
