@@ -26,7 +26,7 @@ internal sealed class KeyChooser
     {
         _keys = keys;
         _distribution = distribution;
-        _state = 0x9E3779B97F4A7C15UL * (ulong)(seed + 1);
+        _state = Mix((ulong)seed); // A multiple of the generator's step would give all seeds the same sequence, only shifted.
         if (distribution != Distribution.Zipfian)
             return;
 
