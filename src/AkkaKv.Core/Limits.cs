@@ -163,7 +163,7 @@ internal static class Limits
 
     /// <summary>
     /// The amount by which <c>recover</c> raises the log index. The lost servers may have continued, and clients may have seen their
-    /// indexes as versions, fencing tokens and change-stream ids. At 10,000 entries a second they would need three years to get this far.
+    /// indexes as versions and change-stream ids. At 10,000 entries a second they would need three years to get this far.
     /// </summary>
     public const long RecoveryIndexGap = 1_000_000_000_000;
 

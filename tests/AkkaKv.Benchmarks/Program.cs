@@ -14,6 +14,7 @@ using AkkaKv.Benchmarks.Standard;
     ("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
     ("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
     ("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
+    ("cache", CacheCommand.Help, CacheCommand.RunAsync),
     ("idle", IdleCommand.Help, IdleCommand.RunAsync),
     ("worst", NoisyNeighborCommand.Help, NoisyNeighborCommand.RunAsync),
     ("report", ReportCommand.Help, ReportCommand.RunAsync),

@@ -53,6 +53,10 @@ public sealed class ScenarioTests
         ["a store yields to an old roster"] = (BootstrapScenarios.RemovedWhileAMemberWasDown, GuardedPlan, "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
+        ["writes do not wait for eviction"] = (CacheScenarios.WritersOutpaceEviction, CacheScenarios.Plan, "R23: the data"),
+        ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
+        ["snapshots do not store the time of scripts"] = (
+            ClockScenarios.RestartAfterAScriptReadTheTime, Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 }, "I5"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -71,6 +75,9 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Clock_readings_from_before_a_pause_are_caught() => AssertCaught("promises count after the deadline");
+
+    [Fact]
+    public void Time_of_scripts_that_a_restart_forgets_is_caught() => AssertCaught("snapshots do not store the time of scripts");
 
     [Fact]
     public void Choosing_the_best_log_by_length_is_caught() => AssertCaught("7 best log chosen by length");
@@ -169,6 +176,11 @@ public sealed class ScenarioTests
     [InlineData("a store yields to an old roster")]
     [InlineData("a restart forgets which members have run")]
     public void Broken_guard_against_a_second_store_is_caught(string mutant) => AssertCaught(mutant);
+
+    [Theory]
+    [InlineData("writes do not wait for eviction")]
+    [InlineData("servers do not share their reads")]
+    public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
     public void Second_store_with_matching_slots_yields() =>

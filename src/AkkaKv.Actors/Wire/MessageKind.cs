@@ -45,4 +45,5 @@ internal enum MessageKind : byte
     ChangeRoster = 47,
     AnnounceRoster = 48,
     ClaimMember = 49,
+    KeysRead = 50,
 }

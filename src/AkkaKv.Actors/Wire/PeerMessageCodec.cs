@@ -70,6 +70,7 @@ internal static class PeerMessageCodec
         Message.ChangeRoster => MessageKind.ChangeRoster,
         Message.AnnounceRoster => MessageKind.AnnounceRoster,
         Message.ClaimMember => MessageKind.ClaimMember,
+        Message.KeysRead => MessageKind.KeysRead,
         _ => throw new UnreachableException($"{message.GetType()} has no wire code."),
     };
 
@@ -127,6 +128,7 @@ internal static class PeerMessageCodec
         Message.Replicate replicate => EntriesBytes(replicate.Entries),
         Message.Fetched fetched => EntriesBytes(fetched.Entries),
         Message.Forward forward => LengthOf(forward.Requests),
+        Message.KeysRead read => LengthOf(read.Hints),
         Message.SnapshotChunk chunk => chunk.Bytes.Length,
         Message.Heartbeat heartbeat => heartbeat.Peers.Length * HeartbeatCodec.PeerBytes,
         Message.Promised => 128,
@@ -216,6 +218,7 @@ internal static class PeerMessageCodec
         Message.Heartbeat m => HeartbeatCodec.Write(writer, m),
         Message.LimitMemory m => WriteMemory(writer, m.Memory),
         Message.MemoryMeasured m => WriteMemory(writer, m.Memory),
+        Message.KeysRead m => writer.Block(m.Hints),
         Message.Revoke m => writer.Int64(m.Revocation),
         Message.StandDown => writer,
         Message.Fetch m => writer.Byte(m.For.Slot).Index(m.After).Index(m.UpTo).Int32(m.BytesMax),
@@ -240,6 +243,7 @@ internal static class PeerMessageCodec
         MessageKind.Heartbeat => HeartbeatCodec.ReadHeartbeat(ref reader, epoch),
         MessageKind.LimitMemory => new Message.LimitMemory(epoch, ReadMemory(ref reader)),
         MessageKind.MemoryMeasured => new Message.MemoryMeasured(epoch, ReadMemory(ref reader)),
+        MessageKind.KeysRead => new Message.KeysRead(epoch, reader.Block()),
         MessageKind.Revoke => new Message.Revoke(epoch, reader.Int64()),
         MessageKind.StandDown => new Message.StandDown(epoch),
         MessageKind.Fetch => new Message.Fetch(epoch, reader.Replica(), reader.Index(), reader.Index(), reader.Int32()),

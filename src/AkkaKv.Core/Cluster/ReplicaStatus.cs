@@ -92,7 +92,8 @@ public sealed record ReplicaStatus
     public required bool RefusesGrowth { get; init; }
 
     /// <summary>
-    /// True while a large command runs or waits, and shortly afterwards. Requests may then take longer than the request timeout (rule R27).
+    /// True while a large command runs or waits (rule R27) or writes wait for eviction (rule R23), and shortly afterwards. Requests may
+    /// then take longer than the request timeout.
     /// </summary>
     public bool HasLargeCommands { get; init; }
 

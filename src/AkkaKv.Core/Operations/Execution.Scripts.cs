@@ -86,7 +86,7 @@ internal ref partial struct Execution
     {
         context.Apply = _apply;
         context.Read = _read.ForScriptCalls();
-        context.Now = Now;
+        (context.Now, context.Time) = (Now, null);
         context.Level = Level;
         context.Random = new DeterministicRandom(RandomSeed);
         context.Database = Database;

@@ -197,7 +197,7 @@ internal ref partial struct Execution
             return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Pin() : found;
         }
 
-        return _read.Find(Arguments, key, Database);
+        return _read.Find(Arguments, key, Database, _operation);
     }
 
     /// <summary>Finds a key that must be a string or absent. For another type, it replies WRONGTYPE and returns false.</summary>

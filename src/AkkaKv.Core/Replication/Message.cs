@@ -265,6 +265,11 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Tells a server that has missed a change the committed roster (M10). It belongs to no epoch.</summary>
     public sealed record AnnounceRoster(Epoch Epoch, ClusterId Cluster, Roster Roster) : Message(Epoch);
 
+    /// <summary>Tells a voter which keys the sender's clients have read (rule R23). It belongs to no epoch.</summary>
+    /// <param name="Epoch">Not used.</param>
+    /// <param name="Hints">The result of <see cref="KeyReads.TakeHints"/>.</param>
+    public sealed record KeysRead(Epoch Epoch, ReadOnlyMemory<byte> Hints) : Message(Epoch);
+
     /// <summary>The sender's state has diverged (rule R25). It requests a snapshot that includes <paramref name="AtLeast"/>.</summary>
     public sealed record RequestSnapshot(Epoch Epoch, LogIndex AtLeast) : Message(Epoch);
 

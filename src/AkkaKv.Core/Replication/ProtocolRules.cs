@@ -70,6 +70,9 @@ internal class ProtocolRules
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 
+    /// <summary>R23: a write waits while eviction is behind. Otherwise fast writers would exceed the limit without a bound.</summary>
+    public virtual bool WaitsForEviction(bool isBehind) => isBehind;
+
     /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
     public virtual bool PromiseCountsAsLeader => true;
 

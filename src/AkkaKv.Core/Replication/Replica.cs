@@ -28,6 +28,7 @@ internal sealed class Replica : IReplicaView
     private readonly EntryTracer _tracer;
     private readonly RequestForwarder _forwarder;
     private readonly MemoryGuard _memory;
+    private readonly EvictionQueue _evictionQueue;
     private readonly DivergenceMonitor _divergence;
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
@@ -86,6 +87,7 @@ internal sealed class Replica : IReplicaView
         _tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
+        _evictionQueue = new EvictionQueue(settings, rules);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
@@ -212,6 +214,8 @@ internal sealed class Replica : IReplicaView
         : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Fitness.Healthy
         : Fitness.Able;
 
+    private EvictionBacklog? EvictionBacklog => _memory.BacklogAt(State, _forwarder.Bytes, _clock.Now);
+
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
@@ -221,7 +225,7 @@ internal sealed class Replica : IReplicaView
     public void Step(ReplicaId from, Message message)
     {
         if (from.Slot >= Limits.ReplicasMax || _stopped || _guard.HasYielded) return;
-        if (message is not Message.ClaimMember) _contacts.OnHeard(from);
+        if (message is not (Message.ClaimMember or Message.KeysRead)) _contacts.OnHeard(from);
         switch (message)
         {
             case Message.Replicate replicate: OnReplicate(replicate); break;
@@ -230,6 +234,7 @@ internal sealed class Replica : IReplicaView
             case Message.Prepare prepare: OnPrepare(prepare); break;
             case Message.Replaced replaced: _acceptor.OnReplaced(replaced); break;
             case Message.LimitMemory limit: OnLimitMemory(limit); break;
+            case Message.KeysRead read: State.Reads.Apply(read.Hints.Span, (ulong)_clock.Now.Nanoseconds); break;
             case Message.Revoke revoke: OnRevoke(revoke); break;
             case Message.StandDown standDown: OnStandDown(standDown); break;
             case Message.Fetch fetch: _fetches.OnFetch(fetch); break;
@@ -250,21 +255,14 @@ internal sealed class Replica : IReplicaView
     /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
     public void Submit(ClientRequest request)
     {
-        if (CurrentRefusal() is { } refusal) request.Sink.OnReply(new ClientReply(refusal, default));
-        else if (RefusesGrowth && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
-            request.Sink.OnReply(new ClientReply(ReplyStatus.DiskFull, default));
-        else if ((IsOutOfMemory() || IsStagingOutOfMemory(request)) && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
-            request.Sink.OnReply(new ClientReply(ReplyStatus.OutOfMemory, default));
-        else if (State.Level >= FeatureLevel.V3 && _forwarder.LargeCommands.NeedsUpload(request))
-            _forwarder.AddUpload(request);
-        else _forwarder.Add(request, ServiceTime(_clock.Now));
+        if (!TryRefuse(request) && !TryHoldForEviction(request)) Forward(request);
     }
 
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
     public void Kill(KillScripts kill)
     {
         var (killed, left) = _forwarder.RefuseUnsent(CommandFlags.Script, ReplyStatus.Killed);
-        kill.Done(killed, left);
+        kill.Done(killed + _evictionQueue.Refuse(CommandFlags.Script, ReplyStatus.Killed), left);
     }
 
     /// <summary>Passes a membership change on to the leader, unless the leader would refuse it (M4).</summary>
@@ -314,6 +312,7 @@ internal sealed class Replica : IReplicaView
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
         _reads.OnLogReceived(_follower.Received, State, serviceTime);
+        if (!_evictionQueue.IsIdle && !IsExecutingLargeEntry) ReleaseEvictionQueue(serviceTime);
         _forwarder.StartLargeCommand(Applied, serviceTime);
         if (_leader.IsActive)
         {
@@ -354,7 +353,7 @@ internal sealed class Replica : IReplicaView
         var isPromiseNeeded = _acceptor.MayVote && _rosters.Newest.Voters is { Count: > 1 } voters && voters.Contains(_settings.Self);
         _leavesBy = isPromiseNeeded ? _leader.LastAck + _settings.LeaseWait : now;
         _leases.Close();
-        _forwarder.FailAll(IsMajorityReachable);
+        FailRequests();
         _reads.RefuseAll(ReplyStatus.TryAgain);
         NextWake = Instant.Min(NextWake, _leavesBy.Value);
         TryLeave(now);
@@ -615,7 +614,8 @@ internal sealed class Replica : IReplicaView
             Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
-        if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State)));
+        if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
+        ShareReads(now);
         if (_statusDue <= now) Publish(now);
     }
 
@@ -634,6 +634,14 @@ internal sealed class Replica : IReplicaView
     private void OnLimitMemory(Message.LimitMemory limit)
     {
         if (_acceptor.Accepts(limit)) _memory.OnLimit(limit.Memory, _clock.Now);
+    }
+
+    /// <summary>R23: every voter gets the hints, so that the next leader too knows which keys are in use.</summary>
+    private void ShareReads(Instant now)
+    {
+        if (State.Reads.TakeHints(continues: _memory.SharesReads(State, now)) is not { Length: > 0 } hints) return;
+        var message = new Message.KeysRead(Epoch.None, hints);
+        foreach (var voter in _rosters.Committed.Voters.Without(_settings.Self)) Ready.ToReplica(voter, message);
     }
 
     private void OnRevoke(Message.Revoke revoke)
@@ -777,10 +785,46 @@ internal sealed class Replica : IReplicaView
     {
         _leases.Revoke();
         _reads.RefuseAll(refusal);
-        _forwarder.FailAll(IsMajorityReachable);
+        FailRequests();
         _snapshots.Sender.CloseAll();
         Publish(_clock.Now);
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
+    }
+
+    private bool TryRefuse(ClientRequest request)
+    {
+        var refusal = CurrentRefusal();
+        if (refusal is null && (RefusesGrowth || IsOutOfMemory() || IsStagingOutOfMemory(request))
+            && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
+        {
+            refusal = RefusesGrowth ? ReplyStatus.DiskFull : ReplyStatus.OutOfMemory;
+        }
+
+        if (refusal is { } status) request.Sink.OnReply(new ClientReply(status, default));
+        return refusal is not null;
+    }
+
+    private bool TryHoldForEviction(ClientRequest request) =>
+        EvictionBacklog is { } backlog && _evictionQueue.TryHold(request, backlog, ServiceTime(_clock.Now));
+
+    private void ReleaseEvictionQueue(Instant serviceTime)
+    {
+        _evictionQueue.Advance(EvictionBacklog, serviceTime);
+        while (_evictionQueue.TryRelease(serviceTime, out var request))
+            if (!TryRefuse(request)) Forward(request);
+        if (_evictionQueue.Deadline <= serviceTime) _evictionQueue.FailAll(IsMajorityReachable);
+    }
+
+    private void Forward(ClientRequest request)
+    {
+        if (State.Level >= FeatureLevel.V3 && _forwarder.LargeCommands.NeedsUpload(request)) _forwarder.AddUpload(request);
+        else _forwarder.Add(request, ServiceTime(_clock.Now));
+    }
+
+    private void FailRequests()
+    {
+        _forwarder.FailAll(IsMajorityReachable);
+        _evictionQueue.FailAll(IsMajorityReachable);
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
@@ -812,6 +856,7 @@ internal sealed class Replica : IReplicaView
     {
         if (MustFlushAgain) return now;
         var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
+        wake = Instant.Min(wake, _evictionQueue.Deadline);
         wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.Sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
@@ -852,7 +897,7 @@ internal sealed class Replica : IReplicaView
             LeaseValid = _leases.IsValid(now),
             Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
                 && _acceptor.Mode == StoreMode.Voter && isCaughtUp && !_guard.HasYielded,
-            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0,
+            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0 || _evictionQueue.IsDelaying(ServiceTime(now)),
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
@@ -864,9 +909,9 @@ internal sealed class Replica : IReplicaView
             DiskWait = _disk.Wait,
             IsLeaderStandby = isLeaderActive && _leader.IsStandby,
             RefusesGrowth = RefusesGrowth,
-            PendingRequests = _forwarder.Count,
+            PendingRequests = _forwarder.Count + _evictionQueue.Count,
             ParkedReads = _reads.Count,
-            Memory = _memory.Measure(State) with { Max = _memory.LimitAt(State, now).Max },
+            Memory = _memory.Measure(State, now) with { Max = _memory.LimitAt(State, now).Max },
             IsOutOfMemory = IsOutOfMemory(),
             MemoryPeak = _memory.Peak,
             EvictionPolicy = _memory.LimitAt(State, now).Policy,

@@ -96,11 +96,17 @@ internal sealed record ReplicationSettings
     /// <summary>The eviction policy. The setting of the leader's server applies to the cluster.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
+    /// <summary>How far the data may exceed the limit before writes wait for eviction, unless a 32nd of the limit is more.</summary>
+    public long EvictionLagBytes { get; init; } = 8 * 1024 * 1024;
+
     /// <summary>The approximate time that one command of this server's clients may take (rule R27).</summary>
     public TimeSpan CommandTimeMax { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The memory that one command may use, in bytes. The smallest value of all servers applies (rule R27).</summary>
     public long CommandMemoryBytesMax { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>The bytes of long requests that may be queued. It covers what the gateway buffers.</summary>
+    public long LongRequestBytesMax => CommandMemoryBytesMax + Limits.PendingRequestBytesMax;
 
     /// <summary>How long a client request may wait for the cluster before it fails.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);

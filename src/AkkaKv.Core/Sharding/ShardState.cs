@@ -146,7 +146,7 @@ internal enum MovePhase : byte
 /// <param name="Number">The <see cref="ShardState.NumberOf"/> the entry that began the move.</param>
 internal sealed record OutgoingMove(long Number, int Target, SlotSet Slots, MovePhase Phase = MovePhase.Copying)
 {
-    /// <summary>The timestamp of the entry that released the slots.</summary>
+    /// <summary>The timestamp that the target must reach before it takes the released slots (rule S5).</summary>
     public long ReleasedAt { get; init; }
 
     /// <summary>The generation that the slots have at the target, once they are released.</summary>

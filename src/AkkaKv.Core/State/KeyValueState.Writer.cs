@@ -268,6 +268,7 @@ public sealed partial class KeyValueState
             Checksum = _executor.Checksum,
             Removals = isWhole ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
+            ScriptTime = _executor.Context.ScriptTime,
             Settings = _settings,
             Shard = _shard,
             Staging = isWhole ? _staging.ToImage() : null,
@@ -288,6 +289,7 @@ public sealed partial class KeyValueState
         var isImporting = _shard?.Incoming is not null; // The staging area may hold the only copy of released slots.
         var view = new PointInTimeView(cluster, position, Timestamp, stores, Math.Max(Level, FeatureLevel.V4), _users, [], _sessions.LastId)
         {
+            ScriptTime = _executor.Context.ScriptTime,
             Settings = _settings,
             Shard = _shard,
             Staging = isImporting ? _staging.ToImage() : null,
@@ -363,6 +365,8 @@ public sealed partial class KeyValueState
 
     /// <summary>Makes a change of the shard's state visible to other threads, before the request that made it is answered.</summary>
     internal void PublishShard(ShardState? shard) => Volatile.Write(ref _shard, shard);
+
+    internal void RestoreScriptTime(long time) => _executor.Context.ScriptTime = time;
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 

@@ -82,11 +82,14 @@ public sealed partial class KeyValueState
         _staging = new StagingState(_databases);
         _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, _staging));
         _table = _databases.First.Table;
+        Reads = new KeyReads(this);
     }
 
     public ClusterId Cluster { get; }
 
     internal RemovalHistory Removals => _databases.Removals;
+
+    internal KeyReads Reads { get; }
 
     internal ScriptEnginePool ReadingEngines { get; } = new();
 
@@ -176,6 +179,12 @@ public sealed partial class KeyValueState
     /// one that has loaded a snapshot.
     /// </summary>
     public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes + StagedBytes;
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
+    internal long DataBytes => _databases.MemoryBytes;
+
+    /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
+    internal long LockBytes => _databases.LockBytes;
 
     /// <summary>The part of <see cref="MemoryBytes"/> that a restore or import has staged and not yet committed.</summary>
     public long StagedBytes => _staging.MemoryBytes;

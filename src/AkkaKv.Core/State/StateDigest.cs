@@ -42,6 +42,7 @@ internal sealed class StateDigest
         var (epoch, index) = view.Position;
         Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Slot, (long)epoch.Nonce, view.Timestamp);
         Add("feature level", [], view.Level, view.Level >= FeatureLevel.V3 ? (long)view.Checksum.Value : 0);
+        Add("time of scripts", [], view.ScriptTime);
         Add("servers", view.Stores.Encode());
         Add("settings", Encoding.ASCII.GetBytes(view.Settings.ToString()));
         Add("removal history", view.Removals.Span);

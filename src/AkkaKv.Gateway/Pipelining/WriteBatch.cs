@@ -109,7 +109,8 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             return;
         }
 
-        var valueBytesMax = rejection is null ? settings.ValueBytesMax : 0; // A script may still delete.
+        var mayGrow = rejection is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State);
+        var valueBytesMax = mayGrow ? settings.ValueBytesMax : 0; // A script may still delete.
         if (operation is ScriptOperation)
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
         else

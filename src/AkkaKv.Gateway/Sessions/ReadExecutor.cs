@@ -92,12 +92,18 @@ internal sealed class ReadExecutor : IDisposable
 
     private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic)
         ? FullEnvironment
-        : new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch);
+        : new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
+        {
+            Reads = _gateway.View.State.Reads,
+            Database = _context.Client.Database,
+        };
 
     private ReadEnvironment FullEnvironment => new(
         OrdinaryReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
         _context.Client.NoTouch, ClusterConfig.MemoryLimitOf(_gateway.View).Policy, _context.Client.ActiveTracker)
     {
+        Reads = _gateway.View.State.Reads,
+        Database = _context.Client.Database,
         Settings = _gateway.View.State.Settings,
     };
 
@@ -287,7 +293,7 @@ internal sealed class ReadExecutor : IDisposable
                 return;
         }
 
-        Escalate(ReadSet.Of(operation, item!));
+        Escalate(ReadSet.Of(operation, item!, _context.Client.Database));
     }
 
     private void ReadKeys(KeyValueState state)

@@ -130,8 +130,9 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         {
             using var reply = new ReplyWriter(256) { IsResp3 = true };
             var access = view.State.Shard?.Admit(operation, Arguments, reply) ?? SlotAccess.Served;
+            var environment = new ReadEnvironment(valueBytesMax + 1024, 0, Random.Shared.NextInt64(), view.State.UsageClock);
             if (access == SlotAccess.Served)
-                operation.Read(Arguments, item, reply, new ReadEnvironment(valueBytesMax + 1024, UsageClock: view.State.UsageClock));
+                operation.Read(Arguments, item, reply, environment with { Reads = view.State.Reads });
             return new ClientReply(access == SlotAccess.Paused ? ReplyStatus.SlotPaused : ReplyStatus.Committed, reply.Written.ToArray());
         }
     }

@@ -53,7 +53,7 @@ public sealed class ObjectTests
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
         using var reply = new ReplyWriter();
-        frame.Operation.Read(frame.Arguments, _log.State.Find(TestLog.Bytes("a")), reply, environment);
+        frame.Operation.Read(frame.Arguments, _log.State.Find(TestLog.Bytes("a")), reply, environment with { Reads = _log.State.Reads });
         return TestLog.Text(reply.Written.Span);
     }
 }

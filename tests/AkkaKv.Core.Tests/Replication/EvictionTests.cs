@@ -1,5 +1,6 @@
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Operations;
 
 namespace AkkaKv.Core.Tests.Replication;
 
@@ -80,6 +81,50 @@ public sealed class EvictionTests
         Assert.All(Enumerable.Range(0, 20), hot => Assert.Contains($"k{hot}", keys));
     }
 
+    /// <summary>The sessions are written together, are the only keys of their database, and are read only at one server.</summary>
+    [Theory]
+    [InlineData(EvictionPolicy.AllKeysLru, 0)]
+    [InlineData(EvictionPolicy.AllKeysLru, 1)]
+    [InlineData(EvictionPolicy.AllKeysLfu, 2)]
+    [InlineData(EvictionPolicy.VolatileLru, 1)]
+    [InlineData(EvictionPolicy.VolatileLfu, 0)]
+    public void Busy_sessions_outlive_unread_pages(EvictionPolicy policy, int readAt)
+    {
+        var cluster = Running(policy);
+        var sessions = Enumerable.Range(0, 100).Select(static i => $"session{i}").ToList();
+        cluster.Submit(0, writer =>
+        {
+            foreach (var session in sessions) writer.Add("SET", session, "state", "EX", "3600");
+            if (!policy.IsVolatile()) writer.Add("SWAPDB", "0", "1");
+        });
+        var database = policy.IsVolatile() ? 0 : 1;
+        for (var i = 0; i < 3 * Fits; i++)
+        {
+            Write(cluster, 0, $"page{i}", "EX", "3600");
+            if (i % 20 == 0) sessions.ForEach(session => Use(cluster, session, i, readAt, database));
+        }
+
+        Assert.DoesNotContain(sessions, session => cluster.Servers[0].Replica!.State.Find(TestCluster.Bytes(session), database) is null);
+    }
+
+    /// <summary>The locks are older than all other keys, and expire sooner.</summary>
+    [Theory]
+    [MemberData(nameof(Policies))]
+    public void Locks_are_never_evicted_and_do_not_hold_up_eviction(EvictionPolicy policy)
+    {
+        var cluster = Running(policy);
+        var locks = Enumerable.Range(0, 100).Select(static i => $"lock{i}").ToList();
+        cluster.Submit(0, writer => locks.ForEach(key => writer.Add(LockScriptTests.Acquisition(key))));
+        for (var i = 0; i < 2 * Fits; i++) Assert.Equal(ReplyStatus.Committed, Write(cluster, i % 3, $"k{i}", "EX", "10000"));
+        Assert.InRange(cluster.Servers[0].Replica!.State.MemoryBytes, Max * 0.95, Max);
+
+        cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "1"));
+        cluster.Run(1_000);
+
+        Assert.Equal(locks.Order(StringComparer.Ordinal), KeysOf(cluster, 1));
+        Assert.Equal(ReplyStatus.OutOfMemory, Write(cluster, 1, "more"));
+    }
+
     [Fact]
     public void Lfu_prefers_frequently_read_keys_to_recently_written_ones()
     {
@@ -144,11 +189,11 @@ public sealed class EvictionTests
     }
 
     /// <summary>Records an access to a key, as GET does.</summary>
-    private static void Use(TestCluster cluster, string key, int seed)
+    private static void Use(TestCluster cluster, string key, int seed, int slot = 0, int database = 0)
     {
-        var state = cluster.Servers[0].Replica!.State;
-        if (state.Find(TestCluster.Bytes(key)) is { } item)
-            item.Usage = item.Usage.AfterAccess(state.UsageClock, (ulong)(seed * 2654435761) >> 13);
+        var state = cluster.Servers[slot].Replica!.State;
+        if (state.Find(TestCluster.Bytes(key), database) is { } item)
+            state.Reads.Record(item, database, state.UsageClock, (ulong)(seed * 2654435761) >> 13);
     }
 
     private static List<string> KeysOf(TestCluster cluster, int slot)

@@ -82,7 +82,7 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
 
         await using var held = await link.TryLockAsync("uncertain", Lasting with { Owner = "test" });
 
-        Assert.Matches($"^{held!.FencingToken} [0-9a-f]+ test$", await _store.GetStringAsync("uncertain"));
+        Assert.Matches($"^{held!.FencingToken} akkakv-lock:[0-9a-f]+ test$", await _store.GetStringAsync("uncertain"));
     }
 
     [Fact]
@@ -97,11 +97,12 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
     }
 
     [Fact]
-    public async Task Lock_outlasts_uncertain_renewals_and_a_full_memory()
+    public async Task Lock_is_acquired_while_the_memory_is_full_and_outlasts_uncertain_renewals()
     {
         var link = new FaultyLink(_store);
-        await using var held = await link.LockAsync("renewed", Lasting);
+        await _store.PutStringAsync("filler", "data");
         await using var full = await FullMemory.BeginAsync(_store);
+        await using var held = await link.LockAsync("renewed", Lasting);
 
         link.Fault = LoseReplyAsync;
         await link.WaitForCallsAsync(3, _timeout.Token);

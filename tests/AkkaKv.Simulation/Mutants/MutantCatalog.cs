@@ -131,6 +131,8 @@ internal static class MutantCatalog
             AfterReplicaStep = static server => LocalStateMutations.EvictLocally(server),
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
+        new("writes do not wait for eviction") { Rules = static (_, _) => new MutantRules { OutrunsEviction = true } },
+        new("servers do not share their reads") { Tamper = static () => static sent => sent.Message is Message.KeysRead ? null : sent },
         new("one replica modifies shared collections in place")
         {
             AfterReplicaStep = LocalStateMutations.ResetClaims,
@@ -201,6 +203,10 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = LocalStateMutations.ForgetSettingsAtStart,
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { ChangesSettings = true },
+        },
+        new("snapshots do not store the time of scripts")
+        {
+            AfterReplicaStep = static server => (server.Replica?.State is { WorkDone: 0 } loaded ? loaded : null)?.RestoreScriptTime(0),
         },
         new("staged data is visible before the commit")
         {

@@ -40,6 +40,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool UploadsMarkNoKeys { get; init; }
 
+    public bool OutrunsEviction { get; init; }
+
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
     public bool UsesOwnWallClock { get; init; }
@@ -106,6 +108,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
+
+    public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Scenarios;
@@ -5,6 +6,25 @@ namespace AkkaKv.Simulation.Scenarios;
 /// <summary>Scenarios for cluster time (rule R14).</summary>
 internal static class ClockScenarios
 {
+    /// <summary>R32: a server restarts from a snapshot that was taken after a script had read the time.</summary>
+    public static void RestartAfterAScriptReadTheTime(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.RunUntil(() => driver.Servers[1].Replica!.State.Level == FeatureLevel.Current, "the feature level is raised");
+        var written = driver.PutByScript(0, "redis.call('time')");
+        driver.RunUntil(() => written.HasResult, "the script has run");
+        var applied = driver.Servers[0].Replica!.State.AppliedIndex;
+        while (driver.Servers[1].Replica!.Status.Snapshot < applied)
+        {
+            driver.Put(0);
+            driver.Run(100);
+        }
+
+        driver.Kill(1);
+        driver.Servers[1].Start();
+        driver.Finish();
+    }
+
     /// <summary>
     /// After a restart of all servers, the wall clocks in the promises decide the time. The leader is paused while both other promises
     /// arrive, so their readings are as old as the pause when it gets them, and they outvote its own.

@@ -125,6 +125,16 @@ internal sealed class ScenarioDriver
         return request;
     }
 
+    /// <summary>Submits a script that runs a statement, and then writes a new value.</summary>
+    public SimulatedRequest PutByScript(int slot, string statement)
+    {
+        var (request, value) = (CreateRequest(slot), $"{++_value}");
+        request.Add(OperationKind.Set, "k", value, null);
+        _commands.Add("EVAL", $"{statement} return redis.call('set', KEYS[1], ARGV[1])", "1", "k", value);
+        request.WriteAt(Servers[slot], _commands.Take());
+        return request;
+    }
+
     /// <summary>Submits the deletion of a key.</summary>
     public SimulatedRequest Delete(int slot, string key)
     {

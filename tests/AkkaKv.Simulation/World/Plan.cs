@@ -135,8 +135,15 @@ internal sealed record Plan
     /// <summary>The eviction policy. Only volatile policies are used, because the checkers do not expect other keys to disappear.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
-    /// <summary>The memory limit. With an eviction policy, it is always exceeded.</summary>
-    public long MemoryBytesMax => EvictionPolicy == EvictionPolicy.NoEviction ? 0 : 1;
+    /// <summary>The memory limit, which applies only with an eviction policy. By default it is always exceeded.</summary>
+    public long MemoryBytesMax
+    {
+        get => EvictionPolicy == EvictionPolicy.NoEviction ? 0 : field;
+        init;
+    } = 1;
+
+    /// <summary>How far the limit may be exceeded before writes wait for eviction. By default they never wait.</summary>
+    public long EvictionLagBytes { get; init; } = int.MaxValue;
 
     /// <summary>Whether the servers get a rolling upgrade to the next version.</summary>
     public bool Upgrades { get; init; }

@@ -346,6 +346,7 @@ internal sealed class SimulatedCluster
         RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         EvictionPolicy = Plan.EvictionPolicy,
+        EvictionLagBytes = Plan.EvictionLagBytes,
         CommandTimeMax = Plan.CommandTimeMax,
         CommandMemoryBytesMax = (16 + id.Slot) * 1024 * 1024,
         RequestTimeout = TimeSpan.FromSeconds(2),

@@ -19,6 +19,7 @@ internal sealed class SimulatedOperator(SimulatedCluster cluster, Prng random) :
         IsCurrentLevel = true,
         Upgrades = false,
         EvictionPolicy = default,
+        EvictionLagBytes = 0,
         EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 15),
     };
 

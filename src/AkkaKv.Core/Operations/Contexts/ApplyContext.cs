@@ -27,6 +27,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The timestamp of the current entry, in Unix milliseconds.</summary>
     public long Timestamp { get; set; }
 
+    /// <summary>The last TIME that a script has read, in Unix microseconds; 0 if none has since feature level 6.</summary>
+    public long ScriptTime { get; set; }
+
     /// <summary>The cluster's feature level (rule R22).</summary>
     public int Level { get; set; } = FeatureLevel.Initial;
 
@@ -64,6 +67,12 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
         return (long)((bits ^ (bits >> 31)) >> 1);
     }
+
+    /// <summary>
+    /// Returns the TIME of a script, in Unix microseconds. From level 6 it is later than that of every earlier script, also within one
+    /// entry, which fencing tokens rely on (rule R32). A script takes over a microsecond, so this stays close to the timestamp.
+    /// </summary>
+    public long NextScriptTime() => Level >= FeatureLevel.V6 ? ScriptTime = Math.Max(Timestamp * 1000, ScriptTime + 1) : Timestamp * 1000;
 
     /// <summary>Creates the context for a command that runs in the hidden databases of a staging area.</summary>
     public ApplyContext ForStaged(Databases staged) => new(staged, sessions, null) { Index = Index, Timestamp = Timestamp, Level = Level };

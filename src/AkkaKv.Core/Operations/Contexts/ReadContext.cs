@@ -24,19 +24,25 @@ internal readonly struct ReadContext
 
     public PointInTimeView? View => _readSet?.View;
 
-    public int Database => _readSet?.Database ?? 0;
+    public int Database => _readSet?.Database ?? Inputs.Database;
 
     /// <summary>True if the read counts as an access to the keys that it finds.</summary>
     public bool CountsAsAccess { get; init; }
 
     /// <summary>Returns the context of the commands that a read-only script calls. The script's own budget limits them.</summary>
-    public ReadContext ForScriptCalls() => new(new ReadEnvironment(int.MaxValue, Inputs.Now), State);
+    public ReadContext ForScriptCalls() =>
+        new(new ReadEnvironment(int.MaxValue, Inputs.Now, Inputs.RandomSeed, Inputs.UsageClock) { Reads = Inputs.Reads }, State)
+        {
+            CountsAsAccess = CountsAsAccess,
+        };
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
-    public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database)
+    /// <param name="inner">The current command of a script or transaction; otherwise null.</param>
+    public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database, Operation? inner)
     {
         var item = State is not null ? State.Find(key, database) : _readSet is null ? _item : _readSet.Find(arguments, key);
-        if (CountsAsAccess && item is not null) item.Usage = item.Usage.AfterAccess(Inputs.UsageClock, (ulong)Inputs.RandomSeed);
+        if (CountsAsAccess && item is not null && inner?.CountsAsAccess != false)
+            Inputs.Reads?.Record(item, database, Inputs.UsageClock, (ulong)Inputs.RandomSeed);
         return item;
     }
 }

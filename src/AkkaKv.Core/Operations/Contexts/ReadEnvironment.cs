@@ -22,6 +22,12 @@ internal readonly record struct ReadEnvironment(
     /// </summary>
     public long WorkBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>Records the accesses to keys; null if they do not count.</summary>
+    public KeyReads? Reads { get; init; }
+
+    /// <summary>The database of a single-key read whose key has been looked up.</summary>
+    public int Database { get; init; }
+
     /// <summary>The limits of a large read, from <c>max-command-time</c> and <c>max-command-memory</c>; null for an ordinary one.</summary>
     public LargeCommandLimits? LargeLimits { get; init; }
 

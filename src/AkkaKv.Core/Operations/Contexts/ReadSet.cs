@@ -25,8 +25,9 @@ internal sealed class ReadSet : IDisposable
     private readonly KeySpec _keys;
     private int _next;
 
-    private ReadSet(Operation operation, Item item)
+    private ReadSet(Operation operation, Item item, int database)
     {
+        Database = database;
         _keys = operation.Keys;
         _items = [item.Pin()];
         IsSlow = BytesOf(operation, item) >= SlowBytesMin;
@@ -79,7 +80,7 @@ internal sealed class ReadSet : IDisposable
         new(operation, arguments, state, database);
 
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
-    public static ReadSet Of(Operation operation, Item item) => new(operation, item);
+    public static ReadSet Of(Operation operation, Item item, int database) => new(operation, item, database);
 
     /// <summary>Returns true if a valid single-key read is expected to be fast enough to run inline.</summary>
     public static bool CanRunInline(Operation operation, RequestArguments arguments, Item? item)

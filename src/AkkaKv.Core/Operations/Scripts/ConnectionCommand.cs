@@ -67,9 +67,10 @@ internal sealed class ConnectionCommand : CommandSpec
 
     private static void Time(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
+        var time = context.Time ??= context.Apply?.NextScriptTime() ?? context.Now * 1000;
         reply.Array(2);
-        reply.Bulk((context.Now / 1000).ToString(CultureInfo.InvariantCulture));
-        reply.Bulk((context.Now % 1000 * 1000).ToString(CultureInfo.InvariantCulture));
+        reply.Bulk((time / 1_000_000).ToString(CultureInfo.InvariantCulture));
+        reply.Bulk((time % 1_000_000).ToString(CultureInfo.InvariantCulture));
     }
 
     private static void Ping(RequestArguments arguments, ScriptContext context, ReplyWriter reply)

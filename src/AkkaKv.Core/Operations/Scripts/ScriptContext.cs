@@ -14,6 +14,9 @@ internal sealed class ScriptContext
 
     public long Now { get; set; }
 
+    /// <summary>The script's TIME in Unix microseconds, which stands still while it runs; null until it has been read.</summary>
+    public long? Time { get; set; }
+
     /// <summary>See <see cref="Execution.Level"/>.</summary>
     public int Level { get; set; }
 

@@ -46,10 +46,13 @@ internal sealed class ShardRelease() : ExportOperation(482, "RELEASE move", "Giv
 
         var slots = shard.Directory.Slots;
         var owner = new SlotOwner(move.Target, 1 + move.Slots.Max(slot => slots[slot].Generation));
+
+        // The target's scripts must read later times than this shard's did (rule R32).
+        var releasedAt = Math.Max(x.Now, (x.Log.ScriptTime / 1000) + 1);
         x.Log.Shard = shard with
         {
             Directory = shard.Directory with { Slots = slots.Assign(move.Slots, owner) },
-            Outgoing = move with { Phase = MovePhase.Released, ReleasedAt = x.Now, Generation = owner.Generation },
+            Outgoing = move with { Phase = MovePhase.Released, ReleasedAt = releasedAt, Generation = owner.Generation },
             Leftover = shard.Leftover.Union(move.Slots),
             Revision = shard.Revision + 1,
             SlotsChangedAt = x.Index,

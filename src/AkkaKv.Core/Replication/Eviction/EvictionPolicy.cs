@@ -43,4 +43,8 @@ internal static class EvictionPolicies
 
     /// <summary>Returns true if the policy evicts only keys that have an expiry.</summary>
     public static bool IsVolatile(this EvictionPolicy policy) => policy >= EvictionPolicy.VolatileLru;
+
+    /// <summary>Returns true if the policy's choice depends on reads.</summary>
+    public static bool CountsReads(this EvictionPolicy policy) =>
+        policy is EvictionPolicy.AllKeysLru or EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLru or EvictionPolicy.VolatileLfu;
 }

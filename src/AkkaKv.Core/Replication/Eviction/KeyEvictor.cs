@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -20,31 +21,38 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>The largest sample, which takes a few milliseconds.</summary>
     private const int SampleMax = 16 * 1024;
 
-    private readonly List<Item> _sample = [];
-    private ulong _random = (ulong)seed;
+    private readonly List<(Item Item, int Database)> _sample = [];
+    private readonly List<Item> _found = [];
+    private DeterministicRandom _random = new(seed);
 
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
-    /// <returns>The database of the keys.</returns>
-    public int Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<Item> into)
+    public void Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<(Item Item, int Database)> into)
     {
-        var database = ChooseDatabase(state, policy);
-        var average = state.MemoryBytes / Math.Max(1, state.Count);
-        Sample(state, policy, database, (int)Math.Clamp(SamplesPerKey * bytes / average, SampleMin, SampleMax));
+        var candidates = CandidatesIn(state, policy);
+        if (candidates == 0) return;
+        var average = state.MemoryBytes / state.Count;
+        var count = Math.Clamp(SamplesPerKey * bytes / average, SampleMin, SampleMax);
+
+        // The keys of all databases compete. Each has a share of the sample that is rounded at random, so that a small one is not spared.
+        for (var database = 0; database < Limits.DatabasesMax; database++)
+        {
+            var share = ((count * CandidatesIn(state, policy, database)) + _random.NextBelow(candidates)) / candidates;
+            if (share > 0) Sample(state, policy, database, (int)share);
+        }
 
         // Other threads update usage concurrently, so the scores are copied before sorting.
         var clock = state.UsageClock;
         var scores = new ulong[_sample.Count];
-        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i], policy, clock);
-        var items = CollectionsMarshal.AsSpan(_sample);
-        scores.AsSpan().Sort(items);
-        for (var i = 0; i <= items.Length / SamplesPerKeyMin && i < items.Length && bytes > 0; i++)
+        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i].Item, policy, clock);
+        var sample = CollectionsMarshal.AsSpan(_sample);
+        scores.AsSpan().Sort(sample);
+        for (var i = 0; i <= sample.Length / SamplesPerKeyMin && i < sample.Length && bytes > 0; i++)
         {
-            into.Add(items[i]);
-            bytes -= items[i].MemoryBytes;
+            into.Add(sample[i]);
+            bytes -= sample[i].Item.MemoryBytes;
         }
 
         _sample.Clear();
-        return database;
     }
 
     /// <summary>Returns the number of keys that the policy may evict.</summary>
@@ -58,35 +66,37 @@ internal sealed class KeyEvictor(long seed)
     private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database)
     {
         var (keys, expiring) = state.CountOf(database);
-        return policy.IsVolatile() ? expiring : keys;
+        return (policy.IsVolatile() ? expiring : keys) - (state.ExpiriesOf(database)?.LockCount ?? 0);
     }
 
-    /// <summary>Returns a random database, weighted by its number of candidates.</summary>
-    private int ChooseDatabase(KeyValueState state, EvictionPolicy policy)
-    {
-        var position = (long)NextRandom() % CandidatesIn(state, policy);
-        var database = 0;
-        while ((position -= CandidatesIn(state, policy, database)) >= 0) database++;
-        return database;
-    }
+    /// <summary>A lock is never evicted (rule R32). A hash in which only fields expire is not volatile.</summary>
+    private static bool IsCandidate(Item item, EvictionPolicy policy) =>
+        item is not ExpiringItem { IsLock: true } && (!policy.IsVolatile() || item.ExpireAt != Item.NoExpiry);
 
-    /// <summary>Samples consecutive keys. Keys are ordered by hash, so neighbours are as good as a random choice.</summary>
+    /// <summary>Adds about <paramref name="count"/> keys of a database to the sample.</summary>
     private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
     {
         if (policy == EvictionPolicy.VolatileTtl)
         {
-            state.ExpiriesOf(database)!.Collect(Item.NoExpiry - 1, count, _sample);
-        }
-        else if (policy.IsVolatile())
-        {
-            state.ExpiriesOf(database)!.Sample(NextRandom(), count, _sample);
-        }
-        else if (state.Scan((long)(NextRandom() % KeyValueState.ScanCursors), count, _sample, database) == 0 && _sample.Count < count)
-        {
-            state.Scan(0, count - _sample.Count, _sample, database); // Duplicates are harmless.
+            state.ExpiriesOf(database)!.Collect(Item.NoExpiry - 1, count, _found);
+            _found.RemoveAll(static item => !IsCandidate(item, EvictionPolicy.VolatileTtl)); // Locks tend to expire first.
         }
 
-        if (policy.IsVolatile()) _sample.RemoveAll(static item => item.ExpireAt == Item.NoExpiry); // Only hash fields expire there.
+        if (policy.IsVolatile())
+        {
+            if (_found.Count <= count / 2) state.ExpiriesOf(database)!.Sample(count, ref _random, _found);
+        }
+        else
+        {
+            // Keys are ordered by hash, so neighbours are as good as a random choice.
+            count = (int)Math.Min(count, state.CountOf(database).Keys);
+            if (state.Scan(_random.NextBelow(KeyValueState.ScanCursors), count, _found, database) == 0 && _found.Count < count)
+                state.Scan(0, count - _found.Count, _found, database);
+        }
+
+        foreach (var item in _found)
+            if (IsCandidate(item, policy)) _sample.Add((item, database));
+        _found.Clear();
     }
 
     /// <summary>Returns an item's score; the lowest is evicted first. Items with equal recency are ordered by their last write.</summary>
@@ -99,14 +109,7 @@ internal sealed class KeyEvictor(long seed)
             EvictionPolicy.AllKeysLru or EvictionPolicy.VolatileLru => recency,
             EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu => ((ulong)usage.LevelAt(clock) << 59) | recency,
             EvictionPolicy.VolatileTtl => (ulong)item.ExpireAt,
-            _ => NextRandom(),
+            _ => (ulong)_random.NextBelow(long.MaxValue),
         };
-    }
-
-    /// <summary>Returns the next number of Knuth's linear congruential generator, which is good enough for sampling.</summary>
-    private ulong NextRandom()
-    {
-        _random = (_random * 6364136223846793005) + 1442695040888963407;
-        return _random >> 33;
     }
 }

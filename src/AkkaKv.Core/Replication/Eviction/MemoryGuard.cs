@@ -8,8 +8,14 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 {
-    /// <summary>How far eviction may lag behind writes before they are refused. An eighth of the limit applies if that is larger.</summary>
-    private const long EvictionLagBytesMax = 64 * 1024 * 1024;
+    /// <summary>
+    /// Nothing is evicted for what a restore has staged. Writes are refused when both together exceed the limit by this much, or by an
+    /// eighth of it if that is more.
+    /// </summary>
+    private const long RestoreExcessBytesMax = 64 * 1024 * 1024;
+
+    /// <summary>See <see cref="ReplicationSettings.EvictionLagBytes"/>.</summary>
+    private const int EvictionLagDivisor = 32;
 
     /// <summary>
     /// A move may evict keys for at most the limit divided by this number, so one that can never fit does not empty a cache.
@@ -47,11 +53,11 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     public long Peak { get; private set; }
 
     /// <summary>Returns this server's memory use and its configured limit.</summary>
-    public MemoryFigures Measure(KeyValueState state)
+    public MemoryFigures Measure(KeyValueState state, Instant now)
     {
         var bytes = state.MemoryBytes;
         Peak = Math.Max(Peak, bytes);
-        return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state));
+        return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state, now));
     }
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>
@@ -59,19 +65,34 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <param name="logged">The bytes of entries that are not applied yet.</param>
     /// <param name="now">The current time.</param>
     /// <param name="into">Receives the keys.</param>
-    /// <returns>The database of the keys.</returns>
-    public int ChooseEvictions(KeyValueState state, long logged, Instant now, List<Item> into)
+    public void ChooseEvictions(KeyValueState state, long logged, Instant now, List<(Item Item, int Database)> into)
     {
         var (max, policy) = LimitAt(state, now);
-        if (max == 0 || !Evicts(state)) return 0;
+        if (max == 0 || policy == EvictionPolicy.NoEviction) return;
 
-        // A restore never causes eviction (rule R26), but a move does. While an area is open, most of the unapplied log is its chunks.
-        var moved = state.Shard?.Incoming is null ? 0 : Math.Min(state.StagedBytes, max / MoveEvictionDivisor);
-        var excess = (state.Staging.Area is null ? state.MemoryBytes + logged : state.MemoryBytes - state.StagedBytes + moved) - max;
+        // While an area is open, most of the unapplied log is its chunks.
+        var excess = state.MemoryBytes - state.StagedBytes + (state.Staging.Area is null ? logged : MovedBytes(state, max)) - max;
 
         // A little more than necessary is evicted, so that not every entry has to remove something.
-        return excess > 0 ? _evictor.Choose(state, policy, excess + (max / 1024), into) : 0;
+        if (excess > 0) _evictor.Choose(state, policy, excess + (max / 1024), into);
     }
+
+    /// <summary>
+    /// Returns how far eviction is behind; null if there is no limit or nothing to evict. Unapplied entries do not count: the leader's own
+    /// server would use up all room before any other saw it.
+    /// </summary>
+    /// <param name="waiting">The bytes of this server's requests in flight.</param>
+    public EvictionBacklog? BacklogAt(KeyValueState state, long waiting, Instant now)
+    {
+        var max = LimitAt(state, now).Max;
+        if (max == 0 || !LeaderEvicts(state, now)) return null;
+        var applied = state.DataBytes + MovedBytes(state, max) - max - Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
+        return new EvictionBacklog(max, applied, applied + (waiting * Servers), Servers);
+    }
+
+    /// <summary>Returns true if the other servers should learn which keys are read here.</summary>
+    public bool SharesReads(KeyValueState state, Instant now) => LimitAt(state, now) is { Max: > 0, Policy: var policy }
+        && (policy.CountsReads() || (policy == EvictionPolicy.NoEviction && LeaderEvicts(state, now)));
 
     /// <summary>Returns true if a request that needs memory must be refused.</summary>
     /// <param name="state">The data.</param>
@@ -82,15 +103,15 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         var max = LimitAt(state, now).Max;
         if (max == 0) return false;
+        if (LeaderEvicts(state, now))
+            return state.Staging.IsRestoring && state.MemoryBytes - max >= Math.Max(RestoreExcessBytesMax, max / 8);
 
         // A replica that lags learns the current size from the leader.
         var used = now < _announcedUntil ? Math.Max(state.MemoryBytes, _announced.Bytes) : state.MemoryBytes;
 
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max - used - logged;
-        return LeaderEvicts(state, now)
-            ? left + Math.Max(EvictionLagBytesMax, max / 8) <= 0
-            : left <= 0 || waiting > left / Servers;
+        return left <= 0 || waiting > left / Servers;
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>
@@ -98,15 +119,19 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         if (state.Staging.Area is null || LimitAt(state, now).Max is not (> 0 and var max)) return false;
         if (state.Shard?.Incoming is null) return state.MemoryBytes >= max;
-        return LeaderEvicts(state, now)
+        return LeaderEvicts(state, now) && KeyEvictor.CandidatesIn(state, LimitAt(state, now).Policy) > 0
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);
     }
 
-    private bool LeaderEvicts(KeyValueState state, Instant now) =>
-        now < _announcedUntil && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state);
+    /// <summary>Returns the staged bytes that cause eviction. Those of a move do, but never those of a restore (rule R26).</summary>
+    private static long MovedBytes(KeyValueState state, long max) =>
+        state.Shard?.Incoming is null ? 0 : Math.Min(state.StagedBytes, max / MoveEvictionDivisor);
 
-    private bool Evicts(KeyValueState state) =>
-        state.Settings.Override(new(0, settings.EvictionPolicy)).Policy is not EvictionPolicy.NoEviction and var policy
-        && KeyEvictor.CandidatesIn(state, policy) > 0;
+    private bool LeaderEvicts(KeyValueState state, Instant now) =>
+        now < _announcedUntil && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state, now);
+
+    /// <summary>An empty cache has no candidates yet, but the requests that fill it bring some.</summary>
+    private bool Evicts(KeyValueState state, Instant now) => LimitAt(state, now) is var (max, policy) && policy != EvictionPolicy.NoEviction
+        && (max == 0 || state.DataBytes < max || KeyEvictor.CandidatesIn(state, policy) > 0);
 }

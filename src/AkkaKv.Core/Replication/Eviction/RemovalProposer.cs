@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready)
 {
     private readonly List<Item> _expired = [];
-    private readonly List<Item> _evicted = [];
+    private readonly List<(Item Item, int Database)> _evicted = [];
 
     /// <summary>Returns the time at which the next key expires, but at most a minute from now; never if no key has an expiry.</summary>
     public Instant NextWake(KeyValueState state, Instant now) => state.SoonestExpiry is var expiry && expiry != Item.NoExpiry
@@ -27,8 +27,10 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         if (!forwarder.MayPropose(now)) return;
         _expired.Clear();
         _evicted.Clear();
-        forwarder.Remove<ExpireIfUnchanged>(_expired, state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired));
-        forwarder.Remove<EvictIfUnchanged>(_evicted, memory.ChooseEvictions(state, logged, now, _evicted));
+        var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
+        foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
+        memory.ChooseEvictions(state, logged, now, _evicted);
+        foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         forwarder.Propose(epoch, ready, now);
     }

@@ -138,15 +138,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         ResendAll();
     }
 
-    /// <summary>Adds the removal of keys in one database to the next proposal.</summary>
-    public void Remove<T>(List<Item> items, int database)
+    /// <summary>Adds the removal of a key to the next proposal, unless that is full.</summary>
+    public void Remove<T>(Item item, int database)
         where T : RemovalIfUnchanged
     {
-        foreach (var item in items)
-        {
-            if (_commands.Length >= Limits.EntryBytesTarget) return;
-            RemovalIfUnchanged.Write<T>(_commands, item, database);
-        }
+        if (_commands.Length < Limits.EntryBytesTarget) RemovalIfUnchanged.Write<T>(_commands, item, database);
     }
 
     /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
@@ -268,12 +264,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         LargeCommands.Refuse(static _ => true, majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas);
     }
 
-    /// <summary>
-    /// Long requests have their own capacity, so that they cannot cause short ones to be refused. It covers what the gateway buffers.
-    /// </summary>
+    /// <summary>Long requests have their own capacity, so that they cannot cause short ones to be refused.</summary>
     private bool FitsBesideLongRequests(int length) =>
-        _bytes.Low + LargeCommands.Bytes is var held
-        && (held == 0 || held + length <= settings.CommandMemoryBytesMax + Limits.PendingRequestBytesMax);
+        _bytes.Low + LargeCommands.Bytes is var held && (held == 0 || held + length <= settings.LongRequestBytesMax);
 
     private void CountBytes(PendingRequest request, int sign)
     {

@@ -134,7 +134,7 @@ public abstract class Item
         valueArray ??= value.ToArray();
         return expireAt == NoExpiry
             ? new LargeItem(keyArray, hash, valueArray, value.Length, version)
-            : new ExpiringItem(keyArray, hash, valueArray, value.Length, version, expireAt);
+            : new ExpiringItem(keyArray, hash, valueArray, value.Length, version, expireAt) { IsLock = LockValue.Matches(value) };
     }
 }
 
@@ -206,6 +206,12 @@ internal sealed class ExpiringItem(byte[] key, ulong hash, byte[] value, int len
 
     public int HeapIndex { get; set; } = -1;
 
+    /// <summary>
+    /// Whether the item was created with a <see cref="LockValue"/>. A write in place does not update this, so replicas may disagree, and no
+    /// applied command may depend on it.
+    /// </summary>
+    public required bool IsLock { get; init; }
+
     private protected override LargeItem Copy(byte[] newKey, byte[] newValue) =>
-        new ExpiringItem(newKey, Hash, newValue, newValue.Length, Version, expireAt);
+        new ExpiringItem(newKey, Hash, newValue, newValue.Length, Version, expireAt) { IsLock = IsLock };
 }

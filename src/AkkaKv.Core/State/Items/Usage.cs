@@ -3,7 +3,7 @@ namespace AkkaKv.Core.State;
 /// <summary>
 /// The recency and frequency of access to an item, for LRU and LFU eviction. 27 bits hold a clock that ticks 19 times per second and wraps
 /// after 81 days. 5 bits hold the logarithm of an access count, which halves about every 15 minutes. The values are local to each server
-/// and need not agree, because only the leader's decide what is evicted (rule R23).
+/// and need not agree, because only the leader's decide what is evicted (rule R23). <see cref="KeyReads"/> keeps them similar.
 /// </summary>
 internal readonly record struct Usage(uint Bits)
 {
@@ -27,11 +27,14 @@ internal readonly record struct Usage(uint Bits)
 
     /// <summary>Returns the usage after one more access.</summary>
     /// <param name="clock">The current clock.</param>
-    /// <param name="random">A random number. The level increases with a probability that halves with each level.</param>
+    /// <param name="random">
+    /// A random number. The first access to a new item raises its level, which tells it from the many that are never read. The probability
+    /// then halves with each level.
+    /// </param>
     public Usage AfterAccess(uint clock, ulong random)
     {
         var level = LevelAt(clock);
-        if (level < LevelMax && (random & ((1UL << (int)level) - 1)) == 0) level++;
+        if (level < LevelMax && (random & ((1UL << (int)(Math.Max(level, InitialLevel) - InitialLevel)) - 1)) == 0) level++;
         return new Usage((clock << LevelBits) | level);
     }
 

@@ -61,6 +61,9 @@ internal sealed class Databases
     /// </summary>
     public long MemoryBytes => Sum(static store => store.Table.Count == 0 ? 0 : store.Table.MemoryBytes);
 
+    /// <summary>The part of <see cref="MemoryBytes"/> that locks occupy.</summary>
+    public long LockBytes => Sum(static store => store.Expiries.LockBytes);
+
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static store => store.Evicted);
 

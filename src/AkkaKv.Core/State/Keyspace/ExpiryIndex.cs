@@ -1,3 +1,5 @@
+using AkkaKv.Core.Operations;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>An item that can be stored in the <see cref="ExpiryIndex"/>.</summary>
@@ -37,6 +39,12 @@ internal sealed class ExpiryIndex
 
     /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
     public int Count { get; private set; }
+
+    /// <summary>The number of locks among <see cref="Count"/>.</summary>
+    public int LockCount { get; private set; }
+
+    /// <summary>The memory of the locks. May be read from any thread.</summary>
+    public long LockBytes { get; private set; }
 
     /// <summary>The mean key expiry in Unix milliseconds, with each expiry capped at the year 2100. May be read from any thread.</summary>
     public long Mean => Count is > 0 and var count ? 1000 * (Volatile.Read(ref _seconds) / count) : 0;
@@ -91,16 +99,26 @@ internal sealed class ExpiryIndex
         }
     }
 
-    /// <summary>Appends up to <paramref name="max"/> distinct items to a list, starting at a heap position and wrapping around.</summary>
-    public void Sample(ulong start, int max, List<Item> into)
+    /// <summary>
+    /// Appends up to <paramref name="max"/> distinct items to a list, one from each of as many equal sections of the heap. Neighbours would
+    /// be no random sample, because keys that were written together are stored together.
+    /// </summary>
+    public void Sample(int max, ref DeterministicRandom random, List<Item> into)
     {
-        for (var i = 0; i < max && i < _heap.Count; i++) into.Add((Item)_heap[(int)((start + (ulong)i) % (ulong)_heap.Count)]);
+        long count = Math.Min(max, _heap.Count);
+        for (var i = 0; i < count; i++)
+        {
+            var (begin, end) = (i * (long)_heap.Count / count, (i + 1) * (long)_heap.Count / count);
+            into.Add((Item)_heap[(int)(begin + random.NextBelow(end - begin))]);
+        }
     }
 
     private void CountKey(IExpiring item, int change)
     {
         if (item.ExpireAt == Item.NoExpiry) return;
         Count += change;
+        if (item is ExpiringItem { IsLock: true } held)
+            (LockCount, LockBytes) = (LockCount + change, LockBytes + (change * held.MemoryBytes));
         _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }
 

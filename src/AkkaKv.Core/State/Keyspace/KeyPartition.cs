@@ -41,7 +41,7 @@ internal sealed class KeyPartition
         return Volatile.Read(ref slots[(int)hash & (slots.Length - 1)].Item);
     }
 
-    /// <summary>Returns the first item with this hash without comparing keys, for prefetching. May be called from any thread.</summary>
+    /// <summary>Returns the first item with this hash without comparing keys, for hints. May be called from any thread.</summary>
     public Item? FindByHash(ulong hash)
     {
         var slots = Volatile.Read(ref _slots);

@@ -50,6 +50,9 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
     public long ExpiryTime { get; internal init; }
 
+    /// <inheritdoc cref="Operations.ApplyContext.ScriptTime"/>
+    public long ScriptTime { get; internal init; }
+
     /// <summary>The staging state; null if staging was never used, or if the view covers a single database.</summary>
     internal StagingImage? Staging { get; init; }
 

@@ -58,6 +58,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Removals: ReadRemovals(payload); break;
             case SnapshotBlock.Users: ReadUsers(payload); break;
             case SnapshotBlock.Settings: ReadSettings(payload); break;
+            case SnapshotBlock.ScriptTime: ReadScriptTime(payload); break;
             case SnapshotBlock.Staging: ReadStaging(payload); break;
             case SnapshotBlock.Shard: ReadShard(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
@@ -128,6 +129,13 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (State.Settings != ClusterSettings.Default || _sessionsRestored || State.Level < FeatureLevel.V3)
             throw Damaged("the cluster settings are out of order");
         State.Restore(ClusterSettings.Parse(Encoding.ASCII.GetString(payload)) ?? throw Damaged("the cluster settings are malformed"));
+    }
+
+    private void ReadScriptTime(ReadOnlySpan<byte> payload)
+    {
+        if (_sessionsRestored || State.Level < FeatureLevel.V6 || payload.Length != sizeof(long))
+            throw Damaged("the time of scripts is malformed or out of order");
+        State.RestoreScriptTime(payload.TakeInt64());
     }
 
     private void ReadStaging(ReadOnlySpan<byte> payload)

@@ -16,6 +16,7 @@ namespace AkkaKv.Core.State;
 /// Users      <see cref="Access.UserCodec"/>; below level 6, the lines of ACL LIST
 ///                                                                            before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
+/// ScriptTime Unix microseconds i64                                           before the sessions, if a script has read TIME (level 6)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
@@ -93,4 +94,5 @@ internal enum SnapshotBlock : byte
     Upload = 15,
     Settings = 17,
     Shard = 18,
+    ScriptTime = 19,
 }

@@ -106,6 +106,12 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                     WriteBlock(output, SnapshotBlock.Settings);
                 }
 
+                if (view.ScriptTime != 0)
+                {
+                    PutInt64(view.ScriptTime);
+                    WriteBlock(output, SnapshotBlock.ScriptTime);
+                }
+
                 if (view.Staging is { } staging)
                 {
                     staging.WriteTo(_block, view.Level);

@@ -1,0 +1,122 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Replication;
+using AkkaKv.Core.Tests.Sharding;
+using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.Operations;
+
+/// <summary>Tests rule R32. The log's time stands still unless a test advances it.</summary>
+public sealed class LockScriptTests
+{
+    private const string Claim = LockValue.ClaimPrefix + "1f me";
+
+    private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
+
+    public static string[] Acquisition(string key, string claim = Claim) =>
+        ["EVAL", LockScripts.Acquire, "2", key, LockScripts.TokenKeyOf(TestLog.Bytes(key)), claim, "600000"];
+
+    [Fact]
+    public void Tokens_increase_across_flushes_snapshots_and_a_recovery()
+    {
+        var tokens = new List<long>();
+        for (var i = 0; i < 1_500; i++)
+        {
+            tokens.Add(Acquire(_log));
+            _log.Do(i % 100 == 0 ? ["FLUSHALL"] : ["DEL", "{a}lock", Acquisition("{a}lock")[4]]);
+            if (i % 500 == 1) _log.Reload();
+        }
+
+        _log.Timestamp++;
+        tokens.Add(Acquire(_log));
+        var position = _log.State.Applied with { Index = _log.State.AppliedIndex.Next };
+        using var recovered = _log.State.OpenViewForNewCluster(new ClusterId(Guid.Empty), position, _log.State.Stores);
+
+        Assert.Equal(tokens.Distinct().Order(), tokens);
+        Assert.Equal(tokens[^1], recovered.ScriptTime);
+    }
+
+    [Fact]
+    public void Tokens_increase_across_a_move_to_a_shard_with_a_late_clock()
+    {
+        using var shards = new TestDeployment(2);
+        var token = 0L;
+        shards[0].Timestamp += 50;
+        shards.Delivers = call =>
+        {
+            // So many scripts that their time gets ahead of the timestamp.
+            for (var i = 0; i < 5_000 && TestDeployment.NameOf(call) == "freeze"; i++)
+            {
+                token = Acquire(shards[0]);
+                shards[0].Do("DEL", "{a}lock", Acquisition("{a}lock")[4]);
+            }
+
+            return true;
+        };
+
+        shards.Do<ShardMove>(0, $"{HashSlot.Of("a"u8)}", 1);
+        shards.RunUntil(() => !shards.Shard(1).Owned.IsEmpty);
+
+        Assert.InRange(token, 1, Acquire(shards[1]) - 1);
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V5, "[0, 0]")]
+    [InlineData(FeatureLevel.V6, "[1, 1]")]
+    public void Time_stands_still_in_a_script_and_advances_between_scripts_from_level_6(int level, string second)
+    {
+        const string Script = "return {redis.call('time')[2], redis.call('time')[2]}";
+        var log = TestLog.AtLevel(level);
+
+        log.Do("EVAL", Script, "0");
+
+        Assert.Equal(second, log.Do("EVAL", Script, "0"));
+    }
+
+    [Fact]
+    public void Reserve_is_bounded_and_counts_locks_however_they_come_and_go()
+    {
+        var claim = Claim + new string('x', 1_000_000);
+        var held = 0;
+        for (; FitsReserve(Acquisition($"lock{held}", claim)); held++)
+            _log.RunEvenIfLarge(writer => writer.Add("SET", $"lock{held}", $"17 {claim}", "PX", "1000"));
+        Assert.Equal(8, held);
+
+        _log.Do("PEXPIRE", "lock0", "5000");
+        _log.Do("MOVE", "lock1", "3");
+        _log.Reload();
+        Assert.False(FitsReserve(Acquisition("next", claim)));
+        _log.Do("DEL", "lock2");
+        Assert.True(FitsReserve(Acquisition("next", claim)));
+        _log.Do("FLUSHALL");
+        Assert.Equal(0, _log.State.LockBytes);
+    }
+
+    [Theory]
+    [InlineData(0, "EVAL_RO")]
+    [InlineData(1, "return redis.call('set', KEYS[1], ARGV[1])")]
+    [InlineData(2, "1")]
+    [InlineData(4, "another key")]
+    [InlineData(5, "no claim")]
+    public void Reserve_is_only_for_locks(int index, string argument)
+    {
+        var command = Acquisition("lock");
+        Assert.True(FitsReserve(command));
+
+        command[index] = argument;
+
+        Assert.False(FitsReserve(command));
+    }
+
+    private static long Acquire(TestLog log) => long.Parse(log.Do(Acquisition("{a}lock")).Trim('"'));
+
+    private bool FitsReserve(string[] command)
+    {
+        var request = new OwnedRequest(command[0], [.. command[1..].Select(static word => (ReadOnlyMemory<byte>)TestCluster.Bytes(word))]);
+        return LockScripts.FitsReserve(OperationTable.Find(request.Arguments)!, request.Arguments, _log.State);
+    }
+}

@@ -1,0 +1,130 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Core.Tests.Replication;
+
+/// <summary>Tests the writes that wait for eviction (rule R23).</summary>
+public sealed class EvictionQueueTests
+{
+    private const int Max = 2_000_000;
+    private const int Lag = 100_000;
+
+    private readonly TestCluster _cluster = TestCluster.Running(configure: static settings => settings with
+    {
+        MemoryBytesMax = Max,
+        EvictionPolicy = EvictionPolicy.AllKeysLru,
+        EvictionLagBytes = Lag,
+    });
+
+    public EvictionQueueTests() => _cluster.Latency = TimeSpan.FromMilliseconds(1);
+
+    private long Used => _cluster.Servers[0].Replica!.State.MemoryBytes;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(15_000)]
+    public void Burst_of_large_values_at_all_servers_is_not_refused_and_stays_near_the_limit(int smallKeys)
+    {
+        Fill(smallKeys);
+        var replies = Enumerable.Range(0, 60).Select(i => Set(i % 3, $"big{i}", 300_000)).ToList();
+
+        var peak = 0L;
+        for (var i = 0; i < 2_000 && replies.Exists(static reply => reply.Status is null); i++)
+        {
+            _cluster.Run(1);
+            peak = Math.Max(peak, Used);
+        }
+
+        Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
+        Assert.InRange(peak, Max, Max + Lag + (6 * 301_000));
+    }
+
+    [Fact]
+    public void Writes_continue_while_a_lowered_limit_is_reached()
+    {
+        Fill(15_000);
+        _cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "300000"));
+        _cluster.Run(5);
+
+        var reply = Set(1, "next", 100);
+        while (reply.Status is null) _cluster.Run(1);
+
+        Assert.Equal(ReplyStatus.Committed, reply.Status);
+        Assert.InRange(Used, 300_000 + (2 * Lag), Max);
+    }
+
+    [Fact]
+    public void Only_what_needs_memory_waits_and_it_fails_without_effect_if_eviction_stalls()
+    {
+        Stall();
+        var waiting = new[]
+        {
+            Set(1, "a", 1),
+            _cluster.Submit(1, static writer => writer.Add("EVAL", "return redis.call('set', KEYS[1], 1)", "1", "a")),
+            _cluster.Submit(1, static writer => writer.Transaction([], "GET b", "SET a 1")),
+        };
+        var served = new[]
+        {
+            _cluster.Submit(1, static writer => writer.Add("DEL", "b")),
+            _cluster.Submit(1, static writer => writer.Transaction([], "GET b", "DEL b")),
+            _cluster.Submit(1, static writer => writer.Add("EVAL", LockScripts.Renew, "1", "lock", "value", "1000")),
+            _cluster.Submit(1, static writer => ScriptOnAnyKeysOf(writer, "EVAL", LockScripts.Release, "1", "lock", "claim")),
+        };
+
+        _cluster.Run(4_000);
+        Assert.All(served, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
+        Assert.All(waiting, static reply => Assert.Null(reply.Status));
+        _cluster.Run(2_000);
+
+        Assert.All(waiting, static reply => Assert.Equal(ReplyStatus.TryAgain, reply.Status));
+        Assert.Equal("(none)", _cluster.LocalGet(1, "a"));
+    }
+
+    [Fact]
+    public void Waiting_write_is_answered_when_the_policy_ends_or_the_server_stops()
+    {
+        Stall();
+        var (refused, stopped) = (Set(1, "a", 1), Set(2, "a", 1));
+
+        _cluster.Servers[2].Replica!.Stop();
+        _cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "noeviction"));
+        _cluster.Run(1_000);
+
+        Assert.Equal((ReplyStatus.OutOfMemory, ReplyStatus.TryAgain), (refused.Status, stopped.Status));
+    }
+
+    private static void ScriptOnAnyKeysOf(OperationWriter writer, params string[] command)
+    {
+        var inner = new OperationWriter();
+        inner.Add(command);
+        ScriptOnAnyKeys.Write(writer, inner.Written);
+    }
+
+    /// <summary>Exceeds the limit, and loses all proposals to evict.</summary>
+    private void Stall()
+    {
+        Fill(1);
+        _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };
+        _cluster.Submit(0, static writer => writer.Add("SETRANGE", "huge", $"{2 * Max}", "x"));
+        _cluster.Run(100);
+    }
+
+    /// <summary>Writes small keys, and opens a session at each server.</summary>
+    private void Fill(int keys)
+    {
+        for (var slot = 0; slot < 3; slot++)
+        {
+            _cluster.Submit(slot, writer =>
+            {
+                writer.Add("DEL", "none");
+                for (var i = slot; i < keys; i += 3) writer.Add("SET", $"k{i}", "value");
+            });
+        }
+
+        _cluster.Run(200);
+    }
+
+    private TestReply Set(int slot, string key, int bytes) =>
+        _cluster.Submit(slot, writer => writer.Set(TestCluster.Bytes(key), new byte[bytes]));
+}
