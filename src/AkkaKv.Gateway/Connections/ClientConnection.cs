@@ -349,8 +349,13 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                     ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
                     return;
                 case ProcessorStep.Wait:
-                    if (TrySendWithMessages())
-                        WaitUntilWoken();
+                    if (!TrySendWithMessages())
+                        return;
+                    _processor.ReleaseReplies();
+                    WaitUntilWoken();
+                    return;
+                case ProcessorStep.Hold:
+                    WaitUntilWoken();
                     return;
                 case ProcessorStep.Send:
                     if (TrySend())
@@ -372,7 +377,6 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     private void WaitUntilWoken()
     {
-        _processor.ReleaseReplies();
         _phase = Phase.Waiting;
         WatchWhileWaiting();
         Volatile.Write(ref _recheckAt, _processor.Wait.Until);

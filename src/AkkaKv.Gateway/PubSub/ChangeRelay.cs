@@ -49,7 +49,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
 
     public void OnReplaced()
     {
-        Interlocked.Exchange(ref _applied, _begun);
+        Interlocked.Exchange(ref _applied, Interlocked.Increment(ref _begun));
         RelayGap();
     }
 

@@ -1,9 +1,12 @@
+using AkkaKv.Gateway.Sessions;
+
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>The messages that wait to be sent to one client, in order. Any thread may add; only its connection takes.</summary>
 internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
+    private HashSet<IClientConnection>? _waiting;
     private long _bytes;
     private bool _isClosed;
 
@@ -57,6 +60,17 @@ internal sealed class MessageQueue(Channels channels)
         }
     }
 
+    /// <summary>Returns true if no message is queued. Otherwise a connection is woken once that is so.</summary>
+    public bool IsEmptyOrWake(IClientConnection connection)
+    {
+        lock (_messages)
+        {
+            if (_messages.Count > 0)
+                (_waiting ??= []).Add(connection);
+            return _messages.Count == 0;
+        }
+    }
+
     /// <summary>Dequeues the next message, which the caller releases after sending it. Returns null if the queue is empty.</summary>
     public ClientMessage? Take()
     {
@@ -65,6 +79,13 @@ internal sealed class MessageQueue(Channels channels)
             if (!_messages.TryDequeue(out var message))
                 return null;
             Volatile.Write(ref _bytes, _bytes - message.Bytes);
+            if (_messages.Count == 0 && _waiting is not null)
+            {
+                foreach (var connection in _waiting)
+                    connection.Signal(ClientSignals.Wake);
+                _waiting = null;
+            }
+
             return message;
         }
     }

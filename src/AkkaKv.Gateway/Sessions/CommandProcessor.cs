@@ -41,6 +41,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly WriteExecutor _writes;
     private readonly InvalidationBarrier _invalidations;
     private readonly SlotGate _slots = new();
+    private ReplyHold? _hold;
     private ForwardedChange? _forwarded;
     private Continuation _next;
 
@@ -74,6 +75,7 @@ internal sealed class CommandProcessor : IDisposable
         // On the loop's thread:
         Submit,
         AfterSubmission,
+        AfterTrackedWrites,
         AfterReplicaRead,
         AfterUserSync,
         AfterSlotSync,
@@ -215,7 +217,9 @@ internal sealed class CommandProcessor : IDisposable
                 if (_writes.HasSlowReplies)
                     return RunOnThreadPool(Continuation.WriteReplies);
                 WriteReplies();
-                return ProcessorStep.Continue;
+                return _next == Continuation.None ? ProcessorStep.Continue : Resume();
+            case Continuation.AfterTrackedWrites:
+                return AppendInvalidations();
             case Continuation.AfterReplicaRead or Continuation.AfterUserSync or Continuation.AfterSlotSync
                 when Call.Status != ReplyStatus.Committed:
                 if (Client.IsInTransaction)
@@ -580,6 +584,20 @@ internal sealed class CommandProcessor : IDisposable
         return ProcessorStep.Continue;
     }
 
+    /// <summary>Adds the invalidations that a tracking client's writes have caused to their replies, before those can be sent.</summary>
+    private ProcessorStep AppendInvalidations()
+    {
+        _hold ??= new ReplyHold(_gateway, Client);
+        if (!_hold.TryRelease(Client.Tracker!, Call.InvalidationMark, _loop.Now))
+        {
+            (_next, Wait) = (Continuation.AfterTrackedWrites, (WaitReason.Invalidations, _hold.Until));
+            return ProcessorStep.Hold;
+        }
+
+        Pushes.Write(Client.Messages!, Replies, Replies.Length + OutputBytesMax);
+        return Pushes.BorrowedBytes > 0 ? ProcessorStep.Send : ProcessorStep.Continue;
+    }
+
     private void WriteReplies()
     {
         _slots.EndCommand();
@@ -590,6 +608,8 @@ internal sealed class CommandProcessor : IDisposable
         else
             _progress = RoutingFlags.None;
         _invalidations.Raise();
+        if (Client.Tracker is not null && Call.Status == ReplyStatus.Committed && !Client.Blocking.IsBlocked)
+            _next = Continuation.AfterTrackedWrites;
     }
 
     private ProcessorStep ReadOnReplica(Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read)

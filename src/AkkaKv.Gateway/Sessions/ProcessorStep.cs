@@ -27,6 +27,9 @@ internal enum ProcessorStep
     /// <summary>Send the replies, then wait as <see cref="CommandProcessor.Wait"/> describes, or until woken.</summary>
     Wait,
 
+    /// <summary>Wait like <see cref="Wait"/>, but send nothing yet.</summary>
+    Hold,
+
     /// <summary>Send the replies and close the connection.</summary>
     Close,
 }

@@ -33,6 +33,9 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     /// <summary>The results of a committed submission.</summary>
     public ReadOnlyMemory<byte> Results { get; private set; }
 
+    /// <summary>The <see cref="PubSub.ChangeRelay.Mark"/> that covers the changes of the last submission.</summary>
+    public long InvalidationMark { get; private set; }
+
     /// <summary>The timings of a submission, and when its reply arrived; null unless commands are traced.</summary>
     public (EntryTimes Times, long RepliedAt)? Trace { get; private set; }
 
@@ -95,6 +98,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
             return;
 
         Results = reply.Results;
+        InvalidationMark = gateway.TrackedKeys?.Mark ?? 0;
         _tookLong = reply.WasExpensive;
         if (reply.Times is { } times)
             Trace = (times, Stopwatch.GetTimestamp());

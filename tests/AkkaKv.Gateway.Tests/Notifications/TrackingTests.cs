@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -62,6 +63,47 @@ public sealed class TrackingTests : IDisposable
             if (Stopwatch.GetElapsedTime(began).TotalMilliseconds < InvalidationBarrier.WaitMillisecondsMax / 2)
                 Assert.Equal([message, "PONG"], received);
         }
+    }
+
+    /// <summary>A client that has read the reply finds the invalidation without waiting, as redis-py's cache requires.</summary>
+    [Theory]
+    [InlineData("ON", "SET a 1", "+OK\r\n")]
+    [InlineData("ON OPTIN", "SET a 1", "+OK\r\n")]
+    [InlineData("ON OPTOUT", "SET a 1", "+OK\r\n")]
+    [InlineData("ON BCAST PREFIX a", "SET a 1", "+OK\r\n")]
+    [InlineData("ON", "MULTI\r\nSET a 1\r\nEXEC", "+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n")]
+    [InlineData("ON", "EVAL \"redis.call('get', 'a') redis.call('set', 'a', 1)\" 1 a", "_\r\n")]
+    [InlineData("ON", "BLMOVE list a LEFT LEFT 0", "$1\r\nx\r\n")]
+    [InlineData("ON NOLOOP", "FLUSHALL", "+OK\r\n")]
+    public void Invalidation_leaves_together_with_the_reply_to_the_own_write(string mode, string write, string reply)
+    {
+        var invalidation = ">2\r\n$10\r\ninvalidate\r\n" + (write == "FLUSHALL" ? "_\r\n" : "*1\r\n$1\r\na\r\n");
+        var packet = new byte[1024];
+        for (var round = 0; round < 30; round++)
+        {
+            _reader.Run("CLIENT TRACKING OFF => OK");
+            Run("DEL a", "RPUSH list x");
+            _reader.Run($"CLIENT TRACKING {mode} => OK");
+            if (mode == "ON OPTIN")
+                _reader.Run("CLIENT CACHING YES => OK");
+            _reader.Run("EXISTS a => 0");
+            _reader.Send(write + "\r\n");
+            Assert.Equal(reply + invalidation, Encoding.ASCII.GetString(packet, 0, _reader.Receive(packet)));
+        }
+    }
+
+    [Fact]
+    public void Own_write_whose_invalidation_is_overdue_invalidates_the_whole_cache()
+    {
+        using var held = _fixture.Replica.LargeSubmissions = [];
+        _reader.Run("CLIENT TRACKING ON => OK");
+        _reader.Send($"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2000000\r\n{new string('v', 2_000_000)}\r\n");
+        Assert.True(held.TryTake(out var request, RawClient.Timeout));
+
+        _fixture.Context.TrackedKeys!.OnChanging(); // An entry begins, and never ends.
+        request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
+
+        Assert.Equal(["OK", "[invalidate, nil]"], Receive(2));
     }
 
     [Fact]

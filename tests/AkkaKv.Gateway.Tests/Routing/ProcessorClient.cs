@@ -93,6 +93,9 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     Assert.NotEqual(Deadline.Never, _processor.Wait.Until);
                     _skippedMilliseconds += Math.Max(0, _processor.Wait.Until - Now);
                     break;
+                case ProcessorStep.Hold:
+                    Thread.Yield(); // The publisher actor ends the hold.
+                    break;
                 case ProcessorStep.Send:
                     Send(output);
                     break;
