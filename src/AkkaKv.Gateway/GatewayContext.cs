@@ -27,12 +27,6 @@ namespace AkkaKv.Gateway;
 /// <summary>The state that all clients of a gateway share: the replica, runtime settings, statistics and the client registry.</summary>
 internal sealed class GatewayContext
 {
-    /// <summary>
-    /// The tolerance when progress times are compared, in milliseconds. Each loop reads the clock only once per round, and a client that is
-    /// getting a reply right now is making progress.
-    /// </summary>
-    private const int ClockSlack = 100;
-
     private readonly long _started = Stopwatch.GetTimestamp();
     private readonly Lock _backupLock = new();
     private readonly ListingObserver _listingObserver = new();
@@ -42,13 +36,10 @@ internal sealed class GatewayContext
     private GatewaySettings? _finalSettings;
     private long _backups;
     private long _nextClientId;
-    private long _heldBytes;
-
-    /// <summary>The part of <see cref="_heldBytes"/> that belongs to evicted clients.</summary>
-    private long _evictedBytes;
     private int _maxClients;
     private long _idleTimeoutMilliseconds;
     private volatile NotifiedEvents _notifiedEvents;
+    private volatile OutputBufferLimits _outputLimits;
     private volatile ClientPause? _pause;
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
@@ -56,6 +47,8 @@ internal sealed class GatewayContext
         (View, KeyValue) = (view, keyValue);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(settings.AtLevel)];
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
+        ClientMemory = new ClientMemory(this);
+        _outputLimits = settings.OutputLimits;
         _maxClients = settings.MaxClients;
         _idleTimeoutMilliseconds = (long)settings.IdleTimeout.TotalMilliseconds;
         _notifiedEvents = settings.NotifiedEvents;
@@ -94,6 +87,8 @@ internal sealed class GatewayContext
     public ShardServer? ReplicaOf => IsClusterMode && OwnListing?.Primary is { } primary && primary.Id != OwnServerId ? primary : null;
 
     public RequestBudget RequestBudget { get; }
+
+    public ClientMemory ClientMemory { get; }
 
     public IReplicaView View { get; }
 
@@ -197,6 +192,13 @@ internal sealed class GatewayContext
         set => _notifiedEvents = value;
     }
 
+    /// <summary>The current value of client-output-buffer-limit.</summary>
+    public OutputBufferLimits OutputLimits
+    {
+        get => _outputLimits;
+        set => _outputLimits = value;
+    }
+
     /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
     public bool NotifiesMisses => (_notifiedEvents.Kinds & KeyEvents.Missed) != 0;
 
@@ -242,13 +244,8 @@ internal sealed class GatewayContext
         }
     }
 
-    /// <summary>The bytes held for all clients; see <see cref="TryHold"/>.</summary>
-    public long HeldBytes => Volatile.Read(ref _heldBytes);
-
-    /// <summary>
-    /// True if connections may read ahead. Unprocessed requests may use half of the memory limit; the other half is reserved for replies.
-    /// </summary>
-    public bool CanReadAhead => HeldBytes < Settings.OutputBytesMax / 2;
+    /// <summary>The bytes of the <see cref="ClientMemory"/>.</summary>
+    public long HeldBytes => ClientMemory.Bytes;
 
     /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
@@ -286,40 +283,4 @@ internal sealed class GatewayContext
     public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint.Port;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
-
-    /// <summary>
-    /// Accounts for memory held for clients: unsent replies and messages, queued transaction commands and subscriptions. Above the limit a
-    /// client is evicted, or clients that request large values and never read them could exhaust memory. Among the largest holders, the one
-    /// that has made no progress for longest is chosen, so clients that read stay connected.
-    /// </summary>
-    /// <param name="client">The owner of the memory; null for a message, which many clients may share.</param>
-    /// <param name="change">The change in bytes, positive or negative.</param>
-    /// <returns>False if the calling client itself must disconnect.</returns>
-    public bool TryHold(ClientState? client, long change)
-    {
-        var held = Interlocked.Add(ref _heldBytes, change) - Volatile.Read(ref _evictedBytes);
-        if (change <= 0 || held <= Settings.OutputBytesMax)
-            return true;
-
-        var largest = client?.HeldBytes ?? 0;
-        foreach (var (_, other) in Clients)
-            largest = other.Memory.IsEvicted ? largest : Math.Max(largest, other.HeldBytes);
-        var victim = 2 * (client?.HeldBytes ?? 0) >= largest ? client : null;
-        foreach (var (_, other) in Clients)
-        {
-            var isLargeHolder = other.HeldBytes > 0 && 2 * other.HeldBytes >= largest && !other.Memory.IsEvicted;
-            var slack = victim == client ? ClockSlack : 0;
-            var isStaler = victim is null || other.Memory.LastProgressAt - slack < victim.Memory.LastProgressAt;
-            if (isLargeHolder && other != client && isStaler)
-                victim = other;
-        }
-
-        // Another client frees its memory soon, but not synchronously. Its bytes stop counting now.
-        if (victim != client && victim is not null && victim.TryEvict(out var evictedBytes))
-            Interlocked.Add(ref _evictedBytes, evictedBytes);
-        return victim != client;
-    }
-
-    /// <summary>Records that an evicted client has freed the bytes that it held at its eviction.</summary>
-    public void ReleaseEvicted(long bytes) => Interlocked.Add(ref _evictedBytes, -bytes);
 }

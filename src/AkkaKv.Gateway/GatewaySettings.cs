@@ -7,6 +7,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
 
@@ -71,7 +72,7 @@ internal sealed record GatewaySettings
     /// <summary>The maximum size of a transaction in bytes, unless the limit for one request is lower.</summary>
     public int TransactionBytesMax { get; init; } = Limits.UploadedValueBytesMax;
 
-    /// <summary>The bytes of the <see cref="Sessions.RequestBudget"/>.</summary>
+    /// <summary>The bytes of the <see cref="RequestBudget"/>.</summary>
     public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
 
     /// <summary>
@@ -93,17 +94,17 @@ internal sealed record GatewaySettings
     public LargeCommandLimits LargeReadLimits { get; init; } =
         new(LargeCommandLimits.WorkOf(TimeSpan.FromSeconds(5)), Limits.CommandMemoryBytesMax);
 
-    /// <summary>
-    /// The maximum bytes held for all connections together: unsent replies, queued transaction commands and partial requests. Above the
-    /// limit, one of the largest holders is disconnected.
-    /// </summary>
+    /// <summary>The limit of the <see cref="ClientMemory"/> in bytes, above which clients are evicted.</summary>
     public long OutputBytesMax { get; init; } = 256 * 1024 * 1024;
 
+    /// <summary>The initial value of client-output-buffer-limit. CONFIG SET overrides it.</summary>
+    public OutputBufferLimits OutputLimits { get; init; } = OutputBufferLimits.Default;
+
     /// <summary>
-    /// The maximum bytes of messages queued for one client, above which it is disconnected. The default matches Redis's
-    /// client-output-buffer-limit for pub/sub.
+    /// The time without progress after which a client counts as stalled. That alone never disconnects it, but it is the first to lose its
+    /// memory when others need that.
     /// </summary>
-    public long MessageBytesMax { get; init; } = 32 * 1024 * 1024;
+    public TimeSpan StallTime { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The initial value of notify-keyspace-events. CONFIG SET overrides it.</summary>
     public NotifiedEvents NotifiedEvents { get; init; } = NotifiedEvents.None;
@@ -120,13 +121,14 @@ internal sealed record GatewaySettings
     /// <summary>The time without a request after which a connection is closed; zero disables the timeout.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.Zero;
 
-    /// <summary>
-    /// The time allowed from the first byte of a request to its last, so that a trickling client cannot hold a buffer forever.
-    /// </summary>
-    public TimeSpan RequestDeadline { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>The time allowed from the first byte of a request to its last; zero for no limit.</summary>
+    public TimeSpan RequestDeadline { get; init; } = TimeSpan.Zero;
 
-    /// <summary>The time in which a client must read its replies, or at least 256 KiB of them. Otherwise it is disconnected.</summary>
-    public TimeSpan OutputDeadline { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>
+    /// The time in which an unauthenticated client must complete a request, or read its replies. It matters on the Sentinel port, where
+    /// <see cref="LoginDeadline"/> does not apply.
+    /// </summary>
+    public TimeSpan UnauthenticatedDeadline { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long after the start of a drain a client may still send requests and get replies.</summary>
     public TimeSpan DrainGrace { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -301,6 +301,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _inProcess.Remove(ended.ClientId);
         if (_gateway.Clients.TryRemove(ended.ClientId, out var client))
             _admission.Remove(client);
+        if (client?.DropReason is { } reason)
+            _log.Warning("Client {0} at {1} was disconnected: {2}", client.Id, client.Address, reason);
         if (ended.Failure is not null)
             _log.Error(ended.Failure, "The session of client {0} failed; its connection is closed", ended.ClientId);
         ReplyIfDrained();
@@ -318,6 +320,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             summary = summary.With(connection.Client);
         }
 
+        _gateway.ClientMemory.EvictIfShort(); // An evicted client may have freed less than expected, because it shared a message.
         _gateway.Statistics.Clients = summary;
         _gateway.Statistics.TakeSample(now);
         _gateway.ExpireBackup(now);

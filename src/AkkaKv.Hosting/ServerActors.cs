@@ -126,6 +126,7 @@ internal sealed class ServerActors
             RequiresClientCertificates = options.Tls.ClientCertificates,
             NotifiedEvents = options.NotifyKeyspaceEvents,
             RequestDeadline = options.ClientRequestDeadline,
+            OutputLimits = Gateway.Sessions.OutputBufferLimits.Default.With(options.ClientOutputBufferLimit, out _)!,
             Statistics = store.Gateway,
         }.WithCommandMemory(options.CommandMemoryBytesMax);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -14,17 +15,16 @@ namespace AkkaKv.Gateway.Commands;
 /// <param name="Set">
 /// Parses a value, and returns the action that applies it, or null if the value is invalid. Null for a read-only parameter.
 /// </param>
-/// <param name="Rule">The error text for an invalid value.</param>
+/// <param name="Rule">Returns the error text for an invalid value.</param>
 internal sealed record ConfigParameter(
-    string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, Action?>? Set = null, string Rule = "")
+    string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, Action?>? Set = null, Func<string, string>? Rule = null)
 {
     public static readonly ConfigParameter[] All =
     [
         Fixed("appendfsync", "always"),
         Fixed("appendonly", "yes"),
         new("bind", static gateway => gateway.Settings.Endpoint.Address.ToString()),
-        new("client-output-buffer-limit", static gateway => string.Create(
-            CultureInfo.InvariantCulture, $"normal 0 0 0 slave 0 0 0 pubsub {gateway.Settings.MessageBytesMax} 0 0")),
+        new("client-output-buffer-limit", static gateway => gateway.OutputLimits.ToString(), SetOutputLimits, ExplainOutputLimits),
         new("cluster-enabled", static gateway => gateway.IsClusterMode ? "yes" : "no"),
         Fixed("databases", Text(Limits.DatabasesMax)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
@@ -34,12 +34,12 @@ internal sealed record ConfigParameter(
         Number("maxclients", int.MaxValue, static gateway => gateway.MaxClients, static (gateway, value) => gateway.MaxClients = (int)value,
             min: 1),
         new("notify-keyspace-events", static gateway => gateway.NotifiedEvents.Text, SetEvents,
-            "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'."),
+            static _ => "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'."),
         new("port", static gateway => Text(gateway.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
         new("requirepass", static gateway => gateway.ImplicitUser is null ? "(hidden)" : "", static (_, _) => null,
-            "set it in a separate CONFIG SET, because it applies to all servers"),
+            static _ => "set it in a separate CONFIG SET, because it applies to all servers"),
         Fixed("save", ""),
         Fixed("slave-read-only", "no"),
         Number("slowlog-log-slower-than", long.MaxValue, static gateway => gateway.SlowLog.Threshold,
@@ -66,13 +66,18 @@ internal sealed record ConfigParameter(
             (gateway, text) => RespNumber.TryParse(System.Text.Encoding.ASCII.GetBytes(text), out var value) && value >= min && value <= max
                 ? () => set(gateway, value)
                 : null,
-            string.Create(CultureInfo.InvariantCulture, $"argument must be between {min} and {max} inclusive"));
+            _ => string.Create(CultureInfo.InvariantCulture, $"argument must be between {min} and {max} inclusive"));
 
     private static Action? SetEvents(GatewayContext gateway, string text) => NotifiedEvents.Read(text) is not { } events ? null : () =>
     {
         gateway.NotifiedEvents = events;
         gateway.BroadcastNotifiedEvents();
     };
+
+    private static Action? SetOutputLimits(GatewayContext gateway, string text) =>
+        gateway.OutputLimits.With(text, out _) is { } limits ? () => gateway.OutputLimits = limits : null;
+
+    private static string ExplainOutputLimits(string text) => OutputBufferLimits.Default.With(text, out var problem) is null ? problem : "";
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

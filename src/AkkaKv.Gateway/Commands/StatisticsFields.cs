@@ -23,6 +23,7 @@ internal static class StatisticsFields
         Field(text, "expired_keys", state.ExpiredCount);
         Field(text, "expired_subkeys", state.ExpiredFieldsCount);
         Field(text, "evicted_keys", state.EvictedCount);
+        Field(text, "evicted_clients", statistics.EvictedClients);
         Field(text, "keyspace_hits", statistics.Hits);
         Field(text, "keyspace_misses", statistics.Misses);
         Field(text, "pubsub_channels", gateway.Channels[ChannelKind.Channel].Names);

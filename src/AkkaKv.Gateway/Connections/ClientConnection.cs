@@ -24,6 +24,9 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     /// <summary>The maximum input that is read ahead from a blocked client, which is how its disconnection is detected.</summary>
     private const int BlockedInputBytesMax = 1024 * 1024;
 
+    /// <summary>Replies up to this size are sent whatever client-output-buffer-limit says, as in Redis.</summary>
+    private const int UnlimitedReplyBytesMax = 16 * 1024;
+
     private readonly GatewayContext _gateway;
     private readonly ClientLoop _loop;
     private readonly ClientSocket _socket;
@@ -61,7 +64,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         Client = new ClientState(gateway, this, id, incoming.Remote, incoming.Local);
         _socket = new ClientSocket(loop, incoming);
         _processor = new CommandProcessor(gateway, Client, loop);
-        _deadlines = new ConnectionDeadlines(gateway, Client.Authentication);
+        _deadlines = new ConnectionDeadlines(gateway, Client);
     }
 
     /// <summary>The phases of a connection. Most name the event that it waits for.</summary>
@@ -112,7 +115,10 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     public ConnectionStatus Status => new(
         _phase == Phase.Waiting ? _processor.Wait.Reason : WaitReason.None, _socket.Descriptor, _socket.Interest, InputBytes, Input.Bytes,
-        _processor.Requests.ParserBytes, _stall.UnsentBytes, _socket.BytesReceived, _socket.BytesSent, _socket.LastReceivedAt);
+        _processor.Requests.ParserBytes, _stall.UnsentBytes, _processor.Pushes.BorrowedBytes, AwaitsClient, _socket.BytesReceived,
+        _socket.BytesSent, _socket.LastReceivedAt);
+
+    private bool AwaitsClient => _phase is Phase.Receiving or Phase.Sending;
 
     private ReceiveBuffer Input => _processor.Requests.Input;
 
@@ -138,8 +144,10 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         if (_deadlines.IsDue(now))
             Signal(ClientSignals.DeadlineDue);
+        if (_deadlines.HasOutlastedSoftLimit(now))
+            Client.DropForOutput();
         _processor.Call.GiveUpIfOverdue(now);
-        if (Volatile.Read(ref _recheckAt) - now <= TimerHorizonMilliseconds || (_stall.IsReadAheadSuspended && _gateway.CanReadAhead))
+        if (Volatile.Read(ref _recheckAt) - now <= TimerHorizonMilliseconds || _stall.IsReadAheadSuspended)
             Signal(ClientSignals.Wake);
     }
 
@@ -220,7 +228,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             _loop.Deliveries.Add(this);
         if (Has(ClientSignals.Drain) && !_isClosed)
             StartDraining();
-        if (Has(ClientSignals.DeadlineDue) && _deadlines.IsExceeded(Loop.Now, _phase is Phase.Receiving or Phase.Sending))
+        if (Has(ClientSignals.DeadlineDue) && _deadlines.IsExceeded(Loop.Now, AwaitsClient))
             End(null);
         if (Has(ClientSignals.UsersChanged))
             DisconnectIfUnauthorized();
@@ -271,8 +279,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _phase = Phase.Ended;
         StopMessages();
         Client.Transaction = null;
-        _gateway.TryHold(Client, Client.Memory.Set(0, Loop.Now));
-        _gateway.ReleaseEvicted(Client.Memory.End());
+        _gateway.ClientMemory.Remove(Client.Memory);
         _processor.Dispose();
         Loop.RemoveMember();
         _onEnded(this, _failure);
@@ -480,7 +487,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         _phase = Phase.Receiving;
         if (Input.IsEmpty)
-            _deadlines.AwaitRequest(Loop.Now, mayIdle: Client.IsSubscriberOrMonitor);
+            _deadlines.AwaitRequest(Loop.Now);
         else
             _deadlines.AwaitRestOfRequest(Loop.Now, _processor.Requests.Position);
     }
@@ -496,6 +503,14 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     private bool TrySend()
     {
         var replies = _processor.Replies;
+        var ownBytes = replies.Length - _processor.Pushes.BorrowedBytes;
+        if (ownBytes > UnlimitedReplyBytesMax && Client.OutputLimit.IsHardLimitReachedBy(ownBytes))
+        {
+            Client.DropForOutput();
+            End(null);
+            return false;
+        }
+
         switch (replies.Length == 0 ? SendOutcome.Complete : _socket.Send(replies))
         {
             case SendOutcome.Complete:
@@ -503,7 +518,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                 _processor.Pushes.Release();
                 return TryChargeMemory();
             case SendOutcome.Partial:
-                WaitUntilWritable(replies.Length - _processor.Pushes.BorrowedBytes);
+                WaitUntilWritable(ownBytes);
                 return false;
             default:
                 End(null);
@@ -513,47 +528,55 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     private void WaitUntilWritable(int unsentBytes)
     {
-        if (_stall.OnPartialSend(Loop.Now, _socket.SendOffset, unsentBytes))
-        {
-            Client.Memory.LastProgressAt = Loop.Now;
-            _deadlines.AwaitSend(Loop.Now);
-        }
-
+        _stall.OnPartialSend(Loop.Now, unsentBytes);
         _phase = Phase.Sending;
-        Client.Blocking.LeaveQueues(); // A client that does not read its messages must not hold up the others.
-        if (TryChargeMemory())
-            WatchWhileSending();
+
+        // A client that does not read must not hold up the others.
+        Client.Blocking.LeaveQueues();
+        _processor.ReleaseShared();
+        OnProgressWhileSending();
     }
 
-    /// <summary>Watches the socket for writability, and for input if the client is stalled.</summary>
+    private void OnProgressWhileSending()
+    {
+        if (!TryChargeMemory())
+            return;
+        _deadlines.AwaitSend(Loop.Now);
+        WatchWhileSending();
+    }
+
+    /// <summary>Watches the socket for writability, and for input if the client does not read.</summary>
     private void WatchWhileSending()
     {
-        var readsAhead = Client.User is not null && _stall.ShouldReadAhead(Loop.Now, _gateway.CanReadAhead);
+        var readsAhead = Client.User is not null
+            && _stall.ShouldReadAhead(Loop.Now, _gateway.ClientMemory.HasRoomForInput(InputBytes), _gateway.Settings.StallTime);
         _socket.Watch(readsAhead ? NativeSocket.In | NativeSocket.Out : NativeSocket.Out);
-        if (Loop.Now < _stall.StallsAt)
-            ScheduleTimer(_stall.StallsAt);
+        if (Loop.Now < _stall.ReadsAheadAt)
+            ScheduleTimer(_stall.ReadsAheadAt);
     }
 
     private void ReadWhileSending()
     {
-        var before = _socket.BacklogBytes;
         var received = _socket.ReadAhead();
         _stall.IsInputClosed = received == 0;
-        if (_socket.BacklogBytes / CommandProcessor.OutputBytesMax > before / CommandProcessor.OutputBytesMax)
-            _deadlines.AwaitSend(Loop.Now); // The client is still sending its pipeline.
         if (received == NativeSocket.Broken)
             End(null);
-        else if (TryChargeMemory())
-            WatchWhileSending();
+        else
+            OnProgressWhileSending();
     }
 
     /// <summary>Updates the memory held for this client. Returns false if that exceeded the limit and ended this connection.</summary>
     private bool TryChargeMemory()
     {
-        var bytes = _stall.UnsentBytes + InputBytes + _processor.Requests.ParserBytes + (Client.Transaction?.Bytes ?? 0)
-            + (Client.Subscriptions?.Bytes ?? 0);
-        var change = Client.Memory.Set(bytes, Loop.Now);
-        if (change == 0 || _gateway.TryHold(Client, change))
+        var bytes = _stall.UnsentBytes + InputBytes + _processor.Requests.ParserBytes + _processor.PendingWriteBytes
+            + (Client.Transaction?.Bytes ?? 0) + (Client.Subscriptions?.Bytes ?? 0);
+        var change = Client.Memory.Set(bytes, _socket.BytesReceived + _socket.BytesSent, Loop.Now);
+        if (change == 0)
+            return true;
+        _gateway.ClientMemory.Add(change);
+        if (change > 0)
+            _gateway.ClientMemory.EvictIfShort();
+        if (Client.DropReason is null)
             return true;
         End(null);
         return false;

@@ -23,6 +23,9 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming) : I
     private readonly InputBacklog _backlog = new();
     private PolledConnection? _connection;
 
+    /// <summary>How much of the current output has been sent.</summary>
+    private int _sendOffset;
+
     public long Descriptor => _connection?.Descriptor ?? -1;
 
     /// <summary>The socket events that the loop reports, as <see cref="NativeSocket"/> flags.</summary>
@@ -30,9 +33,6 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming) : I
 
     /// <summary>The input that <see cref="ReadAhead"/> has stored.</summary>
     public int BacklogBytes => _backlog.Bytes;
-
-    /// <summary>How much of the current output has been sent.</summary>
-    public int SendOffset { get; private set; }
 
     public long BytesReceived { get; private set; }
 
@@ -72,19 +72,19 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming) : I
     /// <summary>Sends as much of the output as possible, and clears it once all is sent.</summary>
     public SendOutcome Send(ReplyWriter output)
     {
-        for (var left = loop.GetSendBudget(); SendOffset < output.Length;)
+        for (var left = loop.GetSendBudget(); _sendOffset < output.Length;)
         {
-            var chunk = output.From(SendOffset).Span;
+            var chunk = output.From(_sendOffset).Span;
             var sent = left <= 0 ? NativeSocket.WouldBlock : _connection!.Send(chunk[..Math.Min(chunk.Length, left)]);
             if (sent is NativeSocket.WouldBlock or NativeSocket.Broken)
                 return sent == NativeSocket.Broken ? SendOutcome.Broken : SendOutcome.Partial;
-            SendOffset += sent;
+            _sendOffset += sent;
             BytesSent += sent;
             loop.CountSent(sent);
             left -= sent;
         }
 
-        SendOffset = 0;
+        _sendOffset = 0;
         output.Clear();
         return SendOutcome.Complete;
     }

@@ -1,42 +1,61 @@
-using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>
-/// How long a connection waits for its client: to authenticate, to send a request, and to read replies. Used only on the loop's thread,
-/// except for <see cref="IsDue"/>.
+/// How long a connection waits for its client: to authenticate, to send a request, and to read replies. By default an authenticated client
+/// may take any time, as in Redis. Used only on the loop's thread, except where a member says otherwise.
 /// </summary>
-internal sealed class ConnectionDeadlines(GatewayContext gateway, Authentication authentication)
+internal sealed class ConnectionDeadlines(GatewayContext gateway, ClientState client)
 {
     private long _deadline = Deadline.Never;
 
     /// <summary>The <see cref="RequestCursor.Position"/> of the last partial request, and when its first bytes arrived.</summary>
     private (long Position, long Began) _partialRequest = (-1, 0);
 
+    /// <summary>Since when every sweep has found the client's output at its soft limit.</summary>
+    private long? _atSoftLimitSince;
+
     /// <summary>Returns true if the connection should call <see cref="IsExceeded"/>. Callable from any thread.</summary>
     public bool IsDue(long now) => now >= Volatile.Read(ref _deadline);
 
     /// <summary>Returns true if the client must be disconnected.</summary>
     /// <param name="isWaitingForClient">False if the server is busy with a command, so that only the login deadline applies.</param>
-    public bool IsExceeded(long now, bool isWaitingForClient) => (isWaitingForClient && IsDue(now)) || now >= authentication.LoginDeadline;
+    public bool IsExceeded(long now, bool isWaitingForClient) =>
+        (isWaitingForClient && IsDue(now)) || now >= client.Authentication.LoginDeadline;
+
+    /// <summary>Returns true if the client's output has been at its soft limit for too long. Only the periodic sweep calls this.</summary>
+    public bool HasOutlastedSoftLimit(long now)
+    {
+        var limit = client.OutputLimit;
+        _atSoftLimitSince = limit.SoftBytes > 0 && client.PendingOutputBytes >= limit.SoftBytes ? _atSoftLimitSince ?? now : null;
+        return now - _atSoftLimitSince > 1000L * limit.SoftSeconds;
+    }
 
     /// <summary>Starts the wait for a new request.</summary>
-    /// <param name="mayIdle">True for a client without an idle timeout, such as a subscriber.</param>
-    public void AwaitRequest(long now, bool mayIdle) => Set(Deadline.OfTimeout(now, mayIdle ? 0 : gateway.IdleTimeoutMilliseconds));
+    public void AwaitRequest(long now) => Set(now, Deadline.Never);
 
     /// <summary>Starts the wait for the rest of a request. It runs from the first byte, so a trickle of bytes does not extend it.</summary>
     public void AwaitRestOfRequest(long now, long position)
     {
         if (position != _partialRequest.Position)
             _partialRequest = (position, now);
-        Set(Deadline.After(_partialRequest.Began, gateway.Settings.RequestDeadline));
+        var configured = Deadline.OfTimeout(_partialRequest.Began, (long)gateway.Settings.RequestDeadline.TotalMilliseconds);
+        Set(now, Math.Min(configured, DeadlineIfUnauthenticated(_partialRequest.Began)));
     }
 
-    /// <summary>Starts the wait for the client to read replies.</summary>
-    public void AwaitSend(long now) => Set(Deadline.After(now, gateway.Settings.OutputDeadline));
+    /// <summary>Starts the wait for the client to read replies, or restarts it after the client has read or sent something.</summary>
+    public void AwaitSend(long now) => Set(now, DeadlineIfUnauthenticated(client.Memory.LastProgressAt));
 
     public void Clear() => Volatile.Write(ref _deadline, Deadline.Never);
 
-    private void Set(long deadline) => Volatile.Write(ref _deadline, Math.Min(deadline, authentication.LoginDeadline));
+    private long DeadlineIfUnauthenticated(long began) =>
+        client.User is null ? Deadline.After(began, gateway.Settings.UnauthenticatedDeadline) : Deadline.Never;
+
+    /// <summary>Sets a deadline, or that of the idle timeout or of the login if it is earlier. Subscribers have no idle timeout.</summary>
+    private void Set(long now, long deadline)
+    {
+        var idle = Deadline.OfTimeout(now, client.IsSubscriberOrMonitor ? 0 : gateway.IdleTimeoutMilliseconds);
+        Volatile.Write(ref _deadline, Math.Min(Math.Min(deadline, idle), client.Authentication.LoginDeadline));
+    }
 }

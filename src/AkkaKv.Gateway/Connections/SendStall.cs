@@ -10,18 +10,16 @@ namespace AkkaKv.Gateway.Connections;
 /// </summary>
 internal sealed class SendStall
 {
-    /// <summary>A client that reads no replies for this many milliseconds counts as stalled, not slow.</summary>
-    private const int StalledAfterMilliseconds = 10;
+    /// <summary>Reading ahead begins when a client has read no replies for this many milliseconds.</summary>
+    private const int ReadAheadAfterMilliseconds = 10;
 
-    /// <summary>The send offset at which the client last counted as making progress; null while nothing is unsent.</summary>
-    private int? _progressOffset;
     private volatile bool _isReadAheadSuspended;
 
     /// <summary>The memory of the replies, excluding a message that is shared with other clients.</summary>
     public long UnsentBytes { get; private set; }
 
-    /// <summary>When the client counts as stalled, unless it reads replies first.</summary>
-    public long StallsAt { get; private set; }
+    /// <summary>When reading ahead begins, unless the client reads replies first.</summary>
+    public long ReadsAheadAt { get; private set; }
 
     /// <summary>True once the client has shut down its side of the connection.</summary>
     public bool IsInputClosed { get; set; }
@@ -29,28 +27,21 @@ internal sealed class SendStall
     /// <summary>True if reading ahead waits for all clients together to hold less memory.</summary>
     public bool IsReadAheadSuspended => _isReadAheadSuspended;
 
-    /// <summary>
-    /// Records a partial send. Returns true if the send deadline restarts: at first, and after every 256 KiB. A slow link can then receive
-    /// a large reply, but reading a few bytes at a time does not extend the deadline.
-    /// </summary>
-    public bool OnPartialSend(long now, int offset, long unsentBytes)
-    {
-        (StallsAt, UnsentBytes) = (now + StalledAfterMilliseconds, unsentBytes);
-        if (offset - _progressOffset < CommandProcessor.OutputBytesMax)
-            return false;
-        _progressOffset = offset;
-        return true;
-    }
+    public void OnPartialSend(long now, long unsentBytes) => (ReadsAheadAt, UnsentBytes) = (now + ReadAheadAfterMilliseconds, unsentBytes);
 
-    /// <summary>Returns true if input is to be read ahead now.</summary>
-    /// <param name="hasMemory">See <see cref="GatewayContext.CanReadAhead"/>.</param>
-    public bool ShouldReadAhead(long now, bool hasMemory)
+    /// <summary>
+    /// Returns true if input is to be read ahead now. Without memory, the client is slowed down to the pace at which it reads. If it
+    /// reads nothing at all, it may be waiting to send, so reading continues until the client is done or some client is evicted.
+    /// </summary>
+    /// <param name="hasMemory">See <see cref="ClientMemory.HasRoomForInput"/>.</param>
+    /// <param name="stallTime">See <see cref="GatewaySettings.StallTime"/>.</param>
+    public bool ShouldReadAhead(long now, bool hasMemory, TimeSpan stallTime)
     {
-        var wantsInput = now >= StallsAt && !IsInputClosed;
-        _isReadAheadSuspended = wantsInput && !hasMemory;
-        return wantsInput && hasMemory;
+        var wantsInput = now >= ReadsAheadAt && !IsInputClosed;
+        _isReadAheadSuspended = wantsInput && !hasMemory && now < Deadline.After(ReadsAheadAt, stallTime);
+        return wantsInput && !_isReadAheadSuspended;
     }
 
     /// <summary>Records that all replies have been sent.</summary>
-    public void End() => (_progressOffset, UnsentBytes, _isReadAheadSuspended) = (null, 0, false);
+    public void End() => (UnsentBytes, _isReadAheadSuspended) = (0, false);
 }

@@ -67,10 +67,11 @@ internal sealed class Channels(GatewayContext gateway)
     public int Send(ReadOnlySpan<ClientState> members, ClientMessage message)
     {
         message.AddReference();
-        var isMemoryShort = !gateway.TryHold(null, message.Bytes);
+        gateway.ClientMemory.Add(message.Bytes);
         foreach (var member in members)
-            member.EnqueueMessage(message, isMemoryShort);
+            member.EnqueueMessage(message);
         Release(message);
+        gateway.ClientMemory.EvictIfShort();
         return members.Length;
     }
 
@@ -94,7 +95,7 @@ internal sealed class Channels(GatewayContext gateway)
     public void Release(ClientMessage message)
     {
         if (message.Release())
-            gateway.TryHold(null, -message.Bytes);
+            gateway.ClientMemory.Add(-message.Bytes);
     }
 
     private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>

@@ -40,14 +40,14 @@ internal sealed class MessageQueue(Channels channels)
     public long Bytes => Volatile.Read(ref _bytes);
 
     /// <summary>Queues a message.</summary>
-    /// <param name="bytesMax">The limit for the queue including this message. A single message always fits.</param>
-    public AddResult Add(ClientMessage message, long bytesMax)
+    /// <param name="limit">Its hard limit applies to the queue including this message. A single message always fits.</param>
+    public AddResult Add(ClientMessage message, OutputLimit limit)
     {
         lock (_messages)
         {
             if (_isClosed)
                 return AddResult.Closed;
-            if (_messages.Count > 0 && _bytes + message.Bytes > bytesMax)
+            if (_messages.Count > 0 && limit.IsHardLimitReachedBy(_bytes + message.Bytes))
             {
                 Close();
                 return AddResult.Overflow;

@@ -22,6 +22,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     private bool _skipsCurrent;
     private volatile bool _isClosing;
     private MessageQueue? _messages;
+    private string? _dropReason;
 
     public IClientConnection Connection => connection;
 
@@ -138,10 +139,18 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public bool AcceptsMessages => Messages is { IsClosed: false };
 
     /// <summary>The bytes of replies and messages that wait to be sent.</summary>
-    public long PendingOutputBytes => connection.Status.UnsentBytes + (Messages?.Bytes ?? 0);
+    public long PendingOutputBytes => connection.Status.UnsentBytes + MessageBytes;
 
-    /// <summary>The client's <see cref="Memory"/> and its queued messages, which it may share with other clients.</summary>
-    public long HeldBytes => Memory.Bytes + (Messages?.Bytes ?? 0);
+    /// <summary>The client's <see cref="Memory"/> and its messages, which it may share with other clients.</summary>
+    public long HeldBytes => Memory.Bytes + MessageBytes;
+
+    /// <summary>The client-output-buffer-limit of the client's class.</summary>
+    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.OutputLimits.PubSub : gateway.OutputLimits.Normal;
+
+    /// <summary>Why the server has disconnected the client, for the log; null if it has not.</summary>
+    public string? DropReason => Volatile.Read(ref _dropReason);
+
+    private long MessageBytes => Messages is { } messages ? messages.Bytes + connection.Status.BorrowedBytes : 0;
 
     /// <summary>Closes the connection once the replies written so far are sent. Callable from any thread.</summary>
     public void Close() => _isClosing = true;
@@ -152,18 +161,32 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>Makes a waiting command recheck its condition. Callable from any thread.</summary>
     public void Wake() => connection.Signal(ClientSignals.Wake);
 
-    /// <summary>
-    /// Evicts the client to free the memory that it holds. Returns false if it holds none or is already evicted. Callable from any thread.
-    /// </summary>
-    public bool TryEvict(out long bytes)
+    /// <summary>Returns true if the server waits for the client, which has made no progress for a while. Callable from any thread.</summary>
+    public bool IsStalled(long now) =>
+        connection.Status.AwaitsClient && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
+
+    /// <summary>Disconnects the client, and logs the reason. Returns false if it was already dropped. Callable from any thread.</summary>
+    public bool Drop(string reason)
     {
-        bytes = 0;
-        if (HeldBytes == 0 || !Memory.TryMarkEvicted(out bytes))
+        if (Interlocked.CompareExchange(ref _dropReason, reason, null) is not null)
             return false;
-        gateway.Statistics.CountOutputDisconnection();
-        Messages?.Close(); // Frees the queued messages immediately.
+        Messages?.Close(); // Frees the queued messages immediately, and lets no later one pass.
         Abort();
         return true;
+    }
+
+    /// <summary>Drops the client because others need its memory. Callable from any thread.</summary>
+    public void Evict(string reason)
+    {
+        if (Drop($"{reason}; this client held {HeldBytes} bytes"))
+            gateway.Statistics.CountClientEviction();
+    }
+
+    /// <summary>Drops the client because of its <see cref="OutputLimit"/>. Callable from any thread.</summary>
+    public void DropForOutput()
+    {
+        if (Drop($"its unread output reached client-output-buffer-limit ({OutputLimit})"))
+            gateway.Statistics.CountOutputDisconnection();
     }
 
     /// <summary>Returns true if a change was made by a request of this client. Callable from any thread.</summary>
@@ -191,19 +214,15 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// Queues a message for the client. As in Redis, a client that reads too slowly is disconnected, so that it knows that it missed
     /// messages. Callable from any thread.
     /// </summary>
-    /// <param name="isMemoryShort">
-    /// True if all clients together hold too much memory. A client with any message still queued is then disconnected.
-    /// </param>
-    public void EnqueueMessage(ClientMessage message, bool isMemoryShort)
+    public void EnqueueMessage(ClientMessage message)
     {
-        switch (Messages?.Add(message, isMemoryShort ? 0 : gateway.Settings.MessageBytesMax))
+        switch (Messages?.Add(message, OutputLimit))
         {
             case MessageQueue.AddResult.First:
                 connection.Signal(ClientSignals.Message);
                 break;
             case MessageQueue.AddResult.Overflow:
-                gateway.Statistics.CountOutputDisconnection();
-                Abort();
+                DropForOutput();
                 break;
         }
     }

@@ -57,7 +57,7 @@ internal sealed class CommandProcessor : IDisposable
     public CommandProcessor(GatewayContext gateway, ClientState client, ILoopResources loop)
     {
         (_gateway, Client, _loop) = (gateway, client, loop);
-        Requests = new RequestCursor(gateway, client.IsSentinel);
+        Requests = new RequestCursor(gateway, client);
         Call = new ReplicaCall(gateway, client, loop);
         Pushes = new PushWriter(gateway.Channels);
         _context = new CommandContext(gateway, client, loop);
@@ -119,6 +119,9 @@ internal sealed class CommandProcessor : IDisposable
     /// <inheritdoc cref="CommandRecorder.IdleTime"/>
     public TimeSpan IdleTime => _recorder.IdleTime;
 
+    /// <summary>The memory of the writes that have no reply yet.</summary>
+    public int PendingWriteBytes => _writes.HeldBytes;
+
     /// <summary>Starts a time slice. Must precede <see cref="Advance"/> whenever the client has yielded or waited.</summary>
     public void BeginTimeSlice()
     {
@@ -134,6 +137,13 @@ internal sealed class CommandProcessor : IDisposable
 
     /// <inheritdoc cref="CommandContext.ReleaseReplies"/>
     public void ReleaseReplies() => _context.ReleaseReplies();
+
+    /// <summary>Releases what other clients may need, before a wait of unknown length. The current command then starts over.</summary>
+    public void ReleaseShared()
+    {
+        _reads.ReleasePermit();
+        _writes.ReleaseBuffer();
+    }
 
     /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
     public void OnReceived()
@@ -634,8 +644,7 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep WaitFor(WaitReason reason, long until)
     {
         Wait = (reason, until);
-        _reads.ReleasePermit(); // A waiting client must not hold a permit that others need.
-        _writes.ReleaseBuffer();
+        ReleaseShared();
         return ProcessorStep.Wait;
     }
 

@@ -1,50 +1,53 @@
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// The memory that one client has charged to the gateway's limit (see <see cref="GatewayContext.TryHold"/>): unsent replies, queued
-/// transaction commands, subscriptions and unprocessed input. The loop's thread changes it; any thread may read it and evict the client.
+/// One client's part of the <see cref="ClientMemory"/>, apart from its messages. The loop's thread changes it; any thread may read it.
 /// </summary>
 internal sealed class MemoryCharge
 {
-    /// <summary>The value of <see cref="_evictedBytes"/> that prevents the eviction of a client that has ended.</summary>
-    private const long Ended = -1;
+    /// <summary>The bytes that a client must send or read to count as making progress. A trickle does not count.</summary>
+    private const int ProgressBytesMin = 256 * 1024;
 
     private long _bytes;
     private long _evictedBytes;
     private long _lastProgressAt;
+    private long _trafficAtProgress;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>When the client last made progress reading its output, or when memory was first held for it.</summary>
-    public long LastProgressAt
-    {
-        get => Volatile.Read(ref _lastProgressAt);
-        set => Volatile.Write(ref _lastProgressAt, value);
-    }
+    /// <summary>When the client last made progress, or when memory was first held for it.</summary>
+    public long LastProgressAt => Volatile.Read(ref _lastProgressAt);
 
-    /// <summary>True if the client has been evicted for holding too much memory, or has ended.</summary>
-    public bool IsEvicted => Volatile.Read(ref _evictedBytes) != 0;
+    /// <summary>True if the client has been evicted, or has ended. Used under the lock of the <see cref="ClientMemory"/>.</summary>
+    public bool IsEvicted { get; private set; }
 
     /// <summary>Sets the charge, and returns the change.</summary>
-    public long Set(long bytes, long now)
+    /// <param name="traffic">All bytes that the client has sent and read so far.</param>
+    public long Set(long bytes, long traffic, long now)
     {
         var change = bytes - _bytes;
-        if (change == 0)
-            return 0;
-        if (_bytes == 0)
-            LastProgressAt = now;
+        if (_bytes == 0 || traffic - _trafficAtProgress >= ProgressBytesMin)
+        {
+            _trafficAtProgress = traffic;
+            Volatile.Write(ref _lastProgressAt, now);
+        }
+
         Volatile.Write(ref _bytes, bytes);
         return change;
     }
 
-    /// <summary>Marks the client as evicted. Only the first call succeeds.</summary>
-    /// <param name="bytes">The bytes that the client will free.</param>
-    public bool TryMarkEvicted(out long bytes)
+    /// <summary>Marks the client as evicted, and returns the bytes that it will free when it ends.</summary>
+    /// <param name="borrowedBytes">The message that the client is in the middle of sending.</param>
+    public long MarkEvicted(long borrowedBytes)
     {
-        bytes = Math.Max(1, Bytes);
-        return Interlocked.CompareExchange(ref _evictedBytes, bytes, 0) == 0;
+        IsEvicted = true;
+        return _evictedBytes = Bytes + borrowedBytes;
     }
 
-    /// <summary>Prevents a later eviction. Returns the bytes that <see cref="TryMarkEvicted"/> reported, or 0.</summary>
-    public long End() => Interlocked.Exchange(ref _evictedBytes, Ended);
+    /// <summary>Prevents a later eviction. Returns the bytes that <see cref="MarkEvicted"/> reported, or 0.</summary>
+    public long End()
+    {
+        IsEvicted = true;
+        return _evictedBytes;
+    }
 }

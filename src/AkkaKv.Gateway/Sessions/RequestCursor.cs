@@ -12,8 +12,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// A client's unprocessed input, positioned at the current request. A request stays in the buffer until its command has completed, so
 /// waiting and retrying copy nothing. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-/// <param name="isSentinel">True to look up commands in the table of the Sentinel port.</param>
-internal sealed class RequestCursor(GatewayContext gateway, bool isSentinel) : IDisposable
+internal sealed class RequestCursor(GatewayContext gateway, ClientState client) : IDisposable
 {
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
@@ -29,7 +28,7 @@ internal sealed class RequestCursor(GatewayContext gateway, bool isSentinel) : I
     public ReceiveBuffer Input { get; } = new();
 
     /// <summary>The client's share of the memory for long requests.</summary>
-    public RequestClaim Claim { get; } = new(gateway.RequestBudget);
+    public RequestClaim Claim { get; } = new(gateway.RequestBudget, client);
 
     /// <summary>True if the current request did not fit into the <see cref="RequestBudget"/>. It has no command or arguments.</summary>
     public bool IsRefused { get; private set; }
@@ -77,7 +76,7 @@ internal sealed class RequestCursor(GatewayContext gateway, bool isSentinel) : I
             return Skip();
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
         {
-            Command = (isSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
+            Command = (client.IsSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
             if (Command == ClusterCommands.Parent)
                 Command = ClusterCommands.Resolve(gateway, arguments);
         }

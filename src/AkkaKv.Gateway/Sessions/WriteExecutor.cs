@@ -72,6 +72,9 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <inheritdoc cref="WriteBatch.Bytes"/>
     public int Bytes => _batch.Bytes;
 
+    /// <summary>The memory of the commands that are collected or deferred.</summary>
+    public int HeldBytes => _batch.Bytes + _batch.Submitted.Length;
+
     /// <summary>True if copying the replica's results, or running the local commands of a transaction, would stall the loop.</summary>
     public bool HasSlowReplies => call.Results.Length > InlineCopyBytesMax || _batch.HasSlowTransaction;
 

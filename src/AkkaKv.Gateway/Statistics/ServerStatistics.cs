@@ -23,6 +23,7 @@ internal sealed class ServerStatistics
     private long _connectionsReceived;
     private long _connectionsRejected;
     private long _outputDisconnections;
+    private long _evictedClients;
 
     /// <summary>The event loops; null until the gateway has started.</summary>
     public ClientLoopGroup? Loops { private get; set; }
@@ -52,6 +53,9 @@ internal sealed class ServerStatistics
 
     /// <summary>The number of clients that were disconnected for holding too much output.</summary>
     public long OutputDisconnections => Volatile.Read(ref _outputDisconnections);
+
+    /// <summary>The number of clients that were disconnected because others needed their memory.</summary>
+    public long EvictedClients => Volatile.Read(ref _evictedClients);
 
     public long ErrorReplies => Volatile.Read(ref _errorReplies);
 
@@ -119,6 +123,8 @@ internal sealed class ServerStatistics
 
     public void CountOutputDisconnection() => Interlocked.Increment(ref _outputDisconnections);
 
+    public void CountClientEviction() => Interlocked.Increment(ref _evictedClients);
+
     /// <summary>Counts an error reply.</summary>
     /// <param name="reply">The RESP-encoded error.</param>
     public void CountError(ReadOnlySpan<byte> reply)
@@ -164,7 +170,7 @@ internal sealed class ServerStatistics
         _denials.Clear();
         lock (_samples)
             _samples.Clear();
-        _errorReplies = _connectionsReceived = _connectionsRejected = _outputDisconnections = 0;
+        _errorReplies = _connectionsReceived = _connectionsRejected = _outputDisconnections = _evictedClients = 0;
     }
 
     private long Sum(Func<LoopStatistics, long> select) => (Loops?.All ?? []).Sum(loop => select(loop.Statistics));

@@ -99,7 +99,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
-        if (Bytes > RequestBudget.FreeBytesMax && gateway.RequestBudget.FreeBytes < 0)
+        if (Bytes > RequestBudget.FreeBytesMax && !gateway.RequestBudget.TryMakeRoom(0))
         {
             _commands.Reset(); // The transaction will be aborted, and its memory lets others complete.
             return gateway.RequestBudget.Error;

@@ -20,6 +20,7 @@ internal static partial class RedisConfiguration
         ["maxmemory-policy"] = "max-memory-policy",
         ["maxclients"] = "max-clients",
         ["timeout"] = "client-idle-timeout, with a unit (300s)",
+        ["client-output-buffer-limit"] = "client-output-buffer-limit, with all classes in one quoted value",
         ["io-threads"] = "client-threads",
         ["proto-max-bulk-len"] = "max-value-size",
         ["lua-time-limit"] = "max-command-time",

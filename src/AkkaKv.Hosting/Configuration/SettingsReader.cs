@@ -100,6 +100,7 @@ public static class SettingsReader
         Traces = ReadTraces(section.Section("traces")),
         NotifyKeyspaceEvents = ReadNotifiedEvents(section),
         ClientRequestDeadline = section.ReadDuration("client-request-deadline"),
+        ClientOutputBufferLimit = section.ReadString("client-output-buffer-limit"),
         MaxKeySize = (int)section.ReadSize("max-key-size", int.MaxValue),
         MaxValueSize = (int)section.ReadSize("max-value-size", int.MaxValue),
         MaxMemory = section.ReadSize("max-memory"),

@@ -146,8 +146,11 @@ public sealed record KeyValueStoreOptions
     /// <summary>The keyspace notifications that are published.</summary>
     public NotifiedEvents NotifyKeyspaceEvents { get; init; } = NotifiedEvents.None;
 
-    /// <summary>The maximum time between the first and the last byte of a request.</summary>
-    public TimeSpan ClientRequestDeadline { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>The maximum time between the first and the last byte of a request; zero for no limit.</summary>
+    public TimeSpan ClientRequestDeadline { get; init; } = TimeSpan.Zero;
+
+    /// <summary>The limits for the output that waits for one client, in the notation of Redis's client-output-buffer-limit.</summary>
+    public string ClientOutputBufferLimit { get; init; } = Gateway.Sessions.OutputBufferLimits.DefaultText;
 
     /// <summary>The maximum length of a key, in bytes.</summary>
     public int MaxKeySize { get; init; } = Limits.KeyBytesMax;

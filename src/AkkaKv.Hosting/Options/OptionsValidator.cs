@@ -47,7 +47,9 @@ internal static class OptionsValidator
         RequireInRange(options.MaxClientsPerAddress, 0, 1_000_000, $"{Section}.max-clients-per-address");
         RequireInRange(options.ClientThreads, 0, 64, $"{Section}.client-threads");
         RequireDurationInRange(options.ClientIdleTimeout, TimeSpan.Zero, TimeSpan.FromDays(7), "client-idle-timeout");
-        RequireDurationInRange(options.ClientRequestDeadline, TimeSpan.FromSeconds(1), TimeSpan.FromHours(1), "client-request-deadline");
+        RequireDurationInRange(options.ClientRequestDeadline, TimeSpan.Zero, TimeSpan.FromHours(1), "client-request-deadline");
+        if (Gateway.Sessions.OutputBufferLimits.Default.With(options.ClientOutputBufferLimit ?? " ", out var problem) is null)
+            throw ConfigurationProblemException.ForKey($"{Section}.client-output-buffer-limit", $"{problem} Example: pubsub 32mb 8mb 60");
         RequireInRange(options.MaxKeySize, 16, Limits.KeyBytesMax, $"{Section}.max-key-size");
         RequireInRange(options.MaxValueSize, 1024, Limits.UploadedValueBytesMax, $"{Section}.max-value-size");
         RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");

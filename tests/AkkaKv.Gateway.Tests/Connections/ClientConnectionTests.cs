@@ -212,9 +212,9 @@ public class ClientConnectionTests
     }
 
     [Fact]
-    public void Client_that_never_reads_is_disconnected_after_the_deadline()
+    public void Client_that_never_reads_is_disconnected_after_the_idle_timeout()
     {
-        using var fixture = Open(settings => settings with { OutputDeadline = TimeSpan.FromMilliseconds(300) });
+        using var fixture = Open(settings => settings with { IdleTimeout = TimeSpan.FromSeconds(1) });
         var reader = fixture.Connect();
         Assert.Equal("OK", reader.Do("SET", "a", new string('v', 1_000_000)));
 
@@ -246,7 +246,7 @@ public class ClientConnectionTests
     public async Task Pipeline_beyond_the_buffer_limit_is_throttled_until_replies_are_read()
     {
         const int Half = 4 * 1024 * 1024;
-        using var fixture = Open(settings => settings with { OutputBytesMax = 2 * Half });
+        using var fixture = Open(settings => settings with { OutputBytesMax = 2 * Half, StallTime = RawClient.Timeout });
         var (client, other) = (fixture.Connect(), fixture.Connect());
         var (id, text) = (client.Do("CLIENT", "ID"), new string('v', 10_000));
         var wire = string.Concat(Enumerable.Repeat($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n", 3_000));
@@ -263,13 +263,13 @@ public class ClientConnectionTests
             int.Parse(other.Do("CLIENT", "LIST", "ID", id).Split(" qbuf=")[1].Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The whole reply takes longer than the deadline, but each 256 KiB chunk takes far less.</summary>
+    /// <summary>The whole reply takes longer than the idle timeout, but each 256 KiB chunk takes far less.</summary>
     [Fact]
     public void A_long_reply_gets_through_a_slow_link()
     {
         const int length = 32_000_000;
         var deadline = TimeSpan.FromSeconds(1);
-        using var fixture = Open(settings => settings with { OutputDeadline = deadline, ValueBytesMax = length });
+        using var fixture = Open(settings => settings with { IdleTimeout = deadline, ValueBytesMax = length });
         var slow = fixture.Connect();
         Assert.Equal($"{length}", slow.Do("SETRANGE", "a", $"{length - 1}", "x"));
         slow.Send("GET a\r\n");

@@ -5,7 +5,8 @@ namespace AkkaKv.Gateway.Tests.Monitoring;
 /// <summary>Tests the monitoring features: INFO statistics, SLOWLOG, LATENCY and MONITOR.</summary>
 public sealed class MonitoringTests : IDisposable
 {
-    private readonly GatewayFixture _fixture = new(static settings => settings with { MessageBytesMax = 256 * 1024 });
+    private readonly GatewayFixture _fixture = new(
+        static settings => settings with { OutputLimits = settings.OutputLimits with { Normal = new(256 * 1024, 0, 0) } });
     private readonly RawClient _client;
 
     public MonitoringTests() => _client = _fixture.Connect();

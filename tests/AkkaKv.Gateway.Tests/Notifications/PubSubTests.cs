@@ -84,8 +84,8 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Subscriber_that_never_reads_is_disconnected_and_others_receive_everything()
     {
-        using var fixture = new GatewayFixture(settings => settings with { MessageBytesMax = 1024 * 1024 });
-        var (stalled, subscriber, publisher) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
+        var (stalled, subscriber, publisher) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        Assert.Equal("OK", publisher.Do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 1mb 0 0"));
         Assert.Equal("[subscribe, n, 1]", stalled.Do("SUBSCRIBE", "n"));
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         var content = new string('x', 100_000);

@@ -76,6 +76,7 @@ public sealed class SettingsReaderTests
     [InlineData("max-clients = many", "akkakv.max-clients")]
     [InlineData("max-clients = 0", "akkakv.max-clients")]
     [InlineData("client-threads = 65", "akkakv.client-threads")]
+    [InlineData("client-output-buffer-limit = \"pubsub 1mb\"", "akkakv.client-output-buffer-limit")]
     [InlineData("notify-keyspace-events = KEy", "akkakv.notify-keyspace-events")]
     [InlineData("lease = soon", "akkakv.lease")]
     [InlineData("lease = 400 parsecs", "akkakv.lease")]

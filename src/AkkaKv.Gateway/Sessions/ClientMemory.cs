@@ -1,0 +1,76 @@
+using AkkaKv.Polling;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// The memory that a server holds for all clients: unsent replies and messages, unprocessed input, queued transaction commands and
+/// subscriptions. No deadline frees it, so clients are evicted when it exceeds <see cref="GatewaySettings.OutputBytesMax"/>. Thread-safe.
+/// </summary>
+internal sealed class ClientMemory(GatewayContext gateway)
+{
+    /// <summary>A client whose input is below this fraction of the limit is always read ahead, whatever the others hold.</summary>
+    private const int SmallInputDivisor = 16;
+
+    /// <summary>A client that holds less than this fraction of an equal share is never evicted, because that would free nothing.</summary>
+    private const int NegligibleShareDivisor = 16;
+
+    private readonly Lock _evictionLock = new();
+    private long _bytes;
+
+    /// <summary>The part of <see cref="_bytes"/> that evicted clients are about to free.</summary>
+    private long _evictedBytes;
+
+    public long Bytes => Volatile.Read(ref _bytes);
+
+    private long BytesMax => gateway.Settings.OutputBytesMax;
+
+    private bool IsShort => Bytes - Volatile.Read(ref _evictedBytes) > BytesMax;
+
+    /// <summary>Returns true if more of a client's input may be buffered. Half of the limit is left for replies.</summary>
+    public bool HasRoomForInput(long inputBytes) => Bytes < BytesMax / 2 || inputBytes < BytesMax / SmallInputDivisor;
+
+    /// <summary>Records a change, positive or negative. After growth, call <see cref="EvictIfShort"/>.</summary>
+    public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
+
+    /// <summary>Removes the charge of a client that has ended.</summary>
+    public void Remove(MemoryCharge charge)
+    {
+        lock (_evictionLock)
+        {
+            Add(-charge.Bytes);
+            Interlocked.Add(ref _evictedBytes, -charge.End());
+        }
+    }
+
+    /// <summary>Evicts clients until the rest is within the limit.</summary>
+    public void EvictIfShort()
+    {
+        if (!IsShort)
+            return;
+        lock (_evictionLock)
+        {
+            if (!IsShort)
+                return;
+            foreach (var victim in EvictionOrder.Of(FindHolders(), BytesMax))
+            {
+                Interlocked.Add(ref _evictedBytes, victim.Memory.MarkEvicted(victim.Connection.Status.BorrowedBytes));
+                victim.Evict($"all clients together held more than {BytesMax} bytes (see max-command-memory)");
+                if (!IsShort)
+                    return;
+            }
+        }
+    }
+
+    private List<MemoryHolder<ClientState>> FindHolders()
+    {
+        var (now, bytesMin) = (EventLoop.Clock, BytesMax / NegligibleShareDivisor / Math.Max(1, gateway.Clients.Count));
+        var holders = new List<MemoryHolder<ClientState>>();
+        foreach (var (_, client) in gateway.Clients)
+        {
+            if (client.HeldBytes is var bytes && bytes > bytesMin && !client.Memory.IsEvicted)
+                holders.Add(new(client, bytes, client.IsStalled(now), client.NoEvict));
+        }
+
+        return holders;
+    }
+}

@@ -1,0 +1,157 @@
+using System.Net;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Tests.Connections;
+
+/// <summary>Tests that memory, not time, limits the clients that read slowly or pause, and that they cannot starve the others.</summary>
+public sealed class SlowClientTests
+{
+    private const int MiB = 1024 * 1024;
+    private const string Parameter = "client-output-buffer-limit";
+    private const string Defaults = "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60";
+
+    [Fact]
+    public void Only_unauthenticated_clients_have_a_deadline()
+    {
+        using var fixture = new GatewayFixture(static settings => settings with
+        {
+            UnauthenticatedDeadline = TimeSpan.FromMilliseconds(100),
+            SentinelEndpoint = new IPEndPoint(IPAddress.Loopback, 0),
+        });
+        var (producer, reader) = (fixture.Connect(), fixture.Connect());
+        reader.Run("SETRANGE a 7999999 x => 8000000", "CONFIG SET requirepass secret => OK");
+        reader.Send("GET a\r\n");
+        producer.Send("*2\r\n$4\r\nECHO\r\n$5\r\nva");
+        AwaitOutput(fixture);
+
+        var stranger = fixture.Connect(fixture.Context.Sentinel!.Endpoint);
+        stranger.Send("*1\r\n$4\r\nPI");
+        Assert.Equal("", stranger.ReadToEnd());
+
+        producer.Send("lue\r\n");
+        Assert.Equal("value", producer.Read().Text);
+        Assert.Equal(8_000_000, reader.Read().Bytes.Length);
+    }
+
+    [Fact]
+    public void Limits_are_set_and_reported_as_in_Redis()
+    {
+        using var fixture = new GatewayFixture();
+        var client = fixture.Connect();
+        (string Value, string Error)[] invalid =
+        [
+            ("pubsub 1 2", "Wrong number of arguments"), ("normal 0 0 0 ", "Wrong number of arguments"),
+            ("master 1 2 3", "Invalid client class specified"), ("pubsub x 2 3", "Error in hard, soft or soft_seconds setting"),
+            ("pubsub 1 -2 3", "Error in hard, soft or soft_seconds setting"),
+            ("normal 1 1 1 pubsub 1 2 -3", "Error in hard, soft or soft_seconds setting"),
+        ];
+        Assert.All(invalid, row => Assert.Equal(
+            $"-ERR CONFIG SET failed (possibly related to argument '{Parameter}') - {row.Error} in buffer limit configuration.",
+            client.Do("CONFIG", "SET", Parameter, row.Value)));
+        client.Run($"CONFIG GET {Parameter} => [{Parameter}, {Defaults}]");
+
+        Assert.Equal("OK", client.Do("CONFIG", "SET", Parameter, "PUBSUB 1K 2Kb 3"));
+        Assert.Equal("OK", client.Do("CONFIG", "SET", Parameter, "replica 1g 1b 0 normal 5MB 0 0"));
+        client.Run($"CONFIG GET {Parameter} => [{Parameter}, normal 5242880 0 0 slave 1000000000 1 0 pubsub 1000 2048 3]");
+    }
+
+    [Theory]
+    [InlineData("normal 1mb 0 0", "GET a")]
+    [InlineData("normal 0 1mb 0", "GET a")]
+    [InlineData("pubsub 0 1mb 0", "SUBSCRIBE c")]
+    public void Client_at_a_limit_of_its_class_is_disconnected(string limit, string command)
+    {
+        using var fixture = new GatewayFixture();
+        var (stalled, other) = (fixture.Connect(), fixture.Connect());
+        other.Run("SETRANGE a 7999999 x => 8000000");
+        Assert.Equal("OK", other.Do("CONFIG", "SET", Parameter, limit));
+        stalled.Send(command + "\r\n");
+        if (command == "SUBSCRIBE c")
+        {
+            stalled.Read();
+            Assert.Equal("1", other.Do("PUBLISH", "c", new string('v', 8_000_000)));
+        }
+
+        AwaitStatistic(other, "client_output_buffer_limit_disconnections:1");
+        Assert.InRange(stalled.ReadToEnd().Length, 0, 7_999_999);
+    }
+
+    /// <summary>A holder is its name and its percentage of the limit, followed by s if it is stalled, or by e if it is exempt.</summary>
+    [Theory]
+    [InlineData("a10 b60 c40", "bca")]
+    [InlineData("a10s b95", "ba")]
+    [InlineData("a10s b11s c9s d75", "badc")]
+    [InlineData("a70e b20 c15", "bc")]
+    [InlineData("a50e b40e c15", "ac")]
+    public void Largest_clients_are_evicted_first_unless_others_hold_their_memory_for_good(string holders, string order)
+    {
+        var all = holders.Split(' ').Select(static text => new MemoryHolder<char>(
+            text[0], long.Parse(text[1..].TrimEnd('s', 'e'), provider: null), text[^1] == 's', text[^1] == 'e'));
+        Assert.Equal(order, string.Concat(EvictionOrder.Of(all, 100)));
+    }
+
+    /// <summary>A large message has left the subscriber's queue while it is being sent, and still counts.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Subscriber_that_holds_the_most_is_evicted_unless_it_is_exempt(bool isExempt)
+    {
+        using var fixture = new GatewayFixture(static settings => settings with { OutputBytesMax = 26 * MiB });
+        var (subscriber, reader, other) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
+        subscriber.Run($"CLIENT NO-EVICT {(isExempt ? "ON" : "OFF")} => OK", "SUBSCRIBE c => [subscribe, c, 1]");
+        other.Run("SETRANGE a 6999999 x => 7000000");
+        for (var i = 0; i < 2; i++)
+            Assert.Equal("1", other.Do("PUBLISH", "c", new string('v', 8_000_000)));
+        AwaitOutput(fixture);
+        reader.Send("MGET a a\r\n");
+
+        AwaitStatistic(other, "evicted_clients:1");
+        Assert.Equal(isExempt ? 8_000_000 : 7_000_000, (isExempt ? subscriber : reader).Read().Items[^1].Bytes.Length);
+        Assert.InRange((isExempt ? reader : subscriber).ReadToEnd().Length, 0, 6_999_999);
+    }
+
+    [Theory]
+    [InlineData("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3145728\r\n", "")]
+    [InlineData("MULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2097152\r\n", "\r\n")]
+    public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail)
+    {
+        using var fixture = new GatewayFixture(
+            static settings => settings with { RequestBufferBytesMax = 4 * MiB, StallTime = TimeSpan.Zero });
+        var (stalled, other) = (fixture.Connect(), fixture.Connect());
+        stalled.Send(head + new string('v', 2 * MiB) + tail);
+        Assert.True(SpinWait.SpinUntil(
+            () => fixture.Context.Clients.Values.Any(
+                static client => client.Connection.Status is { AwaitsClient: true, BytesReceived: > 2 * MiB }),
+            RawClient.Timeout));
+
+        Assert.Equal("OK", other.Do("SET", "b", new string('v', 3 * MiB)));
+        stalled.ReadToEnd();
+        AwaitStatistic(other, "evicted_clients:1");
+    }
+
+    /// <summary>Without reading on, the server and a client that sends its whole pipeline first would wait for each other forever.</summary>
+    [Fact]
+    public void Pipeline_that_needs_the_memory_of_a_stalled_client_gets_it()
+    {
+        using var fixture = new GatewayFixture(
+            static settings => settings with { OutputBytesMax = 32 * MiB, StallTime = TimeSpan.FromMilliseconds(100) });
+        var (stalled, client) = (fixture.Connect(), fixture.Connect());
+        stalled.Run("SETRANGE a 7999999 x => 8000000");
+        stalled.Send("MGET a a a\r\n");
+        AwaitOutput(fixture);
+
+        var text = new string('v', 10_000);
+        for (var i = 0; i < 2_400; i++)
+            client.Send($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n");
+        for (var i = 0; i < 2_400; i++)
+            client.Expect($"$10000\r\n{text}\r\n");
+        AwaitStatistic(client, "evicted_clients:1");
+    }
+
+    /// <summary>Waits until a large reply or message is being sent to a client.</summary>
+    private static void AwaitOutput(GatewayFixture fixture) => Assert.True(SpinWait.SpinUntil(
+        () => fixture.Context.Clients.Values.Any(static client => client.Connection.Status.UnsentBytes > 0), RawClient.Timeout));
+
+    private static void AwaitStatistic(RawClient client, string line) => Assert.True(
+        SpinWait.SpinUntil(() => client.Do("INFO", "stats").Contains($"\n{line}\r", StringComparison.Ordinal), RawClient.Timeout));
+}
