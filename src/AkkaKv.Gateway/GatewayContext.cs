@@ -56,6 +56,7 @@ internal sealed class GatewayContext
         settings.Statistics.Attach(this);
         Monitors = new Monitors(this);
         Publications = new Publications(keyValue);
+        Receipts = new Receipts(this);
         CrossShardMessages = new CrossShardMessages(this);
         ShardChannels = new ShardChannelMonitor(this);
         Log = new RecentLog(view);
@@ -111,6 +112,11 @@ internal sealed class GatewayContext
 
     /// <summary>The published messages that are forwarded to the other servers.</summary>
     public Publications Publications { get; }
+
+    public Receipts Receipts { get; }
+
+    /// <summary>The delivery of the messages that scripts publish. Null until the gateway has started.</summary>
+    public ScriptMessages? ScriptMessages { get; set; }
 
     public CrossShardMessages CrossShardMessages { get; }
 

@@ -109,6 +109,9 @@ internal sealed record GatewaySettings
     /// <summary>The initial value of notify-keyspace-events. CONFIG SET overrides it.</summary>
     public NotifiedEvents NotifiedEvents { get; init; } = NotifiedEvents.None;
 
+    /// <summary>How long messages wait for a server that lags or is silent. Its subscribers may then get them out of order.</summary>
+    public TimeSpan PeerMessageWait { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>How long the replica holds a stalled request before it fails it.</summary>
     public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(5);
 

@@ -146,7 +146,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _relays = [_gateway.Notifier, _gateway.TrackedKeys];
         foreach (var relay in _relays)
             _gateway.View.Changes.Add(relay);
-        _gateway.View.Changes.Subscribers = new ScriptMessages(_gateway.Channels, _gateway.CrossShardMessages, publisher);
+        _gateway.View.Changes.Subscribers = _gateway.ScriptMessages = new ScriptMessages(_gateway, publisher);
     }
 
     /// <summary>Opens a listening socket, and returns the endpoint that it is bound to.</summary>

@@ -10,7 +10,7 @@ namespace AkkaKv.Actors;
 internal sealed class Outbox
 {
     /// <summary>
-    /// The maximum queued bytes per bulk lane; further messages are dropped. The protocol has at most about 9 MiB in flight to one server,
+    /// The maximum queued bytes of bulk data; further messages are dropped. The protocol has at most about 9 MiB in flight to one server,
     /// unless a single value is larger, so only a stalled peer reaches this limit.
     /// </summary>
     public const int BytesMax = 16 * 1024 * 1024;
@@ -21,9 +21,14 @@ internal sealed class Outbox
     /// </summary>
     public const int SmallMax = 64 * 1024;
 
+    /// <summary>
+    /// The maximum queued bytes of broadcasts, which all streams share. The gateway keeps less than this in flight to a peer that responds.
+    /// </summary>
+    private const int BroadcastBytesMax = 64 * 1024 * 1024;
+
     private readonly Queue<QueuedMessage> _small = new();
     private readonly OutgoingLane _data = new(BytesMax);
-    private readonly OutgoingLane _broadcasts = new(BytesMax);
+    private readonly OutgoingLane _broadcasts = new(BroadcastBytesMax);
     private bool _areBroadcastsFirst;
 
     /// <summary>Queues a message, or drops it if its lane is full.</summary>

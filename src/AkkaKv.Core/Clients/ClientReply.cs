@@ -63,6 +63,11 @@ internal interface IClientReplySink
 
     /// <summary>The observer of the reads made by the request's scripts and transactions; null if there is none.</summary>
     IReadObserver? Observer => null;
+
+    /// <summary>Called before the reply if the request has published messages in an entry. It must be fast and must not throw.</summary>
+    void OnPublished(LogIndex index)
+    {
+    }
 }
 
 /// <summary>Observes the reads made by a client's scripts and transactions. It must be fast and must not throw.</summary>

@@ -13,6 +13,11 @@ internal interface IScriptSubscribers
 
     /// <summary>Delivers, in order, the messages that the scripts of an applied entry published, if subscribed or forwarded.</summary>
     void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages);
+
+    /// <summary>Called for every applied entry, after <see cref="OnPublished"/>.</summary>
+    void OnApplied(LogIndex index)
+    {
+    }
 }
 
 /// <summary>A message that a script has published.</summary>

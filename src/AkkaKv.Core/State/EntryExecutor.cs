@@ -53,12 +53,14 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             Invariant.Holds(RequestCodec.TryRead(ref payload, out var request));
             if (_databases.Notifier.HasListeners || context.Shard is not null)
                 _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
-            var before = WorkDone;
+            var (before, published) = (WorkDone, _databases.Notifier.PublishedCount);
             _isPaused = false;
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
             if (context.Level >= FeatureLevel.V3) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
             if (_isPaused && results.IsEmpty) outcome = RequestOutcome.SlotPaused;
+            if (_databases.Notifier.PublishedCount != published)
+                sink.OriginOf(request.SessionId, request.Sequence)?.OnPublished(entry.Index);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
         }
     }

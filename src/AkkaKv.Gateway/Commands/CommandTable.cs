@@ -63,6 +63,8 @@ internal static class CommandTable
 
     public static readonly CommandSpec Watch = Find("watch"u8)!;
 
+    public static readonly CommandSpec Publish = Find("publish"u8)!;
+
     public static readonly CommandSpec ShardPublish = Find("spublish"u8)!;
 
     public static readonly CommandSpec ShardSubscribe = Find("ssubscribe"u8)!;

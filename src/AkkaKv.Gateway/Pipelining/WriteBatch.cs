@@ -111,6 +111,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
         var mayGrow = rejection is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State);
         var valueBytesMax = mayGrow ? settings.ValueBytesMax : 0; // A script may still delete.
+        HasScripts |= operation is ScriptOperation;
         if (operation is ScriptOperation)
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
         else
@@ -124,6 +125,9 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// <summary>True if the batch contains a transaction with <see cref="TransactionQueue.HasSlowReply"/>.</summary>
     public bool HasSlowTransaction { get; private set; }
 
+    /// <summary>True if the batch contains a script, alone or in a transaction.</summary>
+    public bool HasScripts { get; private set; }
+
     /// <summary>Adds a transaction.</summary>
     /// <param name="replies">Builds the reply if the transaction has local commands; otherwise null.</param>
     /// <param name="hidesRedirect">True to reply <see cref="StatusErrors.TransactionMoved"/> instead of MOVED.</param>
@@ -131,6 +135,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     {
         transaction.WriteTo(_commands);
         HasSlowTransaction |= transaction.HasSlowReply;
+        HasScripts |= transaction.HasScripts;
         if (replies is not null || isSuppressed || hidesRedirect)
             _specials.Add(new SpecialReply(_length, null, replies, isSuppressed, HidesRedirect: hidesRedirect));
         _length++;
@@ -208,6 +213,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     {
         _length -= commands;
         HasSlowTransaction &= !IsEmpty;
+        HasScripts &= !IsEmpty;
         _replied = IsEmpty ? 0 : _replied + commands;
         _specials.RemoveRange(0, specials);
         for (var i = 0; i < _specials.Count; i++)

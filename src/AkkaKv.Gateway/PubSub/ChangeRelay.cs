@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Sessions;
@@ -17,7 +16,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     /// <summary>The estimated memory of a change, excluding its key.</summary>
     private const int ChangeBytes = 64;
 
-    private readonly ConcurrentQueue<IClientConnection> _waiting = new();
+    private readonly WaitingConnections _waiting = new();
     private long _bytes;
     private int _hasGap;
 
@@ -61,8 +60,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     {
         if (mark <= Volatile.Read(ref _published))
             return true;
-        _waiting.Enqueue(connection);
-        Interlocked.MemoryBarrier();
+        _waiting.Add(connection);
         return mark <= Volatile.Read(ref _published);
     }
 
@@ -83,8 +81,7 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
         }
 
         Interlocked.Exchange(ref _published, Math.Max(_published, upTo));
-        for (var left = _waiting.Count; left > 0 && _waiting.TryDequeue(out var connection); left--)
-            connection.Signal(ClientSignals.Wake);
+        _waiting.WakeAll();
     }
 
     protected void Relay(KeyChange[] changes, long upTo = 0)

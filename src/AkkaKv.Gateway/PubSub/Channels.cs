@@ -80,14 +80,14 @@ internal sealed class Channels(GatewayContext gateway)
     /// </summary>
     public void DisconnectSubscribers(ReadOnlySpan<byte> prefix)
     {
-        foreach (var subscribers in this[ChannelKind.Channel].All.Concat(this[ChannelKind.Pattern].All))
+        foreach (var subscribers in _tables.SelectMany(static table => table.All))
         {
             var name = subscribers.Name.AsSpan();
             var literal = name.IndexOfAny("*?[\\"u8) is >= 0 and var end ? name[..end] : name;
             if (!literal.StartsWith(prefix) && !(literal.Length < name.Length && prefix.StartsWith(literal)))
                 continue;
             foreach (var member in subscribers.Members)
-                member.Abort();
+                member.Drop("it missed messages that this server could not deliver");
         }
     }
 

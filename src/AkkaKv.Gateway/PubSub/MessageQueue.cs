@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.PubSub;
 internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
-    private HashSet<IClientConnection>? _waiting;
+    private WaitingConnections? _waiting;
     private long _bytes;
     private bool _isClosed;
 
@@ -66,7 +66,7 @@ internal sealed class MessageQueue(Channels channels)
         lock (_messages)
         {
             if (_messages.Count > 0)
-                (_waiting ??= []).Add(connection);
+                (_waiting ??= new()).Add(connection);
             return _messages.Count == 0;
         }
     }
@@ -79,13 +79,8 @@ internal sealed class MessageQueue(Channels channels)
             if (!_messages.TryDequeue(out var message))
                 return null;
             Volatile.Write(ref _bytes, _bytes - message.Bytes);
-            if (_messages.Count == 0 && _waiting is not null)
-            {
-                foreach (var connection in _waiting)
-                    connection.Signal(ClientSignals.Wake);
-                _waiting = null;
-            }
-
+            if (_messages.Count == 0)
+                _waiting?.WakeAll();
             return message;
         }
     }

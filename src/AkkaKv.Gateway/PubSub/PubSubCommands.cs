@@ -17,6 +17,12 @@ internal static class PubSubCommands
     private const CommandFlags SubscribeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.WhileSubscribed;
     private const CommandFlags PublishFlags = BaseFlags | CommandFlags.Fast;
 
+    /// <summary>
+    /// PUBLISH fails while more bytes than this are on their way, because another server's queue would drop it. Clients wait much
+    /// earlier (<see cref="PublisherOrder"/>), so only a transaction or many large messages at once get this far.
+    /// </summary>
+    private const long InFlightBytesMax = 48 * 1024 * 1024;
+
     public static readonly LocalCommand[] Commands =
     [
         new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", SubscribeFlags,
@@ -41,6 +47,8 @@ internal static class PubSubCommands
         new("pubsub", "PUBSUB CHANNELS|NUMPAT|NUMSUB|SHARDCHANNELS|SHARDNUMSUB|HELP [argument ...]",
             "Describes the subscriptions on this server.", BaseFlags, PubSub, IsExpensiveQuery),
     ];
+
+    public static bool IsPublish(CommandSpec command) => command == CommandTable.Publish || command == CommandTable.ShardPublish;
 
     /// <summary>Returns true if a reply confirms a subscription change. CLIENT REPLY suppresses neither these nor messages.</summary>
     public static bool IsConfirmation(CommandSpec command, ReadOnlySpan<byte> reply) =>
@@ -105,20 +113,30 @@ internal static class PubSubCommands
 
     private static void Publish(CommandContext context, RequestArguments arguments, ChannelKind kind)
     {
-        var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
-        if (TooLong(arguments[1], kind) is { } error)
+        var gateway = context.Gateway;
+        if ((TooLong(arguments[1], kind) ?? Broadcast(context, kind, arguments[1], arguments[2])) is { } error)
+        {
             context.Replies.Error(error);
-        else if (!context.Gateway.Publications.TryAdd(wireKind, arguments[1], arguments[2]))
-            context.Replies.Error("TRYAGAIN too many messages are queued for the other servers; the message was not published");
-        else
-            context.Replies.Integer(context.CountReceivers(Deliver(context.Gateway, kind, arguments[1], arguments[2])));
+            return;
+        }
+
+        context.Client.Publisher.OnBroadcast();
+        if (kind == ChannelKind.Channel)
+            gateway.CrossShardMessages.Forward(arguments[1], arguments[2]);
+        context.Replies.Integer(context.CountReceivers(gateway.Channels.Publish(kind, arguments[1], arguments[2])));
     }
 
-    private static int Deliver(GatewayContext gateway, ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
+    /// <summary>Queues a message for the other servers. Returns an error if they would not get it, otherwise null.</summary>
+    private static string? Broadcast(CommandContext context, ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
-        if (kind == ChannelKind.Channel)
-            gateway.CrossShardMessages.Forward(channel, content);
-        return gateway.Channels.Publish(kind, channel, content);
+        var (gateway, publications) = (context.Gateway, context.Gateway.Publications);
+        var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
+        if (content.Length > Limits.ValueBytesMax && gateway.Settings.Servers().Length > 1)
+            return $"ERR message is longer than the {Limits.ValueBytesMax} bytes that can be sent to the other servers";
+        return gateway.Receipts.HasArrived(publications.Position - InFlightBytesMax, null, context.Now)
+            && publications.TryAdd(wireKind, channel, content)
+                ? null
+                : "TRYAGAIN too many messages are queued for the other servers; the message was not published";
     }
 
     private static void PubSub(CommandContext context, RequestArguments arguments)

@@ -1,24 +1,35 @@
+using System.Buffers.Binary;
 using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Delivers messages published on other servers, keyspace notifications and invalidations to this server's clients, in order and off the
-/// event loop threads.
+/// Delivers the messages of other servers and of scripts, keyspace notifications and invalidations to this server's clients, in order and
+/// off the event loop threads.
 /// </summary>
-internal sealed class PublicationActor : ReceiveActor
+internal sealed class PublicationActor : ReceiveActor, IWithTimers
 {
+    /// <summary>The interval at which held messages are checked for their deadline.</summary>
+    private static readonly TimeSpan HoldCheckInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly GatewayContext _gateway;
+    private readonly RemoteMessages _remote;
 
     /// <summary>Creates the actor. Use <see cref="Props"/> instead of calling this directly.</summary>
     public PublicationActor(GatewayContext gateway)
     {
-        _gateway = gateway;
+        (_gateway, _remote) = (gateway, new RemoteMessages(gateway));
         Receive<Broadcast>(OnBroadcast);
+        Receive<ScriptMessages.Batch>(OnScriptMessages);
+        Receive<ScriptMessages.Progress>(_ => OnScriptMessages(null));
         Receive<ChangeRelay.Relayed>(static relayed => relayed.Relay.Take(relayed));
     }
+
+    /// <inheritdoc/>
+    public ITimerScheduler Timers { get; set; } = null!;
 
     public static Props Props(GatewayContext gateway) => Akka.Actor.Props.Create(() => new PublicationActor(gateway));
 
@@ -32,18 +43,54 @@ internal sealed class PublicationActor : ReceiveActor
     private void OnBroadcast(Broadcast broadcast)
     {
         var rest = broadcast.Bytes.Span;
+        var now = EventLoop.Clock;
         while (Publications.TryRead(ref rest, out var kind, out var channel, out var content))
         {
-            if (kind == PublicationKind.Message)
-                _gateway.Channels.Publish(ChannelKind.Channel, channel, content);
-            else if (kind == PublicationKind.ShardMessage)
-                _gateway.Channels.Publish(ChannelKind.Shard, channel, content);
-            else if (kind == PublicationKind.Events && NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events)
-                _gateway.NotifiedEvents = events;
-            else if (kind == PublicationKind.RequestEvents && _gateway.NotifiedEvents != _gateway.Settings.NotifiedEvents)
-                _gateway.BroadcastNotifiedEvents();
+            switch (kind)
+            {
+                case PublicationKind.Message or PublicationKind.ShardMessage:
+                    _remote.Add(kind == PublicationKind.Message ? ChannelKind.Channel : ChannelKind.Shard, channel, content, now);
+                    break;
+                case PublicationKind.AfterEntry when BinaryPrimitives.TryReadInt64LittleEndian(content, out var index):
+                    _remote.HoldUntilAfter(new LogIndex(index), now);
+                    break;
+                case PublicationKind.RequestReceipt:
+                    _gateway.Receipts.OnRequest(content);
+                    break;
+                case PublicationKind.Receipt:
+                    _gateway.Receipts.OnReceipt(channel, content);
+                    break;
+                case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
+                    _gateway.NotifiedEvents = events;
+                    break;
+                case PublicationKind.RequestEvents when _gateway.NotifiedEvents != _gateway.Settings.NotifiedEvents:
+                    _gateway.BroadcastNotifiedEvents();
+                    break;
+            }
         }
 
         broadcast.OnSent();
+        ReleaseRemoteMessages();
+    }
+
+    private void OnScriptMessages(ScriptMessages.Batch? batch)
+    {
+        var scripts = _gateway.ScriptMessages!;
+        scripts.ReportLosses();
+        if (batch is not null)
+        {
+            _remote.Release(EventLoop.Clock, batch.Index);
+            scripts.Deliver(batch);
+        }
+
+        scripts.WakeClients();
+        ReleaseRemoteMessages();
+    }
+
+    private void ReleaseRemoteMessages()
+    {
+        _remote.Release(EventLoop.Clock);
+        if (_remote.IsHolding && !Timers.IsTimerActive(nameof(HoldCheckInterval)))
+            Timers.StartSingleTimer(nameof(HoldCheckInterval), ScriptMessages.Progress.Instance, HoldCheckInterval);
     }
 }

@@ -16,24 +16,37 @@ internal enum PublicationKind : byte
 
     /// <summary>A starting server requests the value of notify-keyspace-events. Servers on which it was changed reply.</summary>
     RequestEvents,
+
+    /// <summary>The following messages must not overtake those of the log entry whose index is the content, an i64.</summary>
+    AfterEntry,
+
+    /// <summary>Asks every server for a <see cref="Receipt"/>; see <see cref="Receipts"/>.</summary>
+    RequestReceipt,
+
+    /// <summary>The server whose slot is the channel has received everything up to the request, whose content it returns.</summary>
+    Receipt,
 }
 
 /// <summary>
-/// Batches published messages: those of local clients for the other servers and shards, or those of scripts for local clients. Messages
-/// accumulate while the previous batch is in flight.
+/// Batches published messages for the other servers or shards. Messages accumulate while the previous batch is in flight. Earlier releases
+/// skip the kinds that they do not know.
 /// <code>publication: kind u8 | length of channel i32 | channel | length of content i32 | content</code>
 /// </summary>
 /// <param name="send">Passes each <see cref="Broadcast"/> to another thread.</param>
 internal sealed class Publications(Action<Broadcast> send)
 {
-    /// <summary>
-    /// The maximum bytes that may accumulate; beyond that, publishing fails until the batch is sent. A single message always fits.
-    /// </summary>
-    private const int BytesMax = 16 * 1024 * 1024;
+    /// <summary>The bytes that may accumulate; from then on, publishing fails until some are sent.</summary>
+    private const int BytesMax = 32 * 1024 * 1024;
+
+    /// <summary>The size of a batch, unless it consists of one larger message.</summary>
+    private const int BatchBytesMax = 1024 * 1024;
     private const int CopiedBytesMax = 16 * 1024;
 
     private readonly Lock _lock = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _full = new();
     private ArrayBufferWriter<byte> _pending = new();
+    private long _position;
+    private long _sentPosition;
     private bool _isInFlight;
 
     /// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
@@ -42,19 +55,25 @@ internal sealed class Publications(Action<Broadcast> send)
     {
     }
 
-    /// <summary>Adds a message to the next batch.</summary>
-    /// <returns>False if the batch is full.</returns>
+    /// <summary>The bytes of all publications so far.</summary>
+    public long Position => Volatile.Read(ref _position);
+
+    /// <summary>Adds a publication to the next batch. Those that order messages are few and short, and are always accepted.</summary>
+    /// <returns>False if too much is waiting.</returns>
     public bool TryAdd(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         var bytes = 1 + sizeof(int) + channel.Length + sizeof(int) + content.Length;
         lock (_lock)
         {
-            if (_pending.WrittenCount > 0 && _pending.WrittenCount + bytes > BytesMax)
+            if (_position - _sentPosition >= BytesMax && kind < PublicationKind.AfterEntry)
                 return false;
+            if (_pending.WrittenCount > 0 && _pending.WrittenCount + bytes > BatchBytesMax)
+                _full.Enqueue(TakePending());
             _pending.GetSpan(bytes)[0] = (byte)kind; // Reserves the full size, so large content is copied once.
             _pending.Advance(1);
             Write(channel);
             Write(content);
+            Volatile.Write(ref _position, _position + bytes);
             if (!_isInFlight)
                 Flush();
             return true;
@@ -93,13 +112,20 @@ internal sealed class Publications(Action<Broadcast> send)
     private void Flush()
     {
         _isInFlight = true;
+        var bytes = _full.Count > 0 ? _full.Dequeue() : TakePending();
+        _sentPosition += bytes.Length;
+        send(new Broadcast(bytes, OnTaken));
+    }
+
+    private ReadOnlyMemory<byte> TakePending()
+    {
         var isLarge = _pending.WrittenCount > CopiedBytesMax;
         var bytes = isLarge ? _pending.WrittenMemory : _pending.WrittenSpan.ToArray();
         if (isLarge)
             _pending = new ArrayBufferWriter<byte>();
         else
             _pending.ResetWrittenCount();
-        send(new Broadcast(bytes, OnTaken));
+        return bytes;
     }
 
     private void OnTaken()
@@ -107,7 +133,7 @@ internal sealed class Publications(Action<Broadcast> send)
         lock (_lock)
         {
             _isInFlight = false;
-            if (_pending.WrittenCount > 0)
+            if (_position > _sentPosition)
                 Flush();
         }
     }

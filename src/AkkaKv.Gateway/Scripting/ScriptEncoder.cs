@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Resp;
 
@@ -44,6 +45,18 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
             ScriptOnAnyKeys.Write(writer, script.Operation, script.Arguments, script.ValueBytesMax, script.Database, name);
         else
             writer.Write(script.Operation, script.Arguments, script.ValueBytesMax, script.Database);
+    }
+
+    /// <summary>Encodes a PUBLISH or SPUBLISH that must keep its order with the scripts of its transaction.</summary>
+    public void WriteMessage(OperationWriter writer, RequestArguments arguments, bool isSharded)
+    {
+        var channels = gateway.Channels;
+        var channel = arguments[1];
+        var receivers = isSharded
+            ? channels.CountSubscribers(ChannelKind.Shard, channel)
+            : channels.CountSubscribers(ChannelKind.Channel, channel)
+                + (channels.IsMatchingExpensive(channel.Length) ? 0 : channels.CountPatternSubscribers(channel));
+        QueuedPublish.Write(writer, channel, arguments[2], isSharded, receivers);
     }
 
     /// <summary>Encodes the counts of the channels in KEYS and ARGV that have subscribers.</summary>

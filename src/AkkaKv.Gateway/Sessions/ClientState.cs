@@ -58,6 +58,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public MemoryCharge Memory { get; } = new();
 
+    public PublisherOrder Publisher => field ??= new(gateway, this);
+
     /// <summary>The command that is running, or that ran last.</summary>
     public CommandSpec? LastCommand { get; set; }
 
@@ -161,7 +163,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>Makes a waiting command recheck its condition. Callable from any thread.</summary>
     public void Wake() => connection.Signal(ClientSignals.Wake);
 
-    /// <summary>Returns true if the server waits for the client, which has made no progress for a while. Callable from any thread.</summary>
+    /// <summary>Returns true if the server waits for the client, which has made no recent progress. Callable from any thread.</summary>
     public bool IsStalled(long now) =>
         connection.Status.AwaitsClient && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
 

@@ -345,7 +345,18 @@ internal sealed class CommandProcessor : IDisposable
             return _writes.IsEmpty ? WaitFor(WaitReason.Pause, pause.Until) : Submit();
         }
 
-        return null;
+        return command.Is(CommandFlags.PubSub | CommandFlags.Script) || command == CommandTable.Exec ? AwaitEarlierMessages(command) : null;
+    }
+
+    /// <summary>Returns the step that keeps a command's messages behind the client's earlier ones; null if there is none.</summary>
+    private ProcessorStep? AwaitEarlierMessages(CommandSpec command)
+    {
+        var publisher = Client.Publisher;
+        if (_writes.HasScripts && publisher.Broadcasts(command))
+            return Submit();
+        if (publisher.Check(command, _loop.Now) is not { } until)
+            return null;
+        return _writes.IsEmpty ? WaitFor(WaitReason.Messages, until) : Submit();
     }
 
     private ProcessorStep RefreshUser()

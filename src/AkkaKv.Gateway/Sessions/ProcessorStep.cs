@@ -48,6 +48,9 @@ internal enum WaitReason : byte
     /// <summary>Invalidation messages must precede the reply.</summary>
     Invalidations,
 
+    /// <summary>Earlier pub/sub messages must arrive first.</summary>
+    Messages,
+
     /// <summary>The command's slot is changing its owner.</summary>
     Slot,
 }

@@ -105,6 +105,8 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
         Complete(reply.Status);
     }
 
+    public void OnPublished(LogIndex index) => client.Publisher.OnPublished(index);
+
     public void OnReadable(KeyValueState state)
     {
         if (!TryClaim())

@@ -55,6 +55,9 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <inheritdoc cref="WriteBatch.HasDeferred"/>
     public bool HasDeferred => _batch.HasDeferred;
 
+    /// <inheritdoc cref="WriteBatch.HasScripts"/>
+    public bool HasScripts => _batch.HasScripts;
+
     /// <summary>True if the first deferred command would only be deferred again, because its slot is changing its owner.</summary>
     public bool IsSlotPaused
     {
@@ -150,7 +153,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         var transaction = _client.Transaction!;
         if (Admit((int)transaction.Bytes) is { } obstacle)
             return obstacle;
-        var replies = transaction.LocalCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
+        var replies = transaction.UnloggedCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
 
         // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
         var hidesRedirect = _gateway.IsClusterMode && _client.IsStackExchangeRedis;

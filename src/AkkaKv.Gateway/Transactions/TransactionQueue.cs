@@ -7,6 +7,7 @@ using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Tracking;
@@ -33,13 +34,13 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private readonly OperationWriter _commands = new();
     private long _localBytes;
     private int _expensiveCommands;
-    private bool _hasScripts;
+    private bool _hasMessages;
 
     /// <summary>In cluster mode, the slot of the first queued key.</summary>
     private int? _slot;
     private bool _isCrossSlot;
 
-    /// <summary>The commands with their scripts in envelopes, see <see cref="TryPrepare"/>; null if no script needs one.</summary>
+    /// <summary>The commands with script envelopes and logged messages; null if <see cref="TryPrepare"/> changes nothing.</summary>
     private OperationWriter? _prepared;
 
     /// <summary>The database for the next queued command, which reflects any queued SELECT.</summary>
@@ -62,6 +63,17 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>The queued connection and server commands; null if there are none.</summary>
     public List<QueuedCommand>? LocalCommands { get; private set; }
+
+    /// <summary>After <see cref="Prepare"/>: the <see cref="LocalCommands"/> that are not logged; null if there are none.</summary>
+    public List<QueuedCommand>? UnloggedCommands { get; private set; }
+
+    public bool HasScripts { get; private set; }
+
+    /// <summary>True if EXEC broadcasts messages, while its reply is written.</summary>
+    public bool Broadcasts => _hasMessages && !LogsMessages;
+
+    /// <summary>True if PUBLISH goes through the log, where it keeps its position among the messages of the scripts.</summary>
+    private bool LogsMessages => _hasMessages && HasScripts && gateway.View.State.Level >= FeatureLevel.V6;
 
     /// <summary>True if the local commands, which run while the reply of EXEC is written, need the thread pool.</summary>
     public bool HasSlowReply { get; private set; }
@@ -125,7 +137,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (command is Operation operation)
         {
             _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
-            _hasScripts |= operation is ScriptOperation;
+            HasScripts |= operation is ScriptOperation;
             OnlyReads &= operation.IsReadOnly(arguments);
             Writes |= ClientPause.IsWrite(operation, arguments);
             NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue);
@@ -136,6 +148,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
+        _hasMessages |= PubSubCommands.IsPublish(command);
         _localBytes += requestBytes + LocalCommandBytes;
         _expensiveCommands += IsExpensive(command, isSlow) ? 1 : 0;
         HasSlowReply |= isSlow || LocalCommands.Count > InlineCommandsMax;
@@ -163,27 +176,41 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             : TryPrepare(user) ? null : TooLargeWithContext;
     }
 
-    /// <summary>Gives the queued scripts the permissions and subscriber counts that hold at EXEC.</summary>
+    /// <summary>Gives the queued scripts, and the messages among them, the permissions and subscriber counts that hold at EXEC.</summary>
     /// <returns>False if they make the transaction too large for the log.</returns>
     private bool TryPrepare(User user)
     {
-        _prepared = null;
-        if (!_hasScripts || gateway.Scripts.NeedsNoContext(user))
+        var logsMessages = LogsMessages;
+        (_prepared, UnloggedCommands) = (null, LocalCommands);
+        if (!HasScripts || (gateway.Scripts.NeedsNoContext(user) && !logsMessages))
             return true;
 
-        var (reader, prepared) = (new OperationReader(), new OperationWriter());
+        var (reader, prepared, unlogged) = (new OperationReader(), new OperationWriter(), new List<QueuedCommand>());
         var commands = _commands.Written;
-        while (reader.TryRead(ref commands, out var command))
+        for (int index = 0, locals = 0; index < Count; index++)
         {
-            if (command.Operation is ScriptOperation)
-                gateway.Scripts.Write(prepared, command, user);
+            if (locals < LocalCommands?.Count && LocalCommands[locals] is var local && local.Index == index)
+            {
+                locals++;
+                if (logsMessages && PubSubCommands.IsPublish(local.Command))
+                    gateway.Scripts.WriteMessage(prepared, local.Arguments, isSharded: local.Command == CommandTable.ShardPublish);
+                else
+                    unlogged.Add(local);
+            }
             else
-                prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
+            {
+                Invariant.Holds(reader.TryRead(ref commands, out var command));
+                if (command.Operation is ScriptOperation)
+                    gateway.Scripts.Write(prepared, command, user);
+                else
+                    prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
+            }
+
             if (prepared.Length + Watched.Bytes > PreparedBytesMax)
                 return false;
         }
 
-        _prepared = prepared;
+        (_prepared, UnloggedCommands) = (prepared, unlogged.Count > 0 ? unlogged : null);
         return true;
     }
 

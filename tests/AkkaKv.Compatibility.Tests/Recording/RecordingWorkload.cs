@@ -107,6 +107,11 @@ internal static class RecordingWorkload
             MULTI
             APPEND order unchanged
             EXEC
+            MULTI
+            PUBLISH news first
+            EVAL return(redis.call('publish','news','second')) 0
+            SPUBLISH news third
+            EXEC
             """));
     }
 

@@ -129,7 +129,7 @@ public sealed class SlowClientTests
         AwaitStatistic(other, "evicted_clients:1");
     }
 
-    /// <summary>Without reading on, the server and a client that sends its whole pipeline first would wait for each other forever.</summary>
+    /// <summary>Without reading on, the server and a client that sends its whole pipeline first would deadlock.</summary>
     [Fact]
     public void Pipeline_that_needs_the_memory_of_a_stalled_client_gets_it()
     {

@@ -58,9 +58,12 @@ internal sealed class ConnectionCommand : CommandSpec
     public long Run(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         _run(arguments, context, reply);
-        if (!Is(CommandFlags.PubSub)) return 0;
-        return Limits.ElementWriteBytes + (WorkPerMessageByte * ((long)arguments[1].Length + arguments[2].Length));
+        return Is(CommandFlags.PubSub) ? CostOfMessage(arguments[1], arguments[2]) : 0;
     }
+
+    /// <summary>Returns the cost of publishing a message, in the units of <see cref="Execution.Work"/>.</summary>
+    public static long CostOfMessage(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content) =>
+        Limits.ElementWriteBytes + (WorkPerMessageByte * ((long)channel.Length + content.Length));
 
     private static void ThrowNotAllowed(RequestArguments arguments, ScriptContext context, ReplyWriter reply) =>
         throw new InvariantException("A script called a command that is not allowed in scripts.");

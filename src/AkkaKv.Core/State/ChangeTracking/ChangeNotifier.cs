@@ -33,6 +33,9 @@ internal sealed class ChangeNotifier
     /// </summary>
     public IClientReplySink? Origin { get; set; }
 
+    /// <summary>The number of messages published so far, including those without subscribers and those that were rolled back.</summary>
+    public long PublishedCount { get; private set; }
+
     /// <summary>The current end of the collected notifications, for <see cref="RollBack"/>.</summary>
     public NotificationOffset Position => new(_pending.Count, _messages.Count);
 
@@ -66,6 +69,7 @@ internal sealed class ChangeNotifier
     /// <param name="isInDeployment">True if the store is a shard.</param>
     public void Publish(bool isSharded, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, bool isInDeployment)
     {
+        PublishedCount++;
         var isForwarded = isInDeployment && !isSharded && Origin is not null;
         if (Feed?.Subscribers is { } subscribers && (isForwarded || subscribers.HasSubscribers(isSharded, channel)))
             _messages.Add(new ScriptMessage(isSharded, channel.ToArray(), content.ToArray(), isForwarded));
@@ -90,6 +94,7 @@ internal sealed class ChangeNotifier
             Clear(_messages);
         }
 
+        Feed?.Subscribers?.OnApplied(index);
         if (_interested.Count == 0) return;
         foreach (var listener in _interested)
         {

@@ -17,8 +17,6 @@ internal interface IResultSink
     /// <param name="work">The work charged to the <see cref="EntryBudget"/>; 0 if the request was not executed now.</param>
     void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work);
 
-    /// <summary>
-    /// Returns the reply sink of a request that originated on this server, or null. Called only while change listeners are active.
-    /// </summary>
+    /// <summary>Returns the reply sink of a request that originated on this server, or null.</summary>
     IClientReplySink? OriginOf(long sessionId, long sequence) => null;
 }

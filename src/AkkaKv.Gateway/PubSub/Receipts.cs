@@ -1,0 +1,101 @@
+using System.Buffers.Binary;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.PubSub;
+
+/// <summary>
+/// Finds out how much of this server's <see cref="Publications"/> the other servers have received. They are asked only when a client needs
+/// to know. A server that is unreachable, or has left a request unanswered for <see cref="GatewaySettings.PeerMessageWait"/>, is not
+/// waited for until it answers again. Thread-safe.
+/// <code>request: id of the gateway's run i64 | position i64</code>
+/// </summary>
+internal sealed class Receipts(GatewayContext gateway)
+{
+    /// <summary>The interval at which a waiting client checks again, and at which a request that may have been lost is repeated.</summary>
+    public const int RetryMilliseconds = 100;
+
+    private const int RequestBytes = 2 * sizeof(long);
+
+    /// <summary>Receipts are broadcast, so this distinguishes them from those for other servers and for earlier runs.</summary>
+    private readonly long _run = Random.Shared.NextInt64();
+    private readonly Lock _lock = new();
+    private readonly WaitingConnections _waiting = new();
+
+    /// <summary>By slot: the position of the last receipt, and the time of the first request since then.</summary>
+    private readonly (long Position, long? AskedAt)[] _peers = new (long, long?)[Limits.ReplicasMax];
+    private (long Position, long At) _request;
+    private long _arrived;
+
+    /// <summary>Returns true if the other servers have received everything up to a <see cref="Publications.Position"/>.</summary>
+    /// <param name="connection">Is woken by the next receipt if the result is false; may be null.</param>
+    public bool HasArrived(long position, IClientConnection? connection, long now)
+    {
+        if (position <= Volatile.Read(ref _arrived))
+            return true;
+        lock (_lock)
+        {
+            Volatile.Write(ref _arrived, Math.Max(_arrived, Survey(position, now)));
+            if (position > _arrived && connection is not null)
+                _waiting.Add(connection);
+            return position <= _arrived;
+        }
+    }
+
+    /// <summary>Answers another server's request.</summary>
+    public void OnRequest(ReadOnlySpan<byte> request)
+    {
+        if (request.Length == RequestBytes)
+            gateway.Publications.TryAdd(PublicationKind.Receipt, [gateway.View.Status.Id.Slot], request);
+    }
+
+    public void OnReceipt(ReadOnlySpan<byte> sender, ReadOnlySpan<byte> request)
+    {
+        if (sender is not [< Limits.ReplicasMax and var slot] || request.Length != RequestBytes
+            || BinaryPrimitives.ReadInt64LittleEndian(request) != _run)
+        {
+            return;
+        }
+
+        lock (_lock)
+            _peers[slot] = (BinaryPrimitives.ReadInt64LittleEndian(request[sizeof(long)..]), null);
+        _waiting.WakeAll();
+    }
+
+    /// <summary>Returns the position that all servers which count have reached, and asks those that have not reached one.</summary>
+    private long Survey(long wanted, long now)
+    {
+        var (status, end, isAnyBehind) = (gateway.View.Status, gateway.Publications.Position, false);
+        if (gateway.View.State.Level < FeatureLevel.V6)
+            return end; // Earlier releases send no receipts.
+
+        var arrived = end;
+        foreach (var peer in status.Peers)
+        {
+            ref var known = ref _peers[peer.Id.Slot];
+            if (!peer.Reachable || peer.Id == status.Id)
+            {
+                known.AskedAt = null;
+                continue;
+            }
+
+            if (known.Position < wanted)
+                (known.AskedAt, isAnyBehind) = (known.AskedAt ?? now, true);
+            if (known.AskedAt is not { } askedAt || now < Deadline.After(askedAt, gateway.Settings.PeerMessageWait))
+                arrived = Math.Min(arrived, known.Position);
+        }
+
+        if (isAnyBehind && (wanted > _request.Position || now - _request.At >= RetryMilliseconds))
+            Request(end, now);
+        return arrived;
+    }
+
+    private void Request(long position, long now)
+    {
+        _request = (position, now);
+        Span<byte> request = stackalloc byte[RequestBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(request, _run);
+        BinaryPrimitives.WriteInt64LittleEndian(request[sizeof(long)..], position);
+        gateway.Publications.TryAdd(PublicationKind.RequestReceipt, default, request);
+    }
+}
