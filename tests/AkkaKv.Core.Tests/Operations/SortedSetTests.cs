@@ -12,6 +12,18 @@ public sealed class SortedSetTests
     [Fact]
     public void A_score_may_be_written_with_all_its_digits() => Assert.Equal("1", _log.Do("ZADD", "z", $"{double.MaxValue:F17}", "a"));
 
+    [Theory]
+    [InlineData(FeatureLevel.V5, "0", "1", "[a, b, c, d]")]
+    [InlineData(FeatureLevel.V6, "1", "4", "[a]")]
+    public void Lexicographic_ranges_span_scores_that_ascend_with_the_names(int level, string stored, string counted, string left) =>
+        Transcript.Verify(TestLog.AtLevel(level), $"""
+            ZADD z 1 a 2 b 2 c 3 d = 4
+            ZRANGESTORE copy z [b (c BYLEX LIMIT 0 1 = {stored}
+            ZLEXCOUNT z [a [d = {counted}
+            ZREMRANGEBYLEX z (a [e = {(level == FeatureLevel.V5 ? 0 : 3)}
+            ZRANGE z 0 -1 = {left}
+            """);
+
     [Fact]
     public void A_union_of_very_many_sorted_sets_is_refused()
     {

@@ -51,9 +51,9 @@ internal struct RangeOptions
         return options;
     }
 
-    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments)
+    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments, int level)
     {
-        var range = set.Find(Kind, arguments[_min], arguments[_max], IsReversed);
+        var range = set.Find(Kind, arguments[_min], arguments[_max], level, IsReversed);
         return Kind == RangeKind.Rank ? range : range.Limit(_offset, _count, IsReversed);
     }
 

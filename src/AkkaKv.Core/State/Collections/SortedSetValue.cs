@@ -87,14 +87,29 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
     public long CountBelow(double score, bool orEqual) => ScoreIndex.Find([], NumberOf(score) + (orEqual ? 1UL : 0)).Index;
 
     /// <summary>
-    /// Returns the number of members that sort before a name, or with <paramref name="orEqual"/> up to and including it. All members must
-    /// have the same score.
+    /// Returns the number of members that sort before a name, or with <paramref name="orEqual"/> up to and including it. The result is
+    /// meaningful if the names ascend with the ranks. Below feature level 6 it counts only the members with the lowest score.
     /// </summary>
-    public long CountBefore(ReadOnlySpan<byte> name, bool orEqual)
+    public long CountBefore(ReadOnlySpan<byte> name, bool orEqual, int level)
     {
         if (IsEmpty) return 0;
-        var cursor = ScoreIndex.Find(name, ScoreIndex.NumberAt(ScoreIndex.Order.First));
-        return cursor.Index + (orEqual && cursor.IsFound ? 1 : 0);
+        var lowest = ScoreIndex.NumberAt(ScoreIndex.Order.First);
+        if (level < FeatureLevel.V6 || lowest == ScoreIndex.NumberAt(ScoreIndex.Order.At(Count - 1)))
+        {
+            var cursor = ScoreIndex.Find(name, lowest);
+            return cursor.Index + (orEqual && cursor.IsFound ? 1 : 0);
+        }
+
+        // The search bisects the ranks and not the tree, whose shape differs between replicas, so that they agree on unordered names too.
+        var (low, high) = (0L, Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            var order = ScoreIndex.NameAt(ScoreIndex.Order.At(middle)).SequenceCompareTo(name);
+            (low, high) = order < 0 || (order == 0 && orEqual) ? (middle + 1, high) : (low, middle);
+        }
+
+        return low;
     }
 
     /// <summary>Returns the set of the members in a rank range.</summary>
