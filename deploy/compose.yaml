@@ -2,7 +2,7 @@
 #   dotnet publish -c Release src/AkkaKv.Server --os linux /t:PublishContainer
 #   docker compose -f deploy/compose.yaml up --detach
 #   docker compose -f deploy/compose.yaml run --rm init    # Creates the cluster at the first start.
-# Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381.
+# Clients connect to 7001, 7002 and 7003, or to the sentinels on 26379, 26380 and 26381, which send them all to one server.
 x-server: &server
   image: akkakv:latest
   user: root # New Docker volumes belong to root.

@@ -39,6 +39,8 @@ spec:
             matchLabels: { app: akkakv }
       ports: [{ port: 4050 }, { port: 4150 }]
 ---
+# Port 6379 spreads the clients over all ready servers. Libraries that need their clients on one server, such as socket.io and BullMQ, use
+# the Sentinel port: see "The primary" in docs/clients.md.
 apiVersion: v1
 kind: Service
 metadata:

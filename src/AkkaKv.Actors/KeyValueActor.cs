@@ -276,6 +276,7 @@ internal sealed class KeyValueActor : ReplicationShell
     /// <summary>Executes the work that the replica has queued. All I/O starts here.</summary>
     private void ExecuteReady(Replica replica)
     {
+        replica.IsDraining = Options.View.IsDraining;
         var ready = replica.Ready;
         if (!ready.IsEmpty)
         {

@@ -73,6 +73,9 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// </summary>
     internal void SendClientsAway() => _isDraining = true;
 
+    /// <summary>True after <see cref="SendClientsAway"/>.</summary>
+    internal bool IsDraining => _isDraining;
+
     /// <summary>Watches a thread for stalls, also after <see cref="Clear"/>: a stopping replica may hang in its log writer.</summary>
     internal void Watch(ReplicationThread thread) => _thread = thread;
 

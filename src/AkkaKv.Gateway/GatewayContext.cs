@@ -76,16 +76,16 @@ internal sealed class GatewayContext
     /// The listing of this server's own cluster, without a version; null while it is unknown. Any thread may read it. Each read takes a
     /// lock and allocates, so it does not belong on the path of a data command.
     /// </summary>
-    public ShardListing? OwnListing => _listingObserver.Observe(View.Status, Settings.Servers(), EventLoop.Clock);
+    public ShardListing? OwnListing => _listingObserver.Observe(View.Status with { Primary = null }, Settings.Servers(), EventLoop.Clock);
 
     /// <summary>The id of this server; 0 if it is not among the current servers.</summary>
     public int OwnServerId => Settings.Servers().FirstOrDefault(server => server.Slot == View.Status.Id)?.Id ?? 0;
 
-    /// <summary>
-    /// In cluster mode, the primary of this server's shard if that is another server; otherwise null. StackExchange.Redis takes a server's
-    /// role from INFO, and its primary from CLUSTER NODES, so the two must agree.
-    /// </summary>
-    public ShardServer? ReplicaOf => IsClusterMode && OwnListing?.Primary is { } primary && primary.Id != OwnServerId ? primary : null;
+    /// <summary>The status from which the primary is derived. In cluster mode it is the leader, as in <see cref="OwnListing"/>.</summary>
+    public ReplicaStatus RoutingStatus => IsClusterMode ? View.Status with { Primary = null } : View.Status;
+
+    /// <summary>True if this server is ready, and is the one to which Sentinel and proxies send all clients.</summary>
+    public bool IsPrimary => RoutingStatus is var status && SentinelPolicy.PrimaryOf(status, Settings.Servers()) == status.Id;
 
     public RequestBudget RequestBudget { get; }
 
@@ -174,7 +174,7 @@ internal sealed class GatewayContext
     /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
 
-    /// <summary>The sentinel; null if the server has no Sentinel port. It is set before the first client is accepted.</summary>
+    /// <summary>The sentinel; it is set before the first client is accepted.</summary>
     public SentinelService? Sentinel { get; set; }
 
     /// <summary>The <c>run_id</c> of INFO: 40 random hexadecimal digits that identify this run of the server.</summary>
@@ -286,7 +286,7 @@ internal sealed class GatewayContext
     public ClientState? Find(long id) =>
         Clients.TryGetValue(id, out var client) && !client.Connection.IsDisconnected && !client.IsClosing ? client : null;
 
-    public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint.Port;
+    public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint?.Port;
 
     public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 }

@@ -93,8 +93,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         try
         {
             endpoint = Listen(_gateway.Settings.Endpoint);
-            if (_gateway.Settings.SentinelEndpoint is { } sentinel)
-                _gateway.Sentinel = new SentinelService(_gateway, Listen(sentinel));
+            var sentinel = _gateway.Settings.SentinelEndpoint;
+            _gateway.Sentinel = new SentinelService(_gateway, sentinel is null ? null : Listen(sentinel));
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
             _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable);
             _gateway.Statistics.Loops = _loops;
@@ -118,7 +118,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.View.Changes.Add(_gateway.ShardChannels);
         Timers.StartPeriodicTimer(nameof(SweepTick), SweepTick.Instance, SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
-        if (_gateway.Sentinel is { Endpoint: var sentinelEndpoint })
+        if (_gateway.Sentinel is { Endpoint: { } sentinelEndpoint })
             _log.Info("Sentinel clients can look up '{0}' at {1}", _gateway.Settings.SentinelName, sentinelEndpoint);
     }
 
@@ -338,8 +338,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>
     private void OnRefreshSentinel()
     {
-        _gateway.Sentinel?.Refresh();
-        if (_gateway.Sentinel is { Channels.IsEmpty: false })
+        if (_gateway.Sentinel is not { IsInUse: true } sentinel)
+            return;
+        sentinel.Refresh();
+        if (!sentinel.Channels.IsEmpty)
             Timers.StartSingleTimer(nameof(RefreshSentinel), RefreshSentinel.Instance, LeaderCheckInterval);
     }
 

@@ -83,6 +83,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>The status of every server, as reported by the leader.</summary>
     public ImmutableArray<PeerStatus> Peers { get; set; } = [];
 
+    /// <summary>The leader's choice of the primary; null as under an earlier release.</summary>
+    public Core.Replication.PrimaryChoice? Primary { get; set; }
+
     public Roster? Roster { get; set; }
 
     public bool IsReady { get; set; } = true;
@@ -137,6 +140,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         PendingRequests = 0,
         ParkedReads = 0,
         Peers = Peers,
+        Primary = Primary,
         Roster = Roster,
     };
 

@@ -30,7 +30,7 @@ internal sealed class GatewayFixture : IDisposable
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
-            Servers = static () => Listings(3),
+            Servers = static () => [.. Listings(3).Select(static server => server with { AnnouncedSentinelPort = 0 })],
         };
         if (certificates?.Write("server") is var (certificate, key))
             settings = settings with { Certificate = new ServerCertificate(certificate, key, certificates.AuthorityFile) };

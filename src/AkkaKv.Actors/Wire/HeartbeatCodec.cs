@@ -5,8 +5,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>
-/// Encodes heartbeats and their acknowledgements. Each has two extensions, which older builds skip and do not send: first the memory limit
-/// and the checksums (rules R27, R25), then the health of the replicas (rule R29).
+/// Encodes heartbeats and their acknowledgements. Each has three extensions, which older builds skip and do not send: the memory limit and
+/// the checksums (rules R27, R25), the health of the replicas (rule R29), and the primary (rule R33).
 /// </summary>
 internal static class HeartbeatCodec
 {
@@ -25,14 +25,15 @@ internal static class HeartbeatCodec
             .Byte(m.HasQuorum switch { null => 0, false => 1, true => 2 });
         foreach (var peer in m.Peers)
             writer.Byte((byte)peer.Condition).Int64(peer.AckTime.Ticks).Int64(peer.DiskWait.Ticks);
-        return writer;
+        return WritePrimary(writer, m.Primary);
     }
 
     public static WireWriter Write(WireWriter writer, Message.HeartbeatAcknowledged m)
     {
         writer.UInt64(m.Sequence).Index(m.Match).Index(m.Received).Int64(m.Incarnation).Bool(m.DiskFull).Int64(m.Clock)
             .Int32(m.Levels.Known).Int32(m.Levels.Agreed).Int64(m.CommandMemoryBytesMax);
-        return ChecksumCodec.Write(writer, m.Checksum).Int64(m.Health.DiskWait.Ticks).Int32((int)m.Health.Contacts.Bits);
+        ChecksumCodec.Write(writer, m.Checksum).Int64(m.Health.DiskWait.Ticks).Int32((int)m.Health.Contacts.Bits);
+        return WritePrimary(writer, m.Primary).Bool(m.IsDraining);
     }
 
     public static Message.Heartbeat ReadHeartbeat(ref WireReader reader, Epoch epoch)
@@ -60,6 +61,7 @@ internal static class HeartbeatCodec
             HasQuorum = quorum == 0 ? null : quorum == 2,
             IsStalled = isStalled,
             IsStandby = isStandby,
+            Primary = ReadPrimary(ref reader),
         };
     }
 
@@ -68,13 +70,20 @@ internal static class HeartbeatCodec
         var acknowledged = new Message.HeartbeatAcknowledged(
             epoch, reader.UInt64(), reader.Index(), reader.Index(), reader.Int64(), reader.Bool(), reader.Int64(),
             new FeatureLevels(reader.Int32(), reader.Int32()));
-        return reader.IsAtEnd ? acknowledged : acknowledged with
+        acknowledged = reader.IsAtEnd ? acknowledged : acknowledged with
         {
             CommandMemoryBytesMax = reader.Int64(),
             Checksum = ChecksumCodec.ReadReport(ref reader),
             Health = reader.IsAtEnd ? default : new ReplicaHealth(reader.Duration(), new ReplicaSet((uint)reader.Int32())),
         };
+        return reader.IsAtEnd ? acknowledged : acknowledged with { Primary = ReadPrimary(ref reader), IsDraining = reader.Bool() };
     }
+
+    private static WireWriter WritePrimary(WireWriter writer, PrimaryChoice? primary) =>
+        primary is { } choice ? writer.Bool(true).Int64(choice.Generation).Byte(choice.Server.Slot) : writer.Bool(false);
+
+    private static PrimaryChoice? ReadPrimary(ref WireReader reader) =>
+        reader.IsAtEnd || !reader.Bool() ? null : new PrimaryChoice(reader.Int64(), reader.Replica());
 
     /// <summary>A condition that only a later release knows is still not healthy, and must not make the heartbeat unreadable.</summary>
     private static PeerCondition ReadCondition(ref WireReader reader) =>

@@ -119,6 +119,9 @@ public sealed record ReplicaStatus
     /// <summary>The leader's last report on every member, in slot order; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 
+    /// <summary>The primary in the leader's last report (rule R33); null without a report, and below feature level 6.</summary>
+    internal PrimaryChoice? Primary { get; init; }
+
     /// <summary>The newest roster that is known to be committed; null while there is no replica.</summary>
     internal Roster? Roster { get; init; }
 

@@ -80,6 +80,9 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>Whether the leader runs on another server than the cluster singleton (rule R29).</summary>
         public bool IsStandby { get; init; }
+
+        /// <summary>The primary (rule R33); null below feature level 6, where the leader's server is the primary.</summary>
+        public PrimaryChoice? Primary { get; init; }
     }
 
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
@@ -198,6 +201,12 @@ internal abstract record Message(Epoch Epoch)
 
         /// <summary>The replica's own report; the default from a build that sends none.</summary>
         public ReplicaHealth Health { get; init; }
+
+        /// <summary>The last primary that the replica has heard of in any epoch (rule R33); null if there is none.</summary>
+        public PrimaryChoice? Primary { get; init; }
+
+        /// <summary>Whether the server sends its clients away because it is about to stop (rule R33).</summary>
+        public bool IsDraining { get; init; }
     }
 
     /// <summary>

@@ -127,6 +127,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>The size of the entries after the snapshot at startup.</summary>
     public long RecoveredBytes { get; }
 
+    /// <summary>Set by the host when it begins to send the clients away, so that the leader chooses another primary (R33).</summary>
+    public bool IsDraining { get; set; }
+
     /// <summary>Serves reads under the lease, on any thread.</summary>
     public ILocalReads Reads => _localReads;
 
@@ -612,6 +615,8 @@ internal sealed class Replica : IReplicaView
             Checksum = _divergence.Report(heartbeat.Checksums),
             CommandMemoryBytesMax = _settings.CommandMemoryBytesMax,
             Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
+            Primary = _leader.LastPrimary,
+            IsDraining = IsDraining,
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
         if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
@@ -916,6 +921,7 @@ internal sealed class Replica : IReplicaView
             MemoryPeak = _memory.Peak,
             EvictionPolicy = _memory.LimitAt(State, now).Policy,
             ConfiguredMemoryLimit = _memory.ConfiguredAt(now),
+            Primary = isLeaderActive ? _leader.Primary : null,
             Peers = isLeaderActive ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
         };
     }

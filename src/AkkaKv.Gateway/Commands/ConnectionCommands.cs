@@ -105,7 +105,7 @@ internal static class ConnectionCommands
         if (!isSentinel)
         {
             replies.Bulk("role"u8);
-            replies.Bulk(context.Gateway.ReplicaOf is null ? "master"u8 : "replica"u8);
+            replies.Bulk(ReportedRole.InClusterMode(context.Gateway) is null ? "master"u8 : "replica"u8);
         }
 
         replies.Bulk("modules"u8);

@@ -4,15 +4,13 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Health;
+using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
-/// <summary>
-/// INFO: the Redis fields that clients and tools read, and an AkkaKv section. Outside cluster mode every server reports the role
-/// <c>master</c>, because every server accepts writes and clients send writes only to a master.
-/// </summary>
+/// <summary>INFO: the Redis fields that clients and tools read, and an AkkaKv section.</summary>
 internal static class InfoCommand
 {
     /// <summary>
@@ -21,22 +19,19 @@ internal static class InfoCommand
     /// </summary>
     public static string RedisVersion { get; } = CommandSpec.RedisVersion.ToString();
 
-    /// <summary>The sections, spelled and ordered as in Redis. Clients name them case-insensitively.</summary>
-    private static readonly (string Heading, Action<GatewayContext, StringBuilder> Write)[] Sections =
-    [
-        ("Server", Server), ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
-        ("Replication", Replication), ("CPU", Cpu), ("Modules", static (_, _) => { }), ("Commandstats", StatisticsFields.WriteCommands),
-        ("Errorstats", StatisticsFields.WriteErrors), ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster),
-        ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
-    ];
-
     /// <summary>Returns true if the request includes a section that aggregates the statistics of every command.</summary>
     public static bool IsExpensive(CommandContext _, RequestArguments arguments) =>
         IsWanted(arguments, "Commandstats") || IsWanted(arguments, "Latencystats");
 
-    public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(
-        context, arguments,
-        context.Gateway.IsClusterMode && context.Client.IsStackExchangeRedis ? [("Server", ServerAsValkey), .. Sections[1..]] : Sections);
+    /// <summary>The sections are spelled and ordered as in Redis. Clients name them case-insensitively.</summary>
+    public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(context, arguments,
+    [
+        ("Server", context.Gateway.IsClusterMode && context.Client.IsStackExchangeRedis ? ServerAsValkey : Server), ("Clients", Clients),
+        ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
+        ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, _) => { }),
+        ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
+        ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
+    ]);
 
     /// <summary>Replies with those of the sections that the request selects.</summary>
     public static void WriteSections(
@@ -150,10 +145,10 @@ internal static class InfoCommand
     /// Writes the replication section. The other servers count as replicas but are not listed: each may report itself as a master, which
     /// would confuse clients that discover the topology from this list.
     /// </summary>
-    private static void Replication(GatewayContext gateway, StringBuilder text)
+    private static void Replication(CommandContext context, StringBuilder text)
     {
+        var (gateway, primary) = (context.Gateway, ReportedRole.ForInfo(context));
         var status = gateway.View.Status;
-        var primary = gateway.ReplicaOf;
         Field(text, "role", primary is null ? "master" : "slave");
         if (primary is not null)
         {
@@ -225,6 +220,7 @@ internal static class InfoCommand
         Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));
         Field(text, "checksum_disputed", status.IsChecksumDisputed ? 1 : 0);
         Field(text, "leader", gateway.LeaderEndpoint ?? "");
+        Field(text, "primary", SentinelPolicy.PrimaryOf(gateway.RoutingStatus, servers) is { } primary ? IdOf(primary) : 0);
         Field(text, "leader_standby", status.IsLeaderStandby ? 1 : 0);
         Field(text, "roster_version", status.Roster?.Version ?? 0);
         foreach (var member in status.Roster?.Members ?? [])

@@ -25,7 +25,7 @@ internal static class ServerCommands
             GetTimeout = GetSleepMilliseconds,
         },
         new("server", "LOLWUT [VERSION version]", "Displays a drawing and the version.", CommandFlags.ReadOnly | CommandFlags.Fast, Draw),
-        new("server", "ROLE", "Returns master, or in cluster mode the role in CLUSTER NODES. Every server accepts writes.",
+        new("server", "ROLE", "Returns the role that Sentinel or CLUSTER NODES announces. Every server accepts writes.",
             BaseFlags | CommandFlags.NoScript | CommandFlags.Fast, Role) { Categories = Categories.Admin | Categories.Dangerous },
         new("server", "TIME", "Returns this server's clock: Unix seconds and microseconds.", BaseFlags | CommandFlags.Fast, Time),
         new("server", "LASTSAVE", "Returns the current time: acknowledged writes are already on disk.", BaseFlags | CommandFlags.Fast,
@@ -59,7 +59,7 @@ internal static class ServerCommands
 
     private static void Role(CommandContext context, RequestArguments arguments)
     {
-        if (context.Gateway.ReplicaOf is { } primary)
+        if (ReportedRole.ForRole(context) is { } primary)
         {
             context.Replies.Array(5);
             context.Replies.Bulk("slave"u8);

@@ -21,11 +21,7 @@ internal static class SentinelCommands
             static (context, _) => WriteList(context.Replies, [InstancesOf(context).DescribePrimary()])),
         new(Group, "SENTINEL|REPLICAS name", "Lists the other servers.", Flags,
             ForService(static (replies, instances) => WriteList(replies, instances.DescribeReplicas("slave")))),
-
-        // Predis uses this name. It sends reads to a listed replica by default, and fails unless ROLE returns "slave" there. The flag makes
-        // it read from the primary.
-        new(Group, "SENTINEL|SLAVES name", "Lists the other servers, flagged as disconnected for clients that verify their role.", Flags,
-            ForService(static (replies, instances) => WriteList(replies, instances.DescribeReplicas("slave,disconnected")))),
+        new(Group, "SENTINEL|SLAVES name", "Lists the other servers, like REPLICAS.", Flags, ForService(WriteSlaves)),
         new(Group, "SENTINEL|SENTINELS name", "Lists the other sentinels.", Flags,
             ForService(static (replies, instances) => WriteList(replies, instances.DescribeSentinels()))),
         new(Group, "SENTINEL|CKQUORUM name", "Checks that this server is in contact with a majority.", Flags, ForService(CheckQuorum)),
@@ -77,6 +73,13 @@ internal static class SentinelCommands
             replies.Error($"IDONTKNOW {NoContact}"); // After a primary that is flagged as down, node-redis retries the same sentinel.
     }
 
+    /// <summary>
+    /// Predis sends reads to a replica from this list by default, and fails unless ROLE returns <c>slave</c> there. The flag
+    /// <c>disconnected</c> makes it read from the primary.
+    /// </summary>
+    private static void WriteSlaves(ReplyWriter replies, SentinelInstances instances) =>
+        WriteList(replies, instances.DescribeReplicas(instances.HasRoles ? "slave" : "slave,disconnected"));
+
     private static void CheckQuorum(ReplyWriter replies, SentinelInstances instances)
     {
         if (instances.HasPrimary)
@@ -104,7 +107,7 @@ internal static class SentinelCommands
         InfoCommand.Field(text, "akkakv_version", gateway.Settings.ProductVersion);
         InfoCommand.Field(text, "redis_mode", "sentinel");
         InfoCommand.Field(text, "run_id", gateway.RunId);
-        InfoCommand.Field(text, "tcp_port", gateway.Sentinel!.Endpoint.Port);
+        InfoCommand.Field(text, "tcp_port", gateway.Sentinel!.Endpoint!.Port);
         InfoCommand.Field(text, "uptime_in_seconds", (long)gateway.Uptime.TotalSeconds);
     }
 

@@ -21,6 +21,9 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
     /// <summary>The ID of this sentinel.</summary>
     public string OwnId => RunIdOf(Self);
 
+    /// <inheritdoc cref="SentinelView.HasRoles"/>
+    public bool HasRoles => view.HasRoles;
+
     public int ReplicaCount => _servers.Length - 1;
 
     /// <summary>The number of sentinels, including this one.</summary>
@@ -66,8 +69,8 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
     private (string Name, string Value)[] DescribeReplica(ServerListing server, string flags, bool isDown) =>
     [
         .. Describe(NameOf(server), server, server.AnnouncedClientPort, isDown ? $"s_down,{flags}" : flags),
-        ("role-reported", "master"), ("master-link-status", isDown ? "err" : "ok"), ("master-host", Primary.AnnouncedHost),
-        ("master-port", $"{Primary.AnnouncedClientPort}"),
+        ("role-reported", HasRoles ? "slave" : "master"), ("master-link-status", isDown ? "err" : "ok"),
+        ("master-host", Primary.AnnouncedHost), ("master-port", $"{Primary.AnnouncedClientPort}"),
     ];
 
     private static (string Name, string Value)[] Describe(string name, ServerListing server, int port, string flags) =>

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
@@ -8,7 +10,8 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.Sentinel;
 
 /// <summary>A gateway's sentinel: feeds the replica's status to the <see cref="SentinelPolicy"/>, and delivers its events.</summary>
-internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoint)
+/// <param name="endpoint">Null if the server has no Sentinel port. The sentinels of other servers may still send clients to it.</param>
+internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoint)
 {
     private readonly Lock _lock = new();
     private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
@@ -17,14 +20,24 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
     /// <summary>The last listing of each slot. An event may name a server that has just left the cluster.</summary>
     private readonly Dictionary<ReplicaId, ServerListing> _listings = [];
 
-    /// <summary>The endpoint that the Sentinel port is bound to.</summary>
-    public IPEndPoint Endpoint => endpoint;
+    /// <summary>The endpoint that the Sentinel port is bound to; null if there is none.</summary>
+    public IPEndPoint? Endpoint => endpoint;
+
+    /// <summary>True if any server of the cluster has a Sentinel port. Otherwise no role is reported and no client is moved.</summary>
+    public bool IsInUse => endpoint is not null
+        || (!gateway.IsClusterMode && gateway.Settings.Servers().Any(static other => other.AnnouncedSentinelPort != 0));
 
     /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
     public Channels Channels { get; } = new(gateway);
 
     /// <summary>True from the disconnection of the data clients until this server is ready again.</summary>
     public bool IsCutOff => _hasDisconnectedClients && !gateway.View.Status.Ready;
+
+    /// <summary>Returns the primary if this server is listed as its replica; otherwise null. Callable from any thread.</summary>
+    public ServerListing? FindOtherPrimary() =>
+        IsInUse && Refresh() is { HasRoles: true, Primary: { } primary } view && primary != view.Self
+            ? gateway.Settings.Servers().FirstOrDefault(server => server.Slot == primary)
+            : null;
 
     /// <summary>Returns the current view, after publishing the events that led to it. Callable from any thread.</summary>
     public SentinelView Refresh()
@@ -34,7 +47,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
             var servers = gateway.Settings.Servers();
             foreach (var server in servers)
                 _listings[server.Slot] = server;
-            foreach (var change in _policy.Observe(gateway.View.Status, servers, EventLoop.Clock))
+            foreach (var change in _policy.Observe(gateway.RoutingStatus, servers, EventLoop.Clock))
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
@@ -57,12 +70,36 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
             case SentinelEvent.PrimarySwitched switched:
                 Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
+            case SentinelEvent.Demoted demoted when !gateway.IsClusterMode:
+                SendClientsToPrimary(demoted.IsRepeated);
+                break;
             case SentinelEvent.ContactLost lost:
                 // StackExchange.Redis also writes to listed replicas. Its connection to this sentinel reveals it.
                 Disconnect(includesDataClients: lost.WasPrimary || gateway.Clients.Any(static client => client.Value.IsSentinel));
                 break;
         }
     }
+
+    /// <summary>
+    /// Closes the connections that a sentinel may have sent here, as Redis does on a former primary: most clients query the sentinels only
+    /// when they reconnect. The requests that have arrived are still answered.
+    /// </summary>
+    private void SendClientsToPrimary(bool sparesReplicaReaders)
+    {
+        foreach (var (_, client) in gateway.Clients)
+        {
+            if (FollowsPrimary(client) && !(sparesReplicaReaders && client.WasToldReplicaRole))
+                client.Connection.Signal(ClientSignals.Drain);
+        }
+    }
+
+    /// <summary>
+    /// StackExchange.Redis connects to every server, and would only return. A backup or an import is sent to a list of servers, and would
+    /// have to start again.
+    /// </summary>
+    private static bool FollowsPrimary(ClientState client) =>
+        client is { IsSentinel: false, IsInProcess: false, IsStackExchangeRedis: false }
+        && !(client.LastCommand is { } command && (command.Is(CommandFlags.Staging) || command.Parent == CommandTable.BeginBackup.Parent));
 
     /// <summary>
     /// Closes connections after the replies to the requests in flight. Most clients query the sentinels only when they reconnect, and would
@@ -73,7 +110,8 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint endpoin
         _hasDisconnectedClients = includesDataClients;
         foreach (var (_, client) in gateway.Clients)
         {
-            if (client.IsSentinel ? client.Subscriptions is not { Total: > 0 } : !includesDataClients)
+            var mustLeave = client.IsSentinel ? client.Subscriptions is { Total: > 0 } : includesDataClients || client.WasToldReplicaRole;
+            if (!mustLeave || client.IsInProcess)
                 continue;
             client.Close(); // A drain alone would still start the buffered requests, and each would wait for the request timeout.
             client.Connection.Signal(ClientSignals.Drain);

@@ -8,4 +8,11 @@ namespace AkkaKv.Gateway.Sentinel;
 /// <param name="Primary">The server that clients are sent to; null if this sentinel does not know one.</param>
 /// <param name="Down">The servers that cannot serve clients.</param>
 /// <param name="Epoch">The round of the epoch in which <paramref name="Primary"/> was chosen.</param>
-internal sealed record SentinelView(ReplicaId Self, ReplicaId? Primary, ImmutableSortedSet<ReplicaId> Down, ulong Epoch);
+internal sealed record SentinelView(ReplicaId Self, ReplicaId? Primary, ImmutableSortedSet<ReplicaId> Down, ulong Epoch)
+{
+    /// <summary>
+    /// True if the other servers admit to being replicas. Servers of earlier releases always report <c>master</c>, so no server does while
+    /// one of them may run.
+    /// </summary>
+    public bool HasRoles { get; init; }
+}

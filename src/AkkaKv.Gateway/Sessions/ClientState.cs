@@ -47,6 +47,12 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>True if keys only have to be in this shard: for the application that embeds the server, and for an import.</summary>
     public bool MayCrossSlots { get; set; }
 
+    /// <summary>True for the application that embeds the server.</summary>
+    public bool IsInProcess { get; } = local is null && remote is null;
+
+    /// <summary>True once ROLE or INFO has told the client that this server is a replica.</summary>
+    public bool WasToldReplicaRole { get; set; }
+
     public bool IsStackExchangeRedis => LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
 
     public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));

@@ -13,8 +13,8 @@ namespace AkkaKv.Server.Http;
 
 /// <summary>
 /// The HTTP endpoints: <c>/healthz</c> (no restart is needed), <c>/readyz</c> (linearizable reads and writes are being served),
-/// <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON routes. The first three reveal no keys or values and are
-/// public. Every other route, including any future one, requires a login.
+/// <c>/primaryz</c> (a proxy should send all clients here), <c>/metrics</c> (Prometheus), and the status page at <c>/</c> with its JSON
+/// routes. The first four reveal no keys or values and are public. Every other route, including any future one, requires a login.
 /// </summary>
 internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, ClusterStatus cluster, KeyBrowser keys)
 {
@@ -91,6 +91,10 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (
                     StatusCodes.Status503ServiceUnavailable, Plain,
                     "not ready: this server has no leader, or is catching up, diverged or stopping\n");
+            case "/primaryz" when store.Gateway.Gateway is { IsPrimary: true }:
+                return (StatusCodes.Status200OK, Plain, "primary\n");
+            case "/primaryz":
+                return (StatusCodes.Status503ServiceUnavailable, Plain, "not the primary: another server is, or this one is not ready\n");
             case "/metrics":
                 return (StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", PrometheusWriter.Write(store));
             case var _ when !HttpLogin.Allows(store.Users, request.Headers.Authorization):

@@ -12,38 +12,43 @@ public sealed class HeartbeatCodecTests
     private const int ChecksumBytesMin = sizeof(long) + 1;
 
     private static readonly ChecksumSample Sample = new(new LogIndex(7), new StateChecksum(ulong.MaxValue - 1));
+    private static readonly PrimaryChoice Primary = new(Generation: 6, new ReplicaId(2));
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Heartbeat_carries_checksums_and_health(bool flag)
+    public void Heartbeat_carries_checksums_health_and_primary(bool flag)
     {
         var plain = (Message.Heartbeat)SampleMessages.Of(typeof(Message.Heartbeat));
         var round = new ChecksumRound(new LogIndex(9), flag ? Sample : null, flag, !flag, [new ReplicaId(1), new ReplicaId(4)]);
         var extended = plain with { Checksums = round, CommandMemoryBytesMax = 1 << 30 };
         var peers = plain.Peers.Select(static peer =>
             peer with { Condition = PeerCondition.CutOff, AckTime = TimeSpan.FromTicks(5), DiskWait = TimeSpan.FromTicks(6) });
+        var withHealth = extended with { IsStalled = flag, IsStandby = !flag, HasQuorum = flag, Peers = [.. peers] };
 
-        AssertExtends(plain, extended, extended with { IsStalled = flag, IsStandby = !flag, HasQuorum = flag, Peers = [.. peers] });
+        AssertExtends(plain, extended, withHealth, withHealth with { Primary = flag ? Primary : PrimaryChoice.Pending });
     }
 
     [Theory]
     [InlineData(Divergence.None)]
     [InlineData(Divergence.Detected)]
     [InlineData(Divergence.Repairing)]
-    public void Acknowledgement_carries_checksum_and_health(Divergence divergence)
+    public void Acknowledgement_carries_checksum_health_and_primary(Divergence divergence)
     {
         var plain = (Message.HeartbeatAcknowledged)SampleMessages.Of(typeof(Message.HeartbeatAcknowledged));
         var isHealthy = divergence == Divergence.None;
         var report = new ChecksumReport(isHealthy ? Sample : null, divergence, Build: 99, isHealthy);
         var extended = plain with { Checksum = report, CommandMemoryBytesMax = 1 << 30 };
-        var health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005));
+        var withHealth = extended with { Health = new ReplicaHealth(TimeSpan.FromSeconds(3), new ReplicaSet(0x8000_0005)) };
 
-        AssertExtends(plain, extended, extended with { Health = health });
+        AssertExtends(plain, extended, withHealth, withHealth with { Primary = Primary, IsDraining = isHealthy });
     }
 
     /// <summary>Returns the least length of the fields that older builds omit from a message.</summary>
-    internal static int OptionalBytes(Message message) => HealthBytes(message) is > 0 and var health ? health + ChecksumBytesMin : 0;
+    internal static int OptionalBytes(Message message) =>
+        HealthBytes(message) is > 0 and var health ? ChecksumBytesMin + health + PrimaryBytesMin(message) : 0;
+
+    private static int PrimaryBytesMin(Message message) => message is Message.Heartbeat ? 1 : 2;
 
     private static int HealthBytes(Message message) => message switch
     {
@@ -52,14 +57,15 @@ public sealed class HeartbeatCodecTests
         _ => 0,
     };
 
-    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth)
+    private static void AssertExtends(Message plain, Message withChecksums, Message withHealth, Message withPrimary)
     {
-        var bytes = Encode(withHealth);
+        var bytes = Encode(withPrimary);
         var ends = new Dictionary<int, Message>
         {
             [Encode(plain).Length - OptionalBytes(plain)] = plain,
-            [bytes.Length - HealthBytes(plain)] = withChecksums,
-            [bytes.Length] = withHealth,
+            [Encode(withHealth).Length - PrimaryBytesMin(plain) - HealthBytes(plain)] = withChecksums,
+            [Encode(withHealth).Length - PrimaryBytesMin(plain)] = withHealth,
+            [bytes.Length] = withPrimary,
         };
 
         for (var length = 0; length <= bytes.Length; length++)

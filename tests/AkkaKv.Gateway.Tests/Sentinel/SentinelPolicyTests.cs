@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Sentinel;
 
 namespace AkkaKv.Gateway.Tests.Sentinel;
@@ -7,7 +8,8 @@ namespace AkkaKv.Gateway.Tests.Sentinel;
 /// <summary>
 /// Each step is <c>time servers =&gt; primary events</c>, as the sentinel of server <c>a</c> sees it. The servers are three characters, for
 /// <c>a</c>, <c>b</c> and <c>c</c>: <c>L</c> leads, <c>f</c> follows, <c>-</c> is unreachable, <c>d</c> follows with diverged data, and
-/// <c>D</c> leads with diverged data. <c>unready</c> stands for an unready server, and <c>?</c> for no primary.
+/// <c>D</c> leads with diverged data. The leader's choice of the primary may follow them, as in <c>:b2</c> for <c>b</c> in the second
+/// generation. <c>unready</c> stands for an unready server, and <c>?</c> for no primary.
 /// </summary>
 public sealed class SentinelPolicyTests
 {
@@ -24,8 +26,9 @@ public sealed class SentinelPolicyTests
     public void Leader_is_announced_unless_it_cannot_serve(params string[] steps) => Run(steps);
 
     [Theory]
-    [InlineData("0 fLf => b", "500 ffL => c", "1000 Lff => a")]
-    [InlineData("0 fLf => b", "50 f-L => c", "100 f-L => c", "149 ffL => c", "500 ffL => c")]
+    [InlineData("0 fLf:b1 => b", "500 ffL:b1 => b", "1000 Lff:b1 => b")]
+    [InlineData("0 fLf:b1 => b", "500 ffL:a0 => b", "550 f-L:b1 => b", "900 f-L:b1 => b", "950 ffL:b1 => b")]
+    [InlineData("0 fLf => b", "500 fLf:b1 => b")]
     [InlineData("0 fLf => b", "400 unready => b", "2399 unready => b", "2400 fLf => b", "4000 unready => b")]
     [InlineData("0 fLf => b", "500 fL- => b down(c)", "1000 fL- => b", "1500 fLf => b up(c)")]
     [InlineData("0 fLf => b", "500 fLd => b down(c)")]
@@ -33,17 +36,28 @@ public sealed class SentinelPolicyTests
 
     [Theory]
     [InlineData("0 fLf => b", "400 unready => b", "600 f-L => c down(b) switch(b>c)", "650 f-L => c", "900 ffL => c up(b)")]
-    [InlineData("0 fLf => b", "50 f-L => c", "150 f-L => c down(b) switch(b>c)")]
-    [InlineData("0 fLf => b", "500 ffL => c", "9000 f-L => c down(b) switch(b>c)", "9500 ffL => c up(b)", "9900 f-L => c down(b)")]
+    [InlineData("0 fLf => b", "50 f-L => c switch(b>c)", "150 f-L => c down(b)")]
+    [InlineData("0 fLf => b", "500 ffL => c switch(b>c)", "1000 Lff => a switch(c>a)")]
+    [InlineData("0 fLf:b1 => b", "600 f-L:c2 => c down(b) switch(b>c)", "900 ffL:c2 => c up(b)", "4000 fLf:c2 => c")]
     [InlineData("0 fLf => b", "500 fDf => a down(b) switch(b>a)")]
-    public void Clients_move_when_a_server_that_was_announced_is_down(params string[] steps) => Run(steps);
+    public void Every_change_of_the_primary_is_announced(params string[] steps) => Run(steps);
+
+    [Theory]
+    [InlineData(
+        "0 Lff:a1 => a", "1000 unready => a", "1050 fLf:b2 => b switch(a>b) demoted", "6049 Lff:b2 => b", "6050 Lff:b2 => b demoted(again)",
+        "20000 Lff:b2 => b")]
+    [InlineData("0 Lff => a", "500 fLf => b switch(a>b) demoted", "900 Lff => a switch(b>a)", "9000 Lff => a")]
+    [InlineData("0 fLf:b1 => b", "9000 ffL:c3 => c switch(b>c) demoted")]
+    [InlineData("0 fLf => b", "500 fLf:b7 => b")]
+    [InlineData("0 ffL:c7 => c", "9000 fLf:b1 => b switch(c>b)")]
+    public void Server_that_may_have_been_the_primary_sends_its_clients_away(params string[] steps) => Run(steps);
 
     [Theory]
     [InlineData("0 fLf => b", "400 unready => b", "2400 unready => ? lost", "9000 unready => ?", "9500 fLf => b")]
     [InlineData("0 fLf => b", "400 unready => b", "2400 unready => ? lost", "9000 f-L => c down(b) switch(b>c)")]
-    [InlineData("0 Lff => a", "400 unready => a", "2400 unready => ? lost(primary)", "2900 unready => ?", "3000 fLf => b")]
-    [InlineData("0 Lff => a", "500 fLf => b", "900 unready => b", "2900 unready => ? lost(primary)")]
-    [InlineData("0 Lff => a", "60000 unready => a", "60050 Lff => a")]
+    [InlineData("0 Lff => a", "400 unready => a", "2400 unready => ? lost(primary)", "3000 fLf => b switch(a>b) demoted")]
+    [InlineData("0 Lff => a", "500 fLf => b switch(a>b) demoted", "900 unready => b", "2900 unready => ? lost(primary)")]
+    [InlineData("0 Lff => a", "60000 unready => ?", "60050 Lff => a")]
     public void Server_that_stays_unready_announces_no_primary(params string[] steps) => Run(steps);
 
     [Theory]
@@ -89,7 +103,7 @@ public sealed class SentinelPolicyTests
         Run(["0 fLf => b"]);
         var remaining = GatewayFixture.Listings(3).RemoveAt(1);
 
-        Assert.Equal(["down(b)", "switch(b>c)"], _policy.Observe(StatusOf("ffL"), remaining, 10).Select(Describe));
+        Assert.Equal(["switch(b>c)"], _policy.Observe(StatusOf("ffL"), remaining, 10).Select(Describe));
         Assert.Empty(_policy.Observe(StatusOf("ffL"), remaining, 20));
         Assert.Empty(_policy.View.Down);
     }
@@ -111,7 +125,8 @@ public sealed class SentinelPolicyTests
     internal static ReplicaStatus StatusOf(string servers) => servers == "unready" ? StatusOf("L--") with { Ready = false } : Template with
     {
         Leader = new ReplicaId((byte)servers.IndexOfAny(['L', 'D'])),
-        Peers = [.. servers.Select((state, slot) => new PeerStatus(new ReplicaId((byte)slot), default, false, state != '-'))],
+        Primary = servers is [.., ':', var name, var count] ? new PrimaryChoice(count - '0', new ReplicaId((byte)(name - 'a'))) : null,
+        Peers = [.. servers.Split(':')[0].Select((state, slot) => new PeerStatus(new((byte)slot), default, false, state != '-'))],
         DivergedPeers = [.. servers.Index().Where(server => server.Item is 'd' or 'D').Select(server => new ReplicaId((byte)server.Index))],
     };
 
@@ -122,6 +137,7 @@ public sealed class SentinelPolicyTests
         SentinelEvent.ServerDown down => $"down({NameOf(down.Server)})",
         SentinelEvent.ServerUp up => $"up({NameOf(up.Server)})",
         SentinelEvent.PrimarySwitched switched => $"switch({NameOf(switched.From)}>{NameOf(switched.To)})",
+        SentinelEvent.Demoted demoted => demoted.IsRepeated ? "demoted(again)" : "demoted",
         _ => ((SentinelEvent.ContactLost)change).WasPrimary ? "lost(primary)" : "lost",
     };
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sentinel;
 
@@ -43,6 +44,19 @@ public sealed class SentinelPortTests
 
         static string OtherSentinel(int id, string flags) =>
             $"[name, kv{id}:26379, ip, kv{id}, port, 26379, runid, {id:d40}, flags, {flags}]";
+    }
+
+    [Fact]
+    public void Chosen_primary_is_announced_instead_of_the_leader_and_its_replicas_are_usable()
+    {
+        using var fixture = Start();
+        Report(fixture, leader: 0, primary: new PrimaryChoice(1, new ReplicaId(2)));
+        var client = Connect(fixture);
+
+        client.Run($"{GetAddress} => [kv3, 6379]");
+        Assert.Matches(
+            @"^\[(\[name, kv[12]:6379, [^]]* flags, slave, role-reported, slave, [^]]* master-host, kv3, master-port, 6379\](, )?){2}\]$",
+            client.Do("SENTINEL", "SLAVES", "mymaster"));
     }
 
     [Fact]
@@ -193,8 +207,11 @@ public sealed class SentinelPortTests
 
     private static GatewayFixture Start(Func<GatewaySettings, GatewaySettings>? change = null, byte leader = 0)
     {
-        var fixture = new GatewayFixture(
-            settings => (change?.Invoke(settings) ?? settings) with { SentinelEndpoint = new IPEndPoint(IPAddress.Loopback, 0) });
+        var fixture = new GatewayFixture(settings => (change?.Invoke(settings) ?? settings) with
+        {
+            SentinelEndpoint = new IPEndPoint(IPAddress.Loopback, 0),
+            Servers = static () => GatewayFixture.Listings(3),
+        });
         Report(fixture, leader);
         return fixture;
     }
@@ -202,10 +219,11 @@ public sealed class SentinelPortTests
     private static RawClient Connect(GatewayFixture fixture) => fixture.Connect(fixture.Context.Sentinel!.Endpoint);
 
     /// <summary>Sets the leader's report. The fake replica is not ready meanwhile, so that the sentinel sees only whole reports.</summary>
-    private static void Report(GatewayFixture fixture, byte leader, int unreachable = -1)
+    internal static void Report(GatewayFixture fixture, byte leader, int unreachable = -1, PrimaryChoice? primary = null)
     {
         fixture.Replica.IsReady = false;
         fixture.Replica.Leader = new ReplicaId(leader);
+        fixture.Replica.Primary = primary;
         fixture.Replica.Peers =
             [.. Enumerable.Range(0, 3).Select(slot => new PeerStatus(new ReplicaId((byte)slot), default, false, slot != unreachable))];
         fixture.Replica.IsReady = true;

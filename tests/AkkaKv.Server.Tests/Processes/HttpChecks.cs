@@ -13,6 +13,7 @@ internal static partial class HttpChecks
     {
         Assert.Equal("ok\n", await http.GetStringAsync(At("/healthz")));
         Assert.Equal("ready\n", await http.GetStringAsync(At("/readyz")));
+        Assert.Equal("primary\n", await http.GetStringAsync(At("/primaryz")));
         await CheckMetricsAsync(http);
         await CheckPageAsync(http);
         await CheckKeysAsync(http);
@@ -24,6 +25,7 @@ internal static partial class HttpChecks
     public static async Task RunWithPasswordAsync(HttpClient http, string login)
     {
         Assert.Equal("ok\n", await http.GetStringAsync(At("/healthz")));
+        Assert.Equal("primary\n", await http.GetStringAsync(At("/primaryz")));
         await CheckMetricsAsync(http);
         using (var refusal = await http.GetAsync(At("/")))
         {

@@ -36,6 +36,12 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
 
     public ImmutableArray<PeerStatus> Peers { get; private set; } = [];
 
+    /// <inheritdoc cref="Message.Heartbeat.Primary"/>
+    public PrimaryChoice? Primary { get; private set; }
+
+    /// <inheritdoc cref="Message.HeartbeatAcknowledged.Primary"/>
+    public PrimaryChoice? LastPrimary { get; private set; }
+
     /// <summary>The leader's diagnosis of this replica.</summary>
     public PeerCondition OwnCondition => Peers.Where(peer => peer.Id == settings.Self).Select(static peer => peer.Condition)
         .FirstOrDefault(PeerCondition.Unreachable);
@@ -49,7 +55,7 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
 
     /// <summary>Forgets the previous leader. Only the applied entries are known to be committed in the new epoch.</summary>
     public void OnEpoch(LogIndex applied) =>
-        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers, IsStandby) = (applied, false, true, null, [], false);
+        (Commit, IsBarrierCommitted, HasQuorum, AreDisksFull, Peers, IsStandby, Primary) = (applied, false, true, null, [], false, null);
 
     public void OnContact() => (_contactEpoch, _contactAt) = (acceptor.Promised, clock.Now);
 
@@ -65,6 +71,8 @@ internal sealed class LeaderView(ReplicationSettings settings, IClock clock, Acc
     {
         (LastAck, AreDisksFull, Peers, IsStandby) = (now, heartbeat.DiskFull, heartbeat.Peers, heartbeat.IsStandby);
         HasQuorum = heartbeat.HasQuorum ?? Peers.Count(static peer => peer.Reachable) >= Quorum.Size(Peers.Length);
+        Primary = heartbeat.Primary;
+        if (Primary is { } primary && primary != PrimaryChoice.Pending) LastPrimary = primary;
         OnContact();
     }
 

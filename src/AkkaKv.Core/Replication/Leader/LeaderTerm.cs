@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core.State;
 
@@ -23,6 +24,7 @@ internal sealed class LeaderTerm
     private readonly LeaseGranter _leases;
     private readonly OldLeases _oldLeases;
     private readonly HealthMonitor _health;
+    private readonly PrimarySelector _primary;
     private readonly RosterPlanner _planner;
     private readonly ClockVotes _clockVotes;
     private readonly ReadIndexRounds _reads;
@@ -67,6 +69,7 @@ internal sealed class LeaderTerm
         _oldLeases.OnReleased(_replicas.WithoutOldLease);
         _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, _oldLeases);
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
+        _primary = new PrimarySelector(settings.Self, clock.Now);
         _planner = new RosterPlanner(settings, rules, ready, _term, _replicas, _health);
         _clockVotes = new ClockVotes(_time, _replicas);
     }
@@ -245,6 +248,8 @@ internal sealed class LeaderTerm
         progress.Level = acknowledged.Levels.Known;
         progress.CommandMemoryBytesMax = acknowledged.CommandMemoryBytesMax;
         _health.OnReport(from, acknowledged.Health);
+        progress.IsDraining = acknowledged.IsDraining;
+        if (acknowledged.Primary is { } primary) _primary.OnReport(primary);
         _checksums.OnReport(from, acknowledged.Sequence, acknowledged.Checksum, now);
         _batcher.OnLevelAgreed(acknowledged.Levels.Agreed);
         progress.AckSequence = Math.Max(progress.AckSequence, acknowledged.Sequence);
@@ -324,6 +329,7 @@ internal sealed class LeaderTerm
         var full = _replicas.AreDisksFull(now);
         var memory = _replicas.ClusterMemory(now);
         var checksums = _checksums.NextRound(_term.Commit, now);
+        var primary = SelectPrimary(peers, hasQuorum, now);
         foreach (var progress in _replicas.All)
         {
             if (!progress.HasPromised)
@@ -343,9 +349,19 @@ internal sealed class LeaderTerm
                 HasQuorum = hasQuorum,
                 IsStalled = isStalled,
                 IsStandby = IsStandby,
+                Primary = primary,
             });
             if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
         }
+    }
+
+    /// <summary>R33: the sentinels of earlier releases announce the leader, so nothing is chosen while one of them may run.</summary>
+    private PrimaryChoice? SelectPrimary(ImmutableArray<PeerStatus> peers, bool hasQuorum, Instant now)
+    {
+        if (_batcher.AgreedLevel < FeatureLevel.V6) return null;
+        if (_byMajority == 0 || !hasQuorum) return PrimaryChoice.Pending;
+        var unfit = _replicas.Where(progress => _checksums.IsDiverged(progress.Id) || progress.IsDraining);
+        return _primary.Select(peers, _replicas.Roster, unfit, IsBarrierCommitted, now);
     }
 
     private bool HasLasted(Instant? since) => since is { } start && start + (_settings.TakeoverTimeout * 5) <= _clock.Now;

@@ -100,6 +100,9 @@ internal sealed class Progress(ReplicaId id)
 
     public Instant AckedAt { get; set; } = Instant.LongAgo;
 
+    /// <inheritdoc cref="Message.HeartbeatAcknowledged.IsDraining"/>
+    public bool IsDraining { get; set; }
+
     /// <summary>Records that the entries up to <paramref name="last"/> were sent.</summary>
     public void OnSent(LogIndex last, int bytes)
     {

@@ -1,0 +1,54 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// R33: chooses the primary in one term. Every server accepts writes, and a client that moves loses its connection. So the primary of the
+/// earlier terms stays for as long as it serves, wherever the leader is.
+/// </summary>
+internal sealed class PrimarySelector(ReplicaId leader, Instant termStart)
+{
+    /// <summary>How long a new leader waits for the primary. Healthy servers look unreachable until their promises have arrived.</summary>
+    private static readonly TimeSpan PromiseGrace = TimeSpan.FromMilliseconds(150);
+
+    /// <summary>How long the primary may be catching up. A burst of writes puts a healthy follower into that condition.</summary>
+    private static readonly TimeSpan BacklogGrace = TimeSpan.FromSeconds(2);
+
+    private readonly Instant _promisesDue = termStart + PromiseGrace;
+    private PrimaryChoice _choice = PrimaryChoice.Pending;
+    private bool _isAnnounced;
+    private Instant _servedAt = termStart;
+
+    /// <summary>Records the last choice that a replica has heard. A report after the first announcement would only move clients.</summary>
+    public void OnReport(PrimaryChoice reported)
+    {
+        if (!_isAnnounced && reported.Generation > _choice.Generation) _choice = reported;
+    }
+
+    /// <summary>Returns the choice to announce. A majority must have reported.</summary>
+    /// <param name="peers">The diagnosis of all members.</param>
+    /// <param name="roster">The roster of the term.</param>
+    /// <param name="unfit">The members that are diverged, or are about to stop.</param>
+    /// <param name="isCommitting">False during the takeover. No server serves writes yet, so clients gain nothing from moving.</param>
+    /// <param name="now">The current time.</param>
+    public PrimaryChoice Select(ImmutableArray<PeerStatus> peers, Roster roster, ReplicaSet unfit, bool isCommitting, Instant now)
+    {
+        _isAnnounced = true;
+        var eligible = roster.Voters - unfit;
+        if (_choice != PrimaryChoice.Pending && eligible.Contains(_choice.Server))
+        {
+            var primary = peers.First(peer => peer.Id == _choice.Server);
+            if (primary.IsServing) _servedAt = now;
+            if (primary.IsServing || !isCommitting || now < _promisesDue) return _choice;
+            if (primary.Condition == PeerCondition.CatchingUp && now < _servedAt + BacklogGrace) return _choice;
+        }
+
+        // A voter that is about to be removed is the last resort, because its clients would have to move again.
+        var serving = eligible & ReplicaSet.Of(peers.Where(static peer => peer.IsServing).Select(static peer => peer.Id));
+        var candidates = (serving & roster.TargetVoters).IsEmpty ? serving : serving & roster.TargetVoters;
+        if (candidates.IsEmpty) return _choice;
+        var next = candidates.Contains(leader) ? leader : peers.First(peer => candidates.Contains(peer.Id)).Id;
+        _servedAt = now;
+        return _choice = new PrimaryChoice(_choice.Generation + 1, next);
+    }
+}
