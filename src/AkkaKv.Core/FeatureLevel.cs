@@ -32,7 +32,8 @@ internal static class FeatureLevel
     /// at its commit, marks the change ids of a restored store, applies patches in moves, enforces the cluster flags of scripts, and lets
     /// moves be cancelled and shards be replaced. It also accepts Redis's other spellings of numbers and options, orders SORT BY nosort as
     /// Redis does, prices Lua patterns by their time, and allows large commands in a staging area and long compressed strings in RESTORE.
-    /// Each script reads a TIME of its own. The messages of scripts and of PUBLISH keep one order.
+    /// Each script reads a TIME of its own. The messages of scripts and of PUBLISH keep one order. Lexicographic ranges span scores, and
+    /// the leader chooses a primary.
     /// </summary>
     public const int V6 = 6;
 
