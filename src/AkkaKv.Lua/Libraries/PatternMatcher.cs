@@ -11,6 +11,9 @@ internal ref struct PatternMatcher(
 
     private const int DepthMax = 200;
 
+    /// <summary>The surcharge for trying the rest of the pattern at one offset, besides its items.</summary>
+    private const int AttemptSteps = 3;
+
     /// <summary>The length that marks a capture whose closing parenthesis has not been reached.</summary>
     private const int UnfinishedCapture = -1;
 
@@ -57,7 +60,7 @@ internal ref struct PatternMatcher(
     private int Match(int offset, int item)
     {
         if (++_depth > DepthMax) throw new LuaException("pattern too complex");
-        Surcharge(1);
+        Surcharge(AttemptSteps);
         var end = MatchItems(offset, item);
         _depth--;
         return end;
@@ -157,7 +160,7 @@ internal ref struct PatternMatcher(
         var count = 0;
         while (IsMatch(offset + count, item, end)) count++;
         meter.Charge(count / 4);
-        Surcharge(count / 2);
+        Surcharge(_pattern[item] == '%' ? 2 * count : count);
         for (; count >= 0; count--)
         {
             if (Match(offset + count, end + 1) is >= 0 and var found) return found;
@@ -204,6 +207,7 @@ internal ref struct PatternMatcher(
         var capture = _captures[index];
         if (capture.Length == PositionCapture) return -1;
         meter.ChargeScan(capture.Length);
+        Surcharge(2);
         var captured = _subject.Slice(capture.Start, capture.Length);
         return _subject[offset..].StartsWith(captured) ? offset + captured.Length : -1;
     }
@@ -213,7 +217,7 @@ internal ref struct PatternMatcher(
     {
         if (_pattern[item] == '%')
         {
-            Surcharge(1);
+            Surcharge(2);
             return item + 1 < _pattern.Length ? item + 2 : throw new LuaException("malformed pattern (ends with '%')");
         }
 
@@ -248,7 +252,7 @@ internal ref struct PatternMatcher(
         var isIn = true;
         if (_pattern[item + 1] == '^') (isIn, item) = (false, item + 1);
         meter.Charge((last - item) / 8);
-        Surcharge(1 + ((last - item) / 3));
+        Surcharge(1 + ((last - item) / 2));
         while (++item < last)
         {
             if (_pattern[item] == '%')
