@@ -40,6 +40,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("staging that replaces only keys", 6, static state => state.Staging.Area?.Mode == Core.Staging.StagingMode.ReplaceKeys),
         new("deferred move", 6, static state => state.Shard is { Deferred.IsEmpty: false }),
         new("successor of a lost shard", 6, static state => state.Shard is { IsSuspended: true, IndexOffset: > 0 }),
+        new("time that scripts have read", 6, static state => state.ScriptTime > 0),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
     ];
 

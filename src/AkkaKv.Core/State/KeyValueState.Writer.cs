@@ -71,6 +71,13 @@ public sealed partial class KeyValueState
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
     internal StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _executor.Checksum : null;
 
+    /// <inheritdoc cref="ApplyContext.ScriptTime"/>
+    internal long ScriptTime
+    {
+        get => _executor.Context.ScriptTime;
+        set => _executor.Context.ScriptTime = value;
+    }
+
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
@@ -268,7 +275,7 @@ public sealed partial class KeyValueState
             Checksum = _executor.Checksum,
             Removals = isWhole ? Removals.Encode() : default,
             ExpiryTime = ExpiryTime,
-            ScriptTime = _executor.Context.ScriptTime,
+            ScriptTime = ScriptTime,
             Settings = _settings,
             Shard = _shard,
             Staging = isWhole ? _staging.ToImage() : null,
@@ -289,7 +296,7 @@ public sealed partial class KeyValueState
         var isImporting = _shard?.Incoming is not null; // The staging area may hold the only copy of released slots.
         var view = new PointInTimeView(cluster, position, Timestamp, stores, Math.Max(Level, FeatureLevel.V4), _users, [], _sessions.LastId)
         {
-            ScriptTime = _executor.Context.ScriptTime,
+            ScriptTime = ScriptTime,
             Settings = _settings,
             Shard = _shard,
             Staging = isImporting ? _staging.ToImage() : null,
@@ -365,8 +372,6 @@ public sealed partial class KeyValueState
 
     /// <summary>Makes a change of the shard's state visible to other threads, before the request that made it is answered.</summary>
     internal void PublishShard(ShardState? shard) => Volatile.Write(ref _shard, shard);
-
-    internal void RestoreScriptTime(long time) => _executor.Context.ScriptTime = time;
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 

@@ -119,6 +119,9 @@ internal static class MaintenanceRecorder
         Assert.Null(UserList.Read(Users + " %R~* %W~*", out var users));
         area.Commit("USERS", Encoding.Latin1.GetString(UserArgument.Encode(users, FeatureLevel.V6)));
 
+        string[] readTime = ["EVAL", "return redis.call('RPUSH', KEYS[1], redis.call('TIME')[2])", "1", "times"];
+        client.Pipeline([readTime, readTime, readTime]);
+
         client.Require("XADD", "overflowed", "1-1", "f", "v");
         client.Require("XSETID", "overflowed", "1-1", "ENTRIESADDED", $"{long.MaxValue}");
         client.Require("XADD", "overflowed", "2-1", "f", "v");

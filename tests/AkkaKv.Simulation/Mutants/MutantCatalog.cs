@@ -206,7 +206,7 @@ internal static class MutantCatalog
         },
         new("snapshots do not store the time of scripts")
         {
-            AfterReplicaStep = static server => (server.Replica?.State is { WorkDone: 0 } loaded ? loaded : null)?.RestoreScriptTime(0),
+            AfterReplicaStep = static server => (server.Replica?.State is { WorkDone: 0 } loaded ? loaded : null)?.ScriptTime = 0,
         },
         new("staged data is visible before the commit")
         {

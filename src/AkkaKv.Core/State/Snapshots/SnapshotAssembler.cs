@@ -135,7 +135,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     {
         if (_sessionsRestored || State.Level < FeatureLevel.V6 || payload.Length != sizeof(long))
             throw Damaged("the time of scripts is malformed or out of order");
-        State.RestoreScriptTime(payload.TakeInt64());
+        State.ScriptTime = payload.TakeInt64();
     }
 
     private void ReadStaging(ReadOnlySpan<byte> payload)
