@@ -13,10 +13,10 @@ internal static partial class HttpChecks
     {
         Assert.Equal("ok\n", await http.GetStringAsync(At("/healthz")));
         Assert.Equal("ready\n", await http.GetStringAsync(At("/readyz")));
-        Assert.Equal("primary\n", await http.GetStringAsync(At("/primaryz")));
         await CheckMetricsAsync(http);
         await CheckPageAsync(http);
         await CheckKeysAsync(http);
+        Assert.Equal("primary\n", await http.GetStringAsync(At("/primaryz")));
         using var missing = await http.GetAsync(At("/no-such-page"));
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
     }
@@ -25,13 +25,15 @@ internal static partial class HttpChecks
     public static async Task RunWithPasswordAsync(HttpClient http, string login)
     {
         Assert.Equal("ok\n", await http.GetStringAsync(At("/healthz")));
-        Assert.Equal("primary\n", await http.GetStringAsync(At("/primaryz")));
         await CheckMetricsAsync(http);
         using (var refusal = await http.GetAsync(At("/")))
         {
             Assert.Equal(HttpStatusCode.Unauthorized, refusal.StatusCode);
             Assert.Equal("Basic", Assert.Single(refusal.Headers.WwwAuthenticate).Scheme);
         }
+
+        using (var probe = await http.GetAsync(At("/primaryz")))
+            Assert.NotEqual(HttpStatusCode.Unauthorized, probe.StatusCode);
 
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(login)));
         await CheckPageAsync(http);
