@@ -58,6 +58,8 @@ public sealed class ScenarioTests
         ["snapshots do not store the time of scripts"] = (
             ClockScenarios.RestartAfterAScriptReadTheTime, Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
             "I5"),
+        ["replicas do not report the primary"] =
+            (PrimaryScenarios.LeaderMovesAndPrimaryDies, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a change"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -79,6 +81,9 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Time_of_scripts_that_a_restart_forgets_is_caught() => AssertCaught("snapshots do not store the time of scripts");
+
+    [Fact]
+    public void Primary_that_follows_the_leader_is_caught() => AssertCaught("replicas do not report the primary");
 
     [Fact]
     public void Choosing_the_best_log_by_length_is_caught() => AssertCaught("7 best log chosen by length");

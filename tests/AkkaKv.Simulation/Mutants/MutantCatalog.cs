@@ -220,6 +220,11 @@ internal static class MutantCatalog
                 : sent,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Upgrades = true },
         },
+        new("replicas do not report the primary")
+        {
+            Tamper = static () => static sent =>
+                sent.Message is Message.HeartbeatAcknowledged report ? sent with { Message = report with { Primary = null } } : sent,
+        },
         new("a replica always declines leases")
         {
             AfterReplicaStep = static server =>

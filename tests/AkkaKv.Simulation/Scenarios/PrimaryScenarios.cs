@@ -1,0 +1,36 @@
+using AkkaKv.Core.Replication;
+using AkkaKv.Simulation.Checks;
+
+namespace AkkaKv.Simulation.Scenarios;
+
+/// <summary>Scenarios for the server to which Sentinel sends all clients (rule R33).</summary>
+internal static class PrimaryScenarios
+{
+    /// <summary>The leader moves while the primary serves. Then the primary dies, and returns.</summary>
+    public static void LeaderMovesAndPrimaryDies(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        RequirePrimary(driver, 0, "the first leader");
+
+        driver.Servers[0].StopLeader(cleanly: true);
+        driver.Lead(1);
+        RequirePrimary(driver, 0, "a change of leader");
+
+        driver.Kill(0);
+        RequirePrimary(driver, 1, "the death of the primary");
+
+        driver.Servers[0].Start();
+        RequirePrimary(driver, 1, "the return of the former primary");
+        driver.Finish();
+    }
+
+    private static void RequirePrimary(ScenarioDriver driver, int slot, string after)
+    {
+        driver.Run(1_500);
+        foreach (var server in driver.Servers.Where(static server => server.IsUp))
+        {
+            if (server.Replica!.Status.Primary is var primary && (primary == PrimaryChoice.Pending || primary?.Server.Slot != slot))
+                throw new SafetyViolationException($"R33: after {after}, {server.Id} announces {primary} instead of server {slot + 1}");
+        }
+    }
+}
