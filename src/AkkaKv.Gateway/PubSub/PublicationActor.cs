@@ -60,6 +60,9 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
                 case PublicationKind.Receipt:
                     _gateway.Receipts.OnReceipt(channel, content);
                     break;
+                case PublicationKind.SentinelQueried:
+                    _gateway.Sentinel?.OnQueried(isHere: false);
+                    break;
                 case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
                     _gateway.NotifiedEvents = events;
                     break;

@@ -25,6 +25,9 @@ internal enum PublicationKind : byte
 
     /// <summary>The server whose slot is the channel has received everything up to the request, whose content it returns.</summary>
     Receipt,
+
+    /// <summary>A client has asked the sender's sentinel for the primary.</summary>
+    SentinelQueried,
 }
 
 /// <summary>

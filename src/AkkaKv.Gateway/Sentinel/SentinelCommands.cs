@@ -15,10 +15,11 @@ internal static class SentinelCommands
 
     public static readonly LocalCommand[] Commands =
     [
-        new(Group, "SENTINEL|GET-MASTER-ADDR-BY-NAME name", "Returns the host and port of the server to connect to.", Flags, GetAddress),
-        new(Group, "SENTINEL|MASTER name", "Describes the server to connect to.", Flags, ForService(WritePrimary)),
+        new(Group, "SENTINEL|GET-MASTER-ADDR-BY-NAME name", "Returns the host and port of the server to connect to.", Flags,
+            Query(GetAddress)),
+        new(Group, "SENTINEL|MASTER name", "Describes the server to connect to.", Flags, Query(ForService(WritePrimary))),
         new(Group, "SENTINEL|MASTERS", "Lists the one service that this sentinel knows.", Flags,
-            static (context, _) => WriteList(context.Replies, [InstancesOf(context).DescribePrimary()])),
+            Query(static (context, _) => WriteList(context.Replies, [InstancesOf(context).DescribePrimary()]))),
         new(Group, "SENTINEL|REPLICAS name", "Lists the other servers.", Flags,
             ForService(static (replies, instances) => WriteList(replies, instances.DescribeReplicas("slave")))),
         new(Group, "SENTINEL|SLAVES name", "Lists the other servers, like REPLICAS.", Flags, ForService(WriteSlaves)),
@@ -36,6 +37,13 @@ internal static class SentinelCommands
 
     private static bool NamesService(CommandContext context, RequestArguments arguments) =>
         Ascii.Equals(arguments[2], context.Gateway.Settings.SentinelName);
+
+    /// <summary>Marks a subcommand with which clients find the primary.</summary>
+    private static LocalHandler Query(LocalHandler handler) => (context, arguments) =>
+    {
+        context.Gateway.Sentinel!.OnQueried(isHere: true);
+        handler(context, arguments);
+    };
 
     /// <summary>Returns the handler of a subcommand whose argument is the name of the service.</summary>
     private static LocalHandler ForService(Action<ReplyWriter, SentinelInstances> reply) => (context, arguments) =>

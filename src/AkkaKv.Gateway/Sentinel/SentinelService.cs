@@ -13,9 +13,19 @@ namespace AkkaKv.Gateway.Sentinel;
 /// <param name="endpoint">Null if the server has no Sentinel port. The sentinels of other servers may still send clients to it.</param>
 internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoint)
 {
+    /// <summary>The least time between two broadcasts of <see cref="PublicationKind.SentinelQueried"/>, in milliseconds.</summary>
+    private const int QueryBroadcastMilliseconds = 1000;
+
     private readonly Lock _lock = new();
     private readonly SentinelPolicy _policy = new(gateway.View.Status.Id);
     private volatile bool _hasDisconnectedClients;
+
+    /// <summary>True once any sentinel has been asked for the primary. Until then all clients are here by their own choice.</summary>
+    private bool _wasQueried;
+    private long _nextQueryBroadcast;
+
+    /// <summary>The demotion whose clients have not been moved yet.</summary>
+    private SentinelEvent.Demoted? _demotion;
 
     /// <summary>The last listing of each slot. An event may name a server that has just left the cluster.</summary>
     private readonly Dictionary<ReplicaId, ServerListing> _listings = [];
@@ -51,7 +61,32 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
+            if (_policy.View.Primary == _policy.View.Self)
+                _demotion = null;
+            if (_wasQueried && _demotion is { } demotion)
+            {
+                _demotion = null;
+                SendClientsToPrimary(sparesReplicaReaders: demotion.IsRepeated);
+            }
+
             return _policy.View;
+        }
+    }
+
+    /// <summary>
+    /// Records that a sentinel has been asked for the primary. Callable from any thread. This server repeats its broadcast for as long as
+    /// it is asked, so a server that has missed one moves its clients as soon as a later client could end up elsewhere.
+    /// </summary>
+    /// <param name="isHere">False if another server's sentinel was asked.</param>
+    public void OnQueried(bool isHere)
+    {
+        lock (_lock)
+        {
+            _wasQueried = true;
+            if (!isHere || EventLoop.Clock < _nextQueryBroadcast)
+                return;
+            _nextQueryBroadcast = EventLoop.Clock + QueryBroadcastMilliseconds;
+            gateway.Publications.TryAdd(PublicationKind.SentinelQueried, default, default);
         }
     }
 
@@ -71,7 +106,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
                 Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
             case SentinelEvent.Demoted demoted when !gateway.IsClusterMode:
-                SendClientsToPrimary(demoted.IsRepeated);
+                _demotion = demoted;
                 break;
             case SentinelEvent.ContactLost lost:
                 // StackExchange.Redis also writes to listed replicas. Its connection to this sentinel reveals it.

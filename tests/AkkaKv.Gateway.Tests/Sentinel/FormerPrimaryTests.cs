@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.InProcess;
+using AkkaKv.Gateway.PubSub;
 
 namespace AkkaKv.Gateway.Tests.Sentinel;
 
@@ -47,6 +48,21 @@ public sealed class FormerPrimaryTests
         Assert.Contains("name=in-process", multiplexer.Do("CLIENT", "LIST"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Clients_stay_until_any_sentinel_has_been_asked_for_the_primary()
+    {
+        using var fixture = Start(wasQueried: false);
+        var client = fixture.Connect();
+        client.Run("PING => PONG");
+
+        MovePrimary(fixture);
+        client.Run("INCR n => 1", "INCR n => 2", "PING => PONG");
+        new Publications(sent => fixture.Replica.BroadcastToGateway(sent.Bytes.ToArray()))
+            .TryAdd(PublicationKind.SentinelQueried, default, default);
+
+        Assert.Equal("", client.ReadToEnd());
+    }
+
     [Theory]
     [InlineData(false, false, "master")]
     [InlineData(true, true, "slave")]
@@ -89,7 +105,7 @@ public sealed class FormerPrimaryTests
     }
 
     /// <summary>Starts the server as the primary. Outside cluster mode, only the other servers listen on their Sentinel ports.</summary>
-    private static GatewayFixture Start(bool hasSentinels = true, bool isClusterMode = false)
+    private static GatewayFixture Start(bool hasSentinels = true, bool isClusterMode = false, bool wasQueried = true)
     {
         var fixture = new GatewayFixture(settings => settings with
         {
@@ -101,6 +117,8 @@ public sealed class FormerPrimaryTests
         Assert.Equal(hasSentinels, fixture.Context.Sentinel!.IsInUse);
         Assert.Null(fixture.Context.Sentinel.FindOtherPrimary());
         Assert.True(fixture.Context.IsPrimary);
+        if (wasQueried)
+            fixture.Context.Sentinel.OnQueried(isHere: false);
         return fixture;
     }
 

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sentinel;
 
 namespace AkkaKv.Gateway.Tests.Sentinel;
@@ -57,6 +58,26 @@ public sealed class SentinelPortTests
         Assert.Matches(
             @"^\[(\[name, kv[12]:6379, [^]]* flags, slave, role-reported, slave, [^]]* master-host, kv3, master-port, 6379\](, )?){2}\]$",
             client.Do("SENTINEL", "SLAVES", "mymaster"));
+    }
+
+    [Theory]
+    [InlineData(GetAddress)]
+    [InlineData("SENTINEL MASTER mymaster")]
+    [InlineData("SENTINEL MASTERS")]
+    public void Other_servers_learn_that_a_client_has_asked_for_the_primary(string query)
+    {
+        using var fixture = Start();
+
+        Connect(fixture).Do(query.Split(' '));
+
+        Assert.True(SpinWait.SpinUntil(() => fixture.Replica.Broadcasts.Any(IsQuery), RawClient.Timeout));
+
+        static bool IsQuery(ReadOnlyMemory<byte> broadcast)
+        {
+            for (var rest = broadcast.Span; Publications.TryRead(ref rest, out var kind, out _, out _);)
+                if (kind == PublicationKind.SentinelQueried) return true;
+            return false;
+        }
     }
 
     [Fact]
