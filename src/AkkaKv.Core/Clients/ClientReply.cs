@@ -40,6 +40,9 @@ internal enum ReplyStatus : byte
 
     /// <summary>Never executed: the first command's slot is changing its owner (rule S1). It may be submitted again afterwards.</summary>
     SlotPaused,
+
+    /// <summary>Never executed: the request needs memory, and eviction has not made room for it in time (rule R23).</summary>
+    EvictionStalled,
 }
 
 /// <summary>The reply to one <see cref="ClientRequest"/>.</summary>

@@ -39,6 +39,7 @@ internal ref partial struct Execution
     {
         if (FindVersion(key, version) is not { } item) return false;
         _store!.Evicted++;
+        _store.EvictedBytes += item.MemoryBytes;
         _store.Remove(item);
         if (_events is not null) Notify(key, KeyEvent.Evicted, null);
         return true;

@@ -87,7 +87,7 @@ internal sealed class Replica : IReplicaView
         _tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
-        _evictionQueue = new EvictionQueue(settings, rules);
+        _evictionQueue = new EvictionQueue(settings, rules, _forwarder);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
@@ -208,6 +208,8 @@ internal sealed class Replica : IReplicaView
     /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
     private bool IsMajorityReachable => _leader.IsServing || _rosters.Newest.Quorum.IsMetBy(_contacts.Recent);
 
+    private ReplyStatus RefusalWithoutLeader => IsMajorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
+
     /// <summary>Each epoch has one roster, so the leader's is known once an entry of its epoch has been applied.</summary>
     private bool IsRosterCurrent =>
         State.Applied.Epoch == _acceptor.Promised && (State.Stores.Roster?.Version ?? 0) == _rosters.Newest.Version && _leader.IsServing;
@@ -216,8 +218,6 @@ internal sealed class Replica : IReplicaView
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Fitness.Impaired
         : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Fitness.Healthy
         : Fitness.Able;
-
-    private EvictionBacklog? EvictionBacklog => _memory.BacklogAt(State, _forwarder.Bytes, _clock.Now);
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
@@ -258,7 +258,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
     public void Submit(ClientRequest request)
     {
-        if (!TryRefuse(request) && !TryHoldForEviction(request)) Forward(request);
+        if (!TryRefuse(request) && !_evictionQueue.TryHold(request, ServiceTime(_clock.Now))) Forward(request);
     }
 
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
@@ -315,7 +315,7 @@ internal sealed class Replica : IReplicaView
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
         _reads.OnLogReceived(_follower.Received, State, serviceTime);
-        if (!_evictionQueue.IsIdle && !IsExecutingLargeEntry) ReleaseEvictionQueue(serviceTime);
+        if (!IsExecutingLargeEntry) AdvanceEvictionQueue(now, serviceTime);
         _forwarder.StartLargeCommand(Applied, serviceTime);
         if (_leader.IsActive)
         {
@@ -756,7 +756,7 @@ internal sealed class Replica : IReplicaView
     private void UpdateRosters()
     {
         _rosters.Update(State.Stores.Roster, _follower.NewestStores().Roster);
-        _memory.Servers = _forwarder.LargeCommands.Servers = _rosters.Committed.Members.Length;
+        _memory.Servers = _evictionQueue.Servers = _forwarder.LargeCommands.Servers = _rosters.Committed.Members.Length;
     }
 
     private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
@@ -809,15 +809,13 @@ internal sealed class Replica : IReplicaView
         return refusal is not null;
     }
 
-    private bool TryHoldForEviction(ClientRequest request) =>
-        EvictionBacklog is { } backlog && _evictionQueue.TryHold(request, backlog, ServiceTime(_clock.Now));
-
-    private void ReleaseEvictionQueue(Instant serviceTime)
+    private void AdvanceEvictionQueue(Instant now, Instant serviceTime)
     {
-        _evictionQueue.Advance(EvictionBacklog, serviceTime);
+        _evictionQueue.Observe(_memory.BacklogAt(State, now), serviceTime);
         while (_evictionQueue.TryRelease(serviceTime, out var request))
             if (!TryRefuse(request)) Forward(request);
-        if (_evictionQueue.Deadline <= serviceTime) _evictionQueue.FailAll(IsMajorityReachable);
+        if (serviceTime < _evictionQueue.Deadline) return;
+        _evictionQueue.RefuseAll(_leader.IsServing ? ReplyStatus.EvictionStalled : RefusalWithoutLeader);
     }
 
     private void Forward(ClientRequest request)
@@ -829,7 +827,7 @@ internal sealed class Replica : IReplicaView
     private void FailRequests()
     {
         _forwarder.FailAll(IsMajorityReachable);
-        _evictionQueue.FailAll(IsMajorityReachable);
+        _evictionQueue.RefuseAll(RefusalWithoutLeader);
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged

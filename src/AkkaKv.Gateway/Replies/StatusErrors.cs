@@ -35,6 +35,7 @@ internal static class StatusErrors
         ReplyStatus.DiskFull => "MISCONF the disks of the servers are full; the command was not executed. "
             + "Reads and deletions still work: delete keys or add disk space",
         ReplyStatus.OutOfMemory => "OOM command not allowed when used memory > 'maxmemory'.",
+        ReplyStatus.EvictionStalled => "TRYAGAIN max-memory is reached, and eviction made no room in time; the command was not executed",
         ReplyStatus.SlotPaused => "TRYAGAIN the slot is moving, and the other shard does not reply; the command was not executed",
         ReplyStatus.Killed => "ERR Script killed by user with SCRIPT KILL.",
         ReplyStatus.Committed => throw new UnreachableException("A committed request has results."),

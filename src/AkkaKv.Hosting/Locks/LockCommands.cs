@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 /// </summary>
 internal sealed class LockCommands(ICommandExecutor store, string key, LockOptions options)
 {
-    private readonly string _claim = $"{LockValue.ClaimPrefix}{Guid.NewGuid():N} {options.Owner}";
+    private readonly string _claim = LockValue.ClaimOf(Guid.NewGuid(), options.Owner);
 
     public string Key => key;
 

@@ -18,7 +18,7 @@ public sealed record LockOptions
     /// <summary>The time between renewals, less than half of <see cref="Duration"/>; null for a fifth of it.</summary>
     public TimeSpan? RenewalInterval { get; init; }
 
-    /// <summary>A description of the holder, stored in the lock's key for operators. It does not make the lock reentrant.</summary>
+    /// <summary>A description of the holder. The lock's key stores its first 256 characters. The lock is never reentrant.</summary>
     public string Owner { get; init; } = Environment.MachineName;
 
     internal TimeSpan Interval => RenewalInterval ?? Duration / 5;

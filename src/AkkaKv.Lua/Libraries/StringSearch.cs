@@ -86,7 +86,7 @@ internal static class StringSearch
         var text = call.String(0);
         var pattern = call.String(1).Span;
         var begin = (int)Math.Min(text.Length, Math.Max(0, StringLibrary.AbsolutePosition(call.Integer(2, 1), text.Length) - 1));
-        call.Meter.ChargePattern(pattern.Length / BytesPerStep);
+        if (isFind && !call[3].IsTrue) call.Meter.ChargePattern(pattern.Length / BytesPerStep);
         if (isFind && (call[3].IsTrue || !pattern.ContainsAny(Special)))
         {
             var found = call.Meter.Prices.HasPatternSurcharge

@@ -13,12 +13,12 @@ namespace AkkaKv.Core.Tests.Operations;
 /// <summary>Tests rule R32. The log's time stands still unless a test advances it.</summary>
 public sealed class LockScriptTests
 {
-    private const string Claim = LockValue.ClaimPrefix + "1f me";
+    private static readonly string Claim = LockValue.ClaimOf(Guid.AllBitsSet, new string('x', 1_000));
 
     private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
 
-    public static string[] Acquisition(string key, string claim = Claim) =>
-        ["EVAL", LockScripts.Acquire, "2", key, LockScripts.TokenKeyOf(TestLog.Bytes(key)), claim, "600000"];
+    public static string[] Acquisition(string key) =>
+        ["EVAL", LockScripts.Acquire, "2", key, LockScripts.TokenKeyOf(TestLog.Bytes(key)), Claim, "600000"];
 
     [Fact]
     public void Tokens_increase_across_flushes_snapshots_and_a_recovery()
@@ -80,18 +80,16 @@ public sealed class LockScriptTests
     [Fact]
     public void Reserve_is_bounded_and_counts_locks_however_they_come_and_go()
     {
-        var claim = Claim + new string('x', 1_000_000);
         var held = 0;
-        for (; FitsReserve(Acquisition($"lock{held}", claim)); held++)
-            _log.RunEvenIfLarge(writer => writer.Add("SET", $"lock{held}", $"17 {claim}", "PX", "1000"));
-        Assert.Equal(8, held);
+        while (FitsReserve(Acquisition("next"))) _log.Do("SET", $"lock{held++}", $"17 {Claim}", "PX", "1000");
+        Assert.InRange(held, 17_000, 20_000);
 
         _log.Do("PEXPIRE", "lock0", "5000");
         _log.Do("MOVE", "lock1", "3");
         _log.Reload();
-        Assert.False(FitsReserve(Acquisition("next", claim)));
-        _log.Do("DEL", "lock2");
-        Assert.True(FitsReserve(Acquisition("next", claim)));
+        Assert.False(FitsReserve(Acquisition("next")));
+        _log.Do("DEL", "lock2", "lock3");
+        Assert.True(FitsReserve(Acquisition("next")));
         _log.Do("FLUSHALL");
         Assert.Equal(0, _log.State.LockBytes);
     }
@@ -111,6 +109,16 @@ public sealed class LockScriptTests
 
         Assert.False(FitsReserve(command));
     }
+
+    [Theory]
+    [InlineData("17 akkakv-lock:0123456789abcdef0123456789abcdef ", 768, true)]
+    [InlineData("17 akkakv-lock:0123456789abcdef0123456789abcdef ", 769, false)]
+    [InlineData("17 akkakv-lock:0123456789abcdef0123456789abcdef", 5, false)]
+    [InlineData("17 akkakv-lock:0123456789abcdef0123456789abcde? ", 5, false)]
+    [InlineData(" akkakv-lock:0123456789abcdef0123456789abcdef ", 5, false)]
+    [InlineData("17 akkakv-lock:", 0, false)]
+    public void Only_a_short_value_of_the_exact_format_is_a_lock(string start, int ownerBytes, bool isLock) =>
+        Assert.Equal(isLock, LockValue.Matches(TestLog.Bytes(start + new string('x', ownerBytes))));
 
     private static long Acquire(TestLog log) => long.Parse(log.Do(Acquisition("{a}lock")).Trim('"'));
 

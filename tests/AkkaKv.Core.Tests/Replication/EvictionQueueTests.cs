@@ -55,6 +55,58 @@ public sealed class EvictionQueueTests
     }
 
     [Fact]
+    public void Lowered_limit_is_reached_although_large_writes_continue()
+    {
+        Fill(15_000);
+        _cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "600000"));
+
+        for (var i = 0; i < 10; i++) RunUntilAnswered([Set(i % 3, $"big{i}", 200_000)]);
+
+        Assert.InRange(Used, 0, 600_000 + Lag + 201_000);
+    }
+
+    /// <summary>Every round of eviction takes a fifth of the request timeout.</summary>
+    [Fact]
+    public void Writes_at_all_servers_wait_for_as_long_as_eviction_makes_progress()
+    {
+        Fill(15_000);
+        var (began, next) = (_cluster.Clock.Now, _cluster.Clock.Now);
+        _cluster.Drops = (_, outgoing) =>
+        {
+            if (outgoing.Message is not Message.Forward { SkipDeduplication: true }) return false;
+            if (_cluster.Clock.Now < next) return true;
+            next = _cluster.Clock.Now + TimeSpan.FromSeconds(1);
+            return false;
+        };
+        RunUntilAnswered([.. Enumerable.Range(0, 3).Select(slot => Set(slot, $"huge{slot}", 600_000))]);
+
+        RunUntilAnswered([.. Enumerable.Range(0, 6).Select(i => Set(i % 3, $"next{i}", i < 3 ? 20 : 300_000))]);
+
+        Assert.InRange((_cluster.Clock.Now - began).TotalSeconds, 6, 60);
+    }
+
+    [Theory]
+    [InlineData(20_000)]
+    [InlineData(300_000)]
+    public void Keys_that_a_volatile_policy_cannot_evict_stay_within_the_limit_although_candidates_keep_coming(int valueBytes)
+    {
+        _cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "volatile-lru"));
+        _cluster.Run(100);
+        var replies = new List<TestReply>();
+
+        for (var i = 0; i < 20; i++)
+        {
+            _cluster.Submit(0, writer => writer.Add("EVAL", "return redis.call('set', KEYS[1], 1, 'ex', 60)", "1", $"volatile{i}"));
+            replies.AddRange(Enumerable.Range(0, 12).Select(j => Set(j % 3, $"k{i}:{j}", valueBytes)));
+            _cluster.Run(8);
+        }
+
+        _cluster.Run(500);
+        Assert.Equal([ReplyStatus.Committed, ReplyStatus.OutOfMemory], replies.Select(static reply => reply.Status).Distinct().Order());
+        Assert.InRange(Used, Max, Max + 300_000 + (4 * valueBytes));
+    }
+
+    [Fact]
     public void Only_what_needs_memory_waits_and_it_fails_without_effect_if_eviction_stalls()
     {
         Stall();
@@ -77,7 +129,7 @@ public sealed class EvictionQueueTests
         Assert.All(waiting, static reply => Assert.Null(reply.Status));
         _cluster.Run(2_000);
 
-        Assert.All(waiting, static reply => Assert.Equal(ReplyStatus.TryAgain, reply.Status));
+        Assert.All(waiting, static reply => Assert.Equal(ReplyStatus.EvictionStalled, reply.Status));
         Assert.Equal("(none)", _cluster.LocalGet(1, "a"));
     }
 
@@ -99,6 +151,12 @@ public sealed class EvictionQueueTests
         var inner = new OperationWriter();
         inner.Add(command);
         ScriptOnAnyKeys.Write(writer, inner.Written);
+    }
+
+    private void RunUntilAnswered(List<TestReply> replies)
+    {
+        while (replies.Exists(static reply => reply.Status is null)) _cluster.Run(2);
+        Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
     }
 
     /// <summary>Exceeds the limit, and loses all proposals to evict.</summary>

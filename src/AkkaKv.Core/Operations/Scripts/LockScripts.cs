@@ -42,6 +42,9 @@ internal static class LockScripts
     /// <summary>On a full store or disk, locks are acquired until all of them together have this size: about 30,000 locks.</summary>
     public const long ReserveBytes = 8 * 1024 * 1024;
 
+    /// <summary>A lock with a longer name cannot use the reserve, because a few pipelined ones would far exceed it.</summary>
+    private const int ReservedKeyBytesMax = 1024;
+
     /// <summary>Returns the key of a lock's last token. It is in the lock's hash slot, and all locks of that slot share it.</summary>
     public static string TokenKeyOf(ReadOnlySpan<byte> key) => $"akkakv:fencing-token:{{{HashSlot.TagFor(HashSlot.Of(key))}}}";
 
@@ -51,7 +54,7 @@ internal static class LockScripts
 
     /// <summary>Returns true if a command acquires a lock for which the reserve has room. May be called from any thread.</summary>
     public static bool FitsReserve(Operation operation, RequestArguments arguments, KeyValueState state) =>
-        IsAcquisition(operation, arguments) && state.LockBytes + arguments[3].Length + arguments[5].Length <= ReserveBytes;
+        IsAcquisition(operation, arguments) && arguments[3].Length <= ReservedKeyBytesMax && state.LockBytes < ReserveBytes;
 
     /// <summary>With any other token key or claim, the script would create keys that the reserve does not bound.</summary>
     private static bool IsAcquisition(Operation operation, RequestArguments arguments) =>

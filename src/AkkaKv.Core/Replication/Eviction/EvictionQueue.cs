@@ -5,111 +5,101 @@ using AkkaKv.Core.Operations.Transactions;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>How far eviction lags behind writes, beyond the lag that is allowed. Negative values are room.</summary>
+/// <summary>How far eviction lags behind writes.</summary>
 /// <param name="Max">The memory limit.</param>
-/// <param name="Applied">The backlog in bytes, counting only applied entries.</param>
-/// <param name="Expected">The backlog if every server has as many bytes of requests in flight as this one.</param>
-/// <param name="Servers">The number of servers, which share the room.</param>
-internal readonly record struct EvictionBacklog(long Max, long Applied, long Expected, int Servers);
+/// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
+/// <param name="Evicted">See <see cref="State.KeyValueState.EvictedBytes"/>.</param>
+internal readonly record struct EvictionBacklog(long Max, long Bytes, long Evicted);
 
 /// <summary>
-/// The requests that need memory and wait for eviction to catch up (rule R23). They leave in order of arrival, and have not been sent.
-/// All times are <see cref="ServiceClock"/> times.
+/// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
+/// the applied state alone, so all find room at the same entries, and none starves. All times are <see cref="ServiceClock"/> times.
 /// </summary>
-internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules rules)
+internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules rules, RequestForwarder forwarder)
 {
-    private readonly WaitingRequests _waiting = new();
+    /// <summary>While keys are being evicted, requests fail if none has been released for this many request timeouts.</summary>
+    private const int TimeoutsMax = 12;
+
+    /// <summary>As in the forwarder, short and long requests have their own queues, so that neither kind holds up the other.</summary>
+    private readonly WaitingRequests _short = new();
+    private readonly WaitingRequests _long = new();
+
+    /// <summary>Null if eviction cannot help, so that no request waits.</summary>
+    private EvictionBacklog? _backlog;
 
     /// <summary>
-    /// While there is a backlog, the level to which released requests may refill it; otherwise null. It only falls. After the limit was
-    /// lowered by gigabytes, writes thus continue at half the speed of eviction instead of waiting for its end.
+    /// The backlog up to which requests are sent. It is 0, except after the limit has been lowered: it then starts at the backlog, and
+    /// falls by half of what is evicted. Writes thus continue at half the speed of eviction, instead of waiting for its end.
     /// </summary>
-    private long? _ceiling;
-    private long _max;
+    private long _ceiling;
+    private Instant _evictedAt = Instant.LongAgo;
 
-    /// <summary>The smallest backlog since a request was last released.</summary>
-    private long _lowest;
+    /// <summary>When a request was last released, or began to wait in an empty queue.</summary>
+    private Instant _movedAt = Instant.LongAgo;
 
-    /// <summary>The bytes of requests that may still be released, less one; negative if none may.</summary>
-    private long _room = -1;
-    private Instant _deadline = Instant.LongAgo;
+    /// <summary>The number of servers, which share the room.</summary>
+    public int Servers { get; set; } = 1;
 
-    public int Count => _waiting.Count;
+    public int Count => _short.Count + _long.Count;
 
-    /// <summary>Whether <see cref="Advance"/> has nothing to do.</summary>
-    public bool IsIdle => Count == 0 && _ceiling is null;
-
-    /// <summary>The time at which the waiting requests fail, unless the backlog shrinks.</summary>
-    public Instant Deadline => Count == 0 ? Instant.Never : _deadline;
+    /// <summary>The time at which the waiting requests fail, unless eviction makes progress.</summary>
+    public Instant Deadline => Count == 0
+        ? Instant.Never
+        : Instant.Min(Instant.Max(_movedAt, _evictedAt) + settings.RequestTimeout, _movedAt + (settings.RequestTimeout * TimeoutsMax));
 
     /// <summary>Returns true while a request may be later than its timeout because it has waited here.</summary>
-    public bool IsDelaying(Instant now) => now < _deadline;
+    public bool IsDelaying(Instant now) => Count > 0 || now < _movedAt + settings.RequestTimeout;
+
+    /// <summary>Records the current backlog, on which the other methods decide.</summary>
+    public void Observe(EvictionBacklog? backlog, Instant now)
+    {
+        var previous = _backlog;
+        _backlog = backlog;
+        if (backlog is not var (max, bytes, evictedInAll)) return;
+        var evicted = Math.Max(0, evictedInAll - (previous?.Evicted ?? evictedInAll)); // The counter restarts when the state is replaced.
+        if (evicted > 0) _evictedAt = now;
+        _ceiling = bytes <= 0 ? 0 : max != previous?.Max ? bytes : Math.Max(0, _ceiling - ((evicted + 1) / 2));
+    }
 
     /// <summary>Takes a request that must wait, or refuses it if too many do. Returns false if it may be sent now.</summary>
-    public bool TryHold(ClientRequest request, EvictionBacklog backlog, Instant now)
+    public bool TryHold(ClientRequest request, Instant now)
     {
-        // As in the forwarder, short requests overtake long ones.
         var length = request.Commands.Length;
-        var isBehind = backlog.Applied > 0 || (length > Limits.ShortRequestBytesMax && (Count > 0 || backlog.Expected > 0));
-        if (!rules.WaitsForEviction(isBehind) || !MayGrow(request.Commands.Span)) return false;
-        if (Count == 0)
-        {
-            (_lowest, _deadline) = (backlog.Expected, now + settings.RequestTimeout);
-        }
-        else if (Count >= Limits.PendingRequestsMax || _waiting.Bytes + length > settings.LongRequestBytesMax)
+        var queue = length > Limits.ShortRequestBytesMax ? _long : _short;
+        if (!rules.WaitsForEviction(isBehind: queue.Count > 0 || !HasRoom(queue)) || !MayGrow(request.Commands.Span)) return false;
+        if (Count >= Limits.PendingRequestsMax || (queue.Count > 0 && queue.Bytes + length > settings.LongRequestBytesMax))
         {
             request.Sink.OnReply(new ClientReply(ReplyStatus.Busy, default));
             return true;
         }
 
-        _waiting.Add(request);
+        if (Count == 0) _movedAt = now;
+        queue.Add(request);
         return true;
     }
 
-    /// <summary>Decides how much <see cref="TryRelease"/> returns.</summary>
-    /// <param name="backlog">The current backlog; null if eviction cannot help, so that no request should wait any longer.</param>
-    public void Advance(EvictionBacklog? backlog, Instant now)
-    {
-        if (backlog is not var (max, _, expected, servers))
-        {
-            (_ceiling, _room) = (null, long.MaxValue);
-            return;
-        }
-
-        if (max != _max) (_max, _ceiling, _lowest) = (max, null, long.MaxValue);
-        if (Count > 0 && expected < _lowest) (_lowest, _deadline) = (expected, now + settings.RequestTimeout);
-        _room = -1;
-        if (expected <= 0)
-        {
-            (_ceiling, _room) = (null, -expected / servers);
-        }
-        else if (_ceiling is not { } ceiling)
-        {
-            _ceiling = expected;
-        }
-        else if (expected < ceiling && Count > 0)
-        {
-            var half = (ceiling - expected) / 2;
-            (_ceiling, _room) = (expected + half, half / servers);
-        }
-    }
-
-    /// <summary>Returns the next request that may be sent. The last may exceed the room, so that any size gets its turn.</summary>
+    /// <summary>Returns the next request that may be sent. The caller passes it to the forwarder before it calls again.</summary>
     public bool TryRelease(Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
-        request = Count > 0 && _room >= 0 ? _waiting.Take() : null;
-        if (request is null) return false;
-        _room -= request.Commands.Length;
-        (_lowest, _deadline) = (long.MaxValue, now + settings.RequestTimeout);
-        return true;
+        request = _short.Count > 0 && HasRoom(_short) ? _short.Take() : _long.Count > 0 && HasRoom(_long) ? _long.Take() : null;
+        if (request is not null) _movedAt = now;
+        return request is not null;
     }
 
     /// <summary>Refuses the requests that contain a command with one of the flags, and returns their number.</summary>
     public int Refuse(CommandFlags flags, ReplyStatus status) =>
-        _waiting.Refuse(request => new OperationReader().AnyIs(request.Commands.Span, flags), status);
+        Refuse(request => new OperationReader().AnyIs(request.Commands.Span, flags), status);
 
-    public void FailAll(bool majorityReachable) =>
-        _waiting.Refuse(static _ => true, majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas);
+    public void RefuseAll(ReplyStatus status) => Refuse(static _ => true, status);
+
+    private int Refuse(Predicate<ClientRequest> match, ReplyStatus status) => _short.Refuse(match, status) + _long.Refuse(match, status);
+
+    /// <summary>Other servers may have as much in flight. The next request may exceed the room, so that any size gets its turn.</summary>
+    private bool HasRoom(WaitingRequests queue)
+    {
+        var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes;
+        return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= _ceiling;
+    }
 
     private static bool MayGrow(ReadOnlySpan<byte> commands)
     {

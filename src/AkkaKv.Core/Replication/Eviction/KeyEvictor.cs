@@ -63,6 +63,24 @@ internal sealed class KeyEvictor(long seed)
         return all;
     }
 
+    /// <summary>
+    /// Returns the part of the data that the policy cannot evict. A database's table counts only if it has no candidate, because it shrinks
+    /// with the keys.
+    /// </summary>
+    public static long UnevictableBytes(KeyValueState state, EvictionPolicy policy)
+    {
+        var bytes = 0L;
+        for (var database = 0; database <= Databases.ScriptDatabase; database++)
+        {
+            if (state.TableOf(database) is not { Count: > 0 } table || state.ExpiriesOf(database) is not { } expiries) continue;
+            bytes += database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
+                ? table.MemoryBytes
+                : expiries.LockBytes + (policy.IsVolatile() ? table.ItemBytes - expiries.Bytes : 0);
+        }
+
+        return bytes;
+    }
+
     private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database)
     {
         var (keys, expiring) = state.CountOf(database);

@@ -81,13 +81,15 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// Returns how far eviction is behind; null if there is no limit or nothing to evict. Unapplied entries do not count: the leader's own
     /// server would use up all room before any other saw it.
     /// </summary>
-    /// <param name="waiting">The bytes of this server's requests in flight.</param>
-    public EvictionBacklog? BacklogAt(KeyValueState state, long waiting, Instant now)
+    public EvictionBacklog? BacklogAt(KeyValueState state, Instant now)
     {
-        var max = LimitAt(state, now).Max;
+        var (max, policy) = LimitAt(state, now);
         if (max == 0 || !LeaderEvicts(state, now)) return null;
-        var applied = state.DataBytes + MovedBytes(state, max) - max - Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
-        return new EvictionBacklog(max, applied, applied + (waiting * Servers), Servers);
+
+        // What cannot be evicted may not lag: it would exceed the limit for good.
+        var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
+        var bytes = Math.Max(state.DataBytes + MovedBytes(state, max) - lag, KeyEvictor.UnevictableBytes(state, policy));
+        return new EvictionBacklog(max, bytes - max, state.EvictedBytes);
     }
 
     /// <summary>Returns true if the other servers should learn which keys are read here.</summary>
@@ -128,10 +130,15 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     private static long MovedBytes(KeyValueState state, long max) =>
         state.Shard?.Incoming is null ? 0 : Math.Min(state.StagedBytes, max / MoveEvictionDivisor);
 
-    private bool LeaderEvicts(KeyValueState state, Instant now) =>
-        now < _announcedUntil && !state.Settings.HasPolicy ? _announced.Evicts : Evicts(state, now);
+    /// <summary>The leader's own policy counts, unless CONFIG SET has given the cluster one.</summary>
+    private bool LeaderEvicts(KeyValueState state, Instant now) => now < _announcedUntil && !state.Settings.HasPolicy
+        ? _announced.Evicts && CanEvictionHelp(state, LimitAt(state, now))
+        : Evicts(state, now);
 
-    /// <summary>An empty cache has no candidates yet, but the requests that fill it bring some.</summary>
-    private bool Evicts(KeyValueState state, Instant now) => LimitAt(state, now) is var (max, policy) && policy != EvictionPolicy.NoEviction
-        && (max == 0 || state.DataBytes < max || KeyEvictor.CandidatesIn(state, policy) > 0);
+    private bool Evicts(KeyValueState state, Instant now) =>
+        LimitAt(state, now) is { Policy: not EvictionPolicy.NoEviction } limit && CanEvictionHelp(state, limit);
+
+    /// <summary>This does not require a candidate: an empty cache has none, but the requests that fill it bring some.</summary>
+    private static bool CanEvictionHelp(KeyValueState state, MemoryLimit limit) =>
+        limit.Max == 0 || KeyEvictor.UnevictableBytes(state, limit.Policy) < limit.Max;
 }

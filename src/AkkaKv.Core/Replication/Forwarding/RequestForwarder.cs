@@ -47,6 +47,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// <summary>The bytes of all unanswered requests.</summary>
     public long Bytes => _bytes.Normal + _bytes.Low + LargeCommands.Bytes;
 
+    /// <summary>The part of <see cref="Bytes"/> that belongs to requests of at most <see cref="Limits.ShortRequestBytesMax"/>.</summary>
+    public long ShortBytes { get; private set; }
+
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
     {
@@ -272,6 +275,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     {
         if (request.IsLowPriority) _bytes.Low += sign * request.Length;
         else _bytes.Normal += sign * request.Length;
+        if (request.Length <= Limits.ShortRequestBytesMax) ShortBytes += sign * request.Length;
     }
 
     private static ReplyStatus StatusOf(PendingRequest request, bool majorityReachable)

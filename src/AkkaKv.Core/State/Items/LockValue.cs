@@ -1,19 +1,35 @@
+using System.Buffers;
 using System.Text;
 
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The value of a lock (rule R32): the fencing token, a space, and the holder's claim, which begins with <see cref="ClaimPrefix"/>. A lock
-/// is recognized by its value, so that it is still one after a snapshot, a restore or a slot move.
+/// The value of a lock (rule R32): <c>token akkakv-lock:id owner</c>. Everything after the token is the holder's claim. A lock is
+/// recognized by its value, so that it is still one after a snapshot, a restore or a slot move.
 /// </summary>
 internal static class LockValue
 {
-    public const string ClaimPrefix = "akkakv-lock:";
+    /// <summary>A longer description of the owner is cut, so that a value that passes for a lock stays small.</summary>
+    private const int OwnerCharsMax = 256;
 
+    /// <summary>A character takes up to three bytes.</summary>
+    private const int OwnerBytesMax = 3 * OwnerCharsMax;
+
+    private const string Prefix = "akkakv-lock:";
+    private const int IdDigits = 32;
     private const int TokenDigitsMax = 19;
 
-    public static bool IsClaim(ReadOnlySpan<byte> text) =>
-        text.Length >= ClaimPrefix.Length && Ascii.Equals(text[..ClaimPrefix.Length], ClaimPrefix);
+    private static readonly SearchValues<byte> HexDigits = SearchValues.Create("0123456789abcdef"u8);
+
+    public static string ClaimOf(Guid id, string? owner)
+    {
+        if (owner?.Length > OwnerCharsMax) owner = owner[..(OwnerCharsMax - (char.IsLowSurrogate(owner[OwnerCharsMax]) ? 1 : 0))];
+        return $"{Prefix}{id:N} {owner}";
+    }
+
+    public static bool IsClaim(ReadOnlySpan<byte> text) => text.Length - Prefix.Length - IdDigits - 1 is >= 0 and <= OwnerBytesMax
+        && Ascii.Equals(text[..Prefix.Length], Prefix) && !text.Slice(Prefix.Length, IdDigits).ContainsAnyExcept(HexDigits)
+        && text[Prefix.Length + IdDigits] == ' ';
 
     public static bool Matches(ReadOnlySpan<byte> value)
     {

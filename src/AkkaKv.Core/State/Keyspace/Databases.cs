@@ -67,6 +67,9 @@ internal sealed class Databases
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static store => store.Evicted);
 
+    /// <inheritdoc cref="ItemStore.EvictedBytes"/>
+    public long EvictedBytes => Sum(static store => store.EvictedBytes);
+
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired => Sum(static store => store.Expired);
 

@@ -40,6 +40,9 @@ internal sealed class ExpiryIndex
     /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The memory of the keys of <see cref="Count"/>.</summary>
+    public long Bytes { get; private set; }
+
     /// <summary>The number of locks among <see cref="Count"/>.</summary>
     public int LockCount { get; private set; }
 
@@ -116,9 +119,9 @@ internal sealed class ExpiryIndex
     private void CountKey(IExpiring item, int change)
     {
         if (item.ExpireAt == Item.NoExpiry) return;
-        Count += change;
-        if (item is ExpiringItem { IsLock: true } held)
-            (LockCount, LockBytes) = (LockCount + change, LockBytes + (change * held.MemoryBytes));
+        var bytes = change * ((Item)item).MemoryBytes;
+        (Count, Bytes) = (Count + change, Bytes + bytes);
+        if (item is ExpiringItem { IsLock: true }) (LockCount, LockBytes) = (LockCount + change, LockBytes + bytes);
         _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }
 

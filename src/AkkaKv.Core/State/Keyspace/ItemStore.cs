@@ -27,6 +27,9 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     /// <summary>The number of evicted keys.</summary>
     public long Evicted { get; set; }
 
+    /// <summary>The memory that the evicted keys occupied.</summary>
+    public long EvictedBytes { get; set; }
+
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired { get; private set; }
 

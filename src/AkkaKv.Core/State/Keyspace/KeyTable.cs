@@ -54,6 +54,9 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         (PartitionCount * (long)IntPtr.Size) + (HashSlot.Count * sizeof(int)) + (Volatile.Read(ref _used) * (long)HeapSize.Partition)
         + Volatile.Read(ref _itemBytes);
 
+    /// <summary>The part of <see cref="MemoryBytes"/> that the items occupy.</summary>
+    public long ItemBytes => _itemBytes;
+
     public TableContents Contents => new(_partitions, _count, _itemBytes, _used, _slotCounts);
 
     /// <summary>True if a view may be open. A closed view still counts until the next change to a table.</summary>
@@ -135,9 +138,6 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         _used--;
         Volatile.Write(ref _partitions[number], null);
     }
-
-    /// <summary>Adjusts the memory estimate. Must be called when an item changes its size in place.</summary>
-    public void AddItemBytes(long bytes) => _itemBytes += bytes;
 
     /// <summary>Replaces each item of a partition with an equivalent one. Does nothing while a view is open.</summary>
     /// <returns>The number of items visited.</returns>
