@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.PubSub;
 internal sealed class ClientMessage
 {
     /// <summary>The estimated memory of a message, excluding its content.</summary>
-    private const int ObjectBytes = 64;
+    public const int ObjectBytes = 64;
 
     private readonly byte[] _bytes;
     private int _references;
@@ -15,7 +15,10 @@ internal sealed class ClientMessage
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
     public ClientMessage(ReplyWriter written) => _bytes = written.Written.ToArray();
 
-    /// <summary>The bytes that the message counts toward memory limits.</summary>
+    /// <summary>The bytes that a client receives, which count toward client-output-buffer-limit.</summary>
+    public int WireBytes => _bytes.Length;
+
+    /// <summary>The bytes that the message counts toward the memory for clients.</summary>
     public int Bytes => _bytes.Length + ObjectBytes;
 
     /// <summary>The message after its first byte, which is the only one that differs between RESP2 and RESP3.</summary>

@@ -7,7 +7,7 @@ internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
     private WaitingConnections? _waiting;
-    private long _bytes;
+    private long _wireBytes;
     private bool _isClosed;
 
     /// <summary>The result of adding a message.</summary>
@@ -37,7 +37,11 @@ internal sealed class MessageQueue(Channels channels)
         }
     }
 
-    public long Bytes => Volatile.Read(ref _bytes);
+    /// <inheritdoc cref="ClientMessage.WireBytes"/>
+    public long WireBytes => Volatile.Read(ref _wireBytes);
+
+    /// <summary>The memory of the messages, whether or not other clients share them.</summary>
+    public long Bytes => WireBytes + ((long)Count * ClientMessage.ObjectBytes);
 
     /// <summary>Queues a message.</summary>
     /// <param name="limit">Its hard limit applies to the queue including this message. A single message always fits.</param>
@@ -47,7 +51,7 @@ internal sealed class MessageQueue(Channels channels)
         {
             if (_isClosed)
                 return AddResult.Closed;
-            if (_messages.Count > 0 && limit.IsHardLimitReachedBy(_bytes + message.Bytes))
+            if (_messages.Count > 0 && limit.IsHardLimitReachedBy(_wireBytes + message.WireBytes))
             {
                 Close();
                 return AddResult.Overflow;
@@ -55,7 +59,7 @@ internal sealed class MessageQueue(Channels channels)
 
             message.AddReference();
             _messages.Enqueue(message);
-            Volatile.Write(ref _bytes, _bytes + message.Bytes);
+            Volatile.Write(ref _wireBytes, _wireBytes + message.WireBytes);
             return _messages.Count == 1 ? AddResult.First : AddResult.Added;
         }
     }
@@ -78,7 +82,7 @@ internal sealed class MessageQueue(Channels channels)
         {
             if (!_messages.TryDequeue(out var message))
                 return null;
-            Volatile.Write(ref _bytes, _bytes - message.Bytes);
+            Volatile.Write(ref _wireBytes, _wireBytes - message.WireBytes);
             if (_messages.Count == 0)
                 _waiting?.WakeAll();
             return message;
@@ -93,7 +97,7 @@ internal sealed class MessageQueue(Channels channels)
             Volatile.Write(ref _isClosed, true);
             while (_messages.TryDequeue(out var message))
                 channels.Release(message);
-            Volatile.Write(ref _bytes, 0);
+            Volatile.Write(ref _wireBytes, 0);
         }
     }
 }

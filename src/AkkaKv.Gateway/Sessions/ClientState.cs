@@ -147,7 +147,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public bool AcceptsMessages => Messages is { IsClosed: false };
 
     /// <summary>The bytes of replies and messages that wait to be sent.</summary>
-    public long PendingOutputBytes => connection.Status.UnsentBytes + MessageBytes;
+    public long PendingOutputBytes => connection.Status.UnsentBytes + connection.Status.BorrowedBytes + (Messages?.WireBytes ?? 0);
 
     /// <summary>The client's <see cref="Memory"/> and its messages, which it may share with other clients.</summary>
     public long HeldBytes => Memory.Bytes + MessageBytes;

@@ -1,5 +1,7 @@
 using System.Net;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
@@ -74,6 +76,22 @@ public sealed class SlowClientTests
 
         AwaitStatistic(other, "client_output_buffer_limit_disconnections:1");
         Assert.InRange(stalled.ReadToEnd().Length, 0, 7_999_999);
+    }
+
+    [Fact]
+    public void Limits_count_the_bytes_that_a_subscriber_receives()
+    {
+        using var fixture = new GatewayFixture();
+        using var subscriber = new ProcessorClient(fixture.Context);
+        var wireBytes = "*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nm\r\n".Length;
+        subscriber.Execute(["CONFIG", "SET", Parameter, $"pubsub {(100 * wireBytes) + 1} 0 0"], ["SUBSCRIBE", "c"]);
+        for (var i = 0; i < 100; i++)
+            fixture.Context.Channels.Publish(ChannelKind.Channel, "c"u8, "m"u8);
+        Assert.Equal(100 * wireBytes, subscriber.State.PendingOutputBytes);
+        Assert.Equal(fixture.Context.ClientMemory.Bytes, subscriber.State.HeldBytes);
+
+        fixture.Context.Channels.Publish(ChannelKind.Channel, "c"u8, "m"u8);
+        Assert.NotNull(subscriber.State.DropReason);
     }
 
     /// <summary>A holder is its name and its percentage of the limit, followed by s if it is stalled, or by e if it is exempt.</summary>
