@@ -115,7 +115,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     public ConnectionStatus Status => new(
         _phase == Phase.Waiting ? _processor.Wait.Reason : WaitReason.None, _socket.Descriptor, _socket.Interest, InputBytes, Input.Bytes,
-        _processor.Requests.ParserBytes, _stall.UnsentBytes, _processor.Pushes.BorrowedBytes, AwaitsClient, _socket.BytesReceived,
+        _processor.Requests.ParserBytes, _stall.UnsentBytes, _processor.Pushes.Borrowed, AwaitsClient, _socket.BytesReceived,
         _socket.BytesSent, _socket.LastReceivedAt);
 
     private bool AwaitsClient => _phase is Phase.Receiving or Phase.Sending;
@@ -569,8 +569,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     private bool TryChargeMemory()
     {
         var bytes = _stall.UnsentBytes + InputBytes + _processor.Requests.ParserBytes + _processor.PendingWriteBytes
-            + (Client.Transaction?.Bytes ?? 0) + (Client.Subscriptions?.Bytes ?? 0);
-        var change = Client.Memory.Set(bytes, _socket.BytesReceived + _socket.BytesSent, Loop.Now);
+            + (Client.Transaction?.Bytes ?? 0);
+        var change = Client.Memory.Set(bytes, Client.Subscriptions?.Bytes ?? 0, _socket.BytesReceived + _socket.BytesSent, Loop.Now);
         if (change == 0)
             return true;
         _gateway.ClientMemory.Add(change);

@@ -10,6 +10,7 @@ internal sealed class ClientMessage
 
     private readonly byte[] _bytes;
     private int _references;
+    private int _tally;
 
     /// <summary>Copies an encoded message.</summary>
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
@@ -39,6 +40,15 @@ internal sealed class ClientMessage
 
     /// <summary>Writes the first byte: a push in RESP3, an array in RESP2, or a simple string for a MONITOR line.</summary>
     public void WriteTypeByte(ReplyWriter replies) => replies.Raw(_bytes[0] == (byte)'+' ? "+"u8 : replies.IsResp3 ? ">"u8 : "*"u8);
+
+    /// <summary>Returns true if a tally has counted the message before. Tallies must not run concurrently.</summary>
+    /// <param name="tally">A number that no earlier tally had.</param>
+    public bool IsRepeatedIn(int tally)
+    {
+        var isRepeated = _tally == tally;
+        _tally = tally;
+        return isRepeated;
+    }
 
     /// <summary>Adds a reference.</summary>
     /// <returns>True if it is the first.</returns>

@@ -64,6 +64,12 @@ internal sealed class MessageQueue(Channels channels)
         }
     }
 
+    public ClientMessage[] ToArray()
+    {
+        lock (_messages)
+            return [.. _messages];
+    }
+
     /// <summary>Returns true if no message is queued. Otherwise a connection is woken once that is so.</summary>
     public bool IsEmptyOrWake(IClientConnection connection)
     {

@@ -12,10 +12,10 @@ internal sealed class PushWriter(Channels channels)
     private const int CopiedBytesMax = 16 * 1024;
 
     /// <summary>The large message at the end of the output, if any.</summary>
-    private ClientMessage? _borrowed;
+    public ClientMessage? Borrowed { get; private set; }
 
     /// <summary>The bytes of the output that belong to a shared message. They must be sent before anything else is written.</summary>
-    public int BorrowedBytes => _borrowed?.Body.Length ?? 0;
+    public int BorrowedBytes => Borrowed?.Body.Length ?? 0;
 
     /// <summary>Appends messages until the output reaches a size.</summary>
     public void Write(MessageQueue messages, ReplyWriter output, int outputBytesMax)
@@ -25,7 +25,7 @@ internal sealed class PushWriter(Channels channels)
             message.WriteTypeByte(output);
             if (message.Bytes > CopiedBytesMax)
             {
-                _borrowed = message;
+                Borrowed = message;
                 output.RawBorrowed(message.Body);
                 return;
             }
@@ -38,8 +38,8 @@ internal sealed class PushWriter(Channels channels)
     /// <summary>Releases the shared message, once the output has been sent or will never be.</summary>
     public void Release()
     {
-        if (_borrowed is not null)
-            channels.Release(_borrowed);
-        _borrowed = null;
+        if (Borrowed is not null)
+            channels.Release(Borrowed);
+        Borrowed = null;
     }
 }

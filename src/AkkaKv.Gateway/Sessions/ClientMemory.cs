@@ -68,7 +68,7 @@ internal sealed class ClientMemory(GatewayContext gateway)
         foreach (var (_, client) in gateway.Clients)
         {
             if (client.HeldBytes is var bytes && bytes > bytesMin && !client.Memory.IsEvicted)
-                holders.Add(new(client, bytes, client.IsStalled(now), client.NoEvict));
+                holders.Add(new(client, bytes, client.IsStalled(now), client.NoEvict, client.HeldMessages()));
         }
 
         return holders;

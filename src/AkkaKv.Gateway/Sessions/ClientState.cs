@@ -170,8 +170,18 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public void Wake() => connection.Signal(ClientSignals.Wake);
 
     /// <summary>Returns true if the server waits for the client, which has made no recent progress. Callable from any thread.</summary>
-    public bool IsStalled(long now) =>
-        connection.Status.AwaitsClient && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
+    /// <remarks>The messages of an idle client have not been offered to it yet, so it is the server that they wait for.</remarks>
+    public bool IsStalled(long now) => connection.Status.AwaitsClient && !(Memory.IsIdle && MessageBytes > 0)
+        && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
+
+    /// <summary>Lists the messages that <see cref="HeldBytes"/> includes. Callable from any thread.</summary>
+    public IEnumerable<ClientMessage> HeldMessages()
+    {
+        if (connection.Status.Borrowed is { } borrowed)
+            yield return borrowed;
+        foreach (var message in Messages?.ToArray() ?? [])
+            yield return message;
+    }
 
     /// <summary>Disconnects the client, and logs the reason. Returns false if it was already dropped. Callable from any thread.</summary>
     public bool Drop(string reason)

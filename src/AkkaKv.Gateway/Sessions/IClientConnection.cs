@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.PubSub;
+
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>A client's connection, as commands and other clients see it. Callable from any thread.</summary>
@@ -50,9 +52,12 @@ internal enum ClientSignals
 /// <param name="InputCapacity">The size of the receive buffer.</param>
 /// <param name="ParserBytes">The memory that indexes the arguments of an unusually long request.</param>
 /// <param name="UnsentBytes">The replies that wait for the client to read.</param>
-/// <param name="BorrowedBytes">The message that is being sent from a buffer that other clients may share.</param>
+/// <param name="Borrowed">The message that is being sent from a buffer that other clients may share.</param>
 /// <param name="AwaitsClient">True if the connection waits for the client to send or to read.</param>
 /// <param name="LastReceivedAt">When input last arrived, in milliseconds of the loops' clock.</param>
 internal readonly record struct ConnectionStatus(
     WaitReason Wait, long Descriptor, int Interest, long InputBytes, int InputCapacity, int ParserBytes, long UnsentBytes,
-    long BorrowedBytes, bool AwaitsClient, long BytesReceived, long BytesSent, long LastReceivedAt);
+    ClientMessage? Borrowed, bool AwaitsClient, long BytesReceived, long BytesSent, long LastReceivedAt)
+{
+    public long BorrowedBytes => Borrowed?.Body.Length ?? 0;
+}

@@ -12,27 +12,33 @@ internal sealed class MemoryCharge
     private long _evictedBytes;
     private long _lastProgressAt;
     private long _trafficAtProgress;
+    private volatile bool _isIdle = true;
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>When the client last made progress, or when memory was first held for it.</summary>
+    /// <summary>True if only subscriptions are charged: the client has read all that was sent, and has no request in progress.</summary>
+    public bool IsIdle => _isIdle;
+
+    /// <summary>When the client last made progress, or ceased to be idle.</summary>
     public long LastProgressAt => Volatile.Read(ref _lastProgressAt);
 
     /// <summary>True if the client has been evicted, or has ended. Used under the lock of the <see cref="ClientMemory"/>.</summary>
     public bool IsEvicted { get; private set; }
 
     /// <summary>Sets the charge, and returns the change.</summary>
+    /// <param name="bufferBytes">The memory of unsent replies, input and a transaction.</param>
     /// <param name="traffic">All bytes that the client has sent and read so far.</param>
-    public long Set(long bytes, long traffic, long now)
+    public long Set(long bufferBytes, long subscriptionBytes, long traffic, long now)
     {
-        var change = bytes - _bytes;
-        if (_bytes == 0 || traffic - _trafficAtProgress >= ProgressBytesMin)
+        var change = bufferBytes + subscriptionBytes - _bytes;
+        if (_isIdle || traffic - _trafficAtProgress >= ProgressBytesMin)
         {
             _trafficAtProgress = traffic;
             Volatile.Write(ref _lastProgressAt, now);
         }
 
-        Volatile.Write(ref _bytes, bytes);
+        Volatile.Write(ref _bytes, _bytes + change);
+        _isIdle = bufferBytes == 0;
         return change;
     }
 

@@ -104,8 +104,31 @@ public sealed class SlowClientTests
     public void Largest_clients_are_evicted_first_unless_others_hold_their_memory_for_good(string holders, string order)
     {
         var all = holders.Split(' ').Select(static text => new MemoryHolder<char>(
-            text[0], long.Parse(text[1..].TrimEnd('s', 'e'), provider: null), text[^1] == 's', text[^1] == 'e'));
+            text[0], long.Parse(text[1..].TrimEnd('s', 'e'), provider: null), text[^1] == 's', text[^1] == 'e', []));
         Assert.Equal(order, string.Concat(EvictionOrder.Of(all, 100)));
+    }
+
+    [Theory]
+    [InlineData(1_000, "z")]
+    [InlineData(2_000, "abcz")]
+    public void Backlog_that_stalled_subscribers_share_counts_once(int messageBytes, string firstVictims)
+    {
+        var message = ClientMessage.Of("message", null, "c"u8, new byte[messageBytes]);
+        var subscribers = "abc".Select(name => new MemoryHolder<char>(name, message.Bytes, IsStalled: true, IsExempt: false, [message]));
+        var order = EvictionOrder.Of([.. subscribers, new MemoryHolder<char>('z', 9_000, IsStalled: false, IsExempt: false, [])], 10_000);
+        Assert.StartsWith(firstVictims, string.Concat(order), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Quiet_subscriber_is_not_stalled_by_the_arrival_of_a_message()
+    {
+        var charge = new MemoryCharge();
+        charge.Set(bufferBytes: 0, subscriptionBytes: 100, traffic: 50, now: 1_000);
+        Assert.True(charge.IsIdle);
+
+        charge.Set(bufferBytes: 1, subscriptionBytes: 100, traffic: 60, now: 9_000);
+        charge.Set(bufferBytes: 1, subscriptionBytes: 100, traffic: 70, now: 9_500);
+        Assert.Equal((false, 9_000), (charge.IsIdle, charge.LastProgressAt));
     }
 
     /// <summary>A large message has left the subscriber's queue while it is being sent, and still counts.</summary>
