@@ -51,11 +51,10 @@ internal sealed class RequestBudget(long bytesMax)
             return true;
         lock (_lock)
         {
-            var now = EventLoop.Clock;
-            var stalled = _claims.Where(claim => !claim.Client.NoEvict && claim.Client.IsStalled(now)).ToList();
+            var stalled = FindEvictable(EventLoop.Clock);
             if (bytes > FreeBytes + stalled.Sum(static claim => claim.Bytes))
                 return false;
-            foreach (var claim in stalled.OrderByDescending(static claim => claim.Bytes).TakeWhile(_ => bytes > FreeBytes))
+            foreach (var claim in stalled.TakeWhile(_ => bytes > FreeBytes))
             {
                 // The client frees its buffer soon, but not synchronously. Its bytes stop counting now.
                 claim.Client.Evict("it stalled in a long request or transaction, and others needed the memory (see max-command-memory)");
@@ -64,6 +63,22 @@ internal sealed class RequestBudget(long bytesMax)
 
             return true;
         }
+    }
+
+    /// <summary>Returns the claims of stalled clients, the largest first. Exempt ones count only while they exceed their share.</summary>
+    private List<RequestClaim> FindEvictable(long now)
+    {
+        var exemptBytes = _claims.Sum(static claim => claim.Client.NoEvict ? claim.Bytes : 0);
+        var evictable = new List<RequestClaim>();
+        foreach (var claim in _claims.Where(claim => claim.Client.IsStalled(now)).OrderByDescending(static claim => claim.Bytes))
+        {
+            if (claim.Client.NoEvict && exemptBytes <= EvictionOrder.ExemptBytesOf(bytesMax))
+                continue;
+            exemptBytes -= claim.Client.NoEvict ? claim.Bytes : 0;
+            evictable.Add(claim);
+        }
+
+        return evictable;
     }
 }
 

@@ -154,7 +154,9 @@ public sealed class SlowClientTests
     [Theory]
     [InlineData("*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3145728\r\n", "")]
     [InlineData("MULTI\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2097152\r\n", "\r\n")]
-    public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail)
+    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$3500000\r\n", "")]
+    [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2200000\r\n", "", true)]
+    public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail, bool isSpared = false)
     {
         using var fixture = new GatewayFixture(
             static settings => settings with { RequestBufferBytesMax = 4 * MiB, StallTime = TimeSpan.Zero });
@@ -165,9 +167,10 @@ public sealed class SlowClientTests
                 static client => client.Connection.Status is { AwaitsClient: true, BytesReceived: > 2 * MiB }),
             RawClient.Timeout));
 
-        Assert.Equal("OK", other.Do("SET", "b", new string('v', 3 * MiB)));
-        stalled.ReadToEnd();
-        AwaitStatistic(other, "evicted_clients:1");
+        Assert.StartsWith(isSpared ? "-OOM" : "OK", other.Do("SET", "b", new string('v', 3 * MiB)), StringComparison.Ordinal);
+        AwaitStatistic(other, $"evicted_clients:{(isSpared ? 0 : 1)}");
+        if (!isSpared)
+            stalled.ReadToEnd();
     }
 
     /// <summary>Without reading on, the server and a client that sends its whole pipeline first would deadlock.</summary>
