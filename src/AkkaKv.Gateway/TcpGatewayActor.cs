@@ -325,6 +325,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.Statistics.TakeSample(now);
         _gateway.ExpireBackup(now);
         _gateway.ShardChannels.Check();
+        if (_gateway.CrossShardMessages.TakeDroppedCount() is > 0 and var dropped)
+            _log.Warning("{0} messages to or from other shards missed some servers, because this shard is overloaded", dropped);
         if (_users != _gateway.Users)
         {
             _users = _gateway.Users;

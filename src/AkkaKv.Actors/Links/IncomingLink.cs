@@ -84,7 +84,7 @@ internal sealed class IncomingLink : IDisposable
             case LinkFrameKind.Command:
                 return await _handler.ExecuteAsync(request.Payload).ConfigureAwait(false);
             case LinkFrameKind.Publication:
-                await Task.Run(() => _handler.Deliver(request.Payload.Span)).ConfigureAwait(false);
+                await Task.Run(() => _handler.DeliverAsync(request.Payload)).ConfigureAwait(false);
                 return new LinkFrame(LinkFrameKind.Done);
             case LinkFrameKind.Directory when _view.State.Shard is { } shard:
                 return new LinkFrame(LinkFrameKind.Done, ShardEncoder.Encode(shard.Directory));

@@ -41,5 +41,5 @@ internal interface ILinkHandler
     Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request);
 
     /// <summary>Delivers published messages to the subscribers of this shard. The bytes have not been validated.</summary>
-    void Deliver(ReadOnlySpan<byte> messages);
+    Task DeliverAsync(ReadOnlyMemory<byte> messages);
 }

@@ -21,13 +21,13 @@ internal sealed class ShardLinks(
     public void Call(int shard, OwnedRequest request, Action<RespValue?> onReply) => _ = CallAsync(shard, request, onReply);
 
     /// <inheritdoc/>
-    public void Publish(ReadOnlyMemory<byte> messages)
+    public void Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches)
     {
         if (view.State.Shard is not { Listing.IsRemoved: false } own) return;
         foreach (var shard in own.Directory.Members)
         {
             if (shard != own.Id && own.Directory.Shards[shard].HasJoined)
-                _publications.GetOrAdd(shard, static (id, links) => new PublicationQueue(links.RouteTo(id)), this).Add(messages);
+                _publications.GetOrAdd(shard, static (id, links) => links.CreateQueue(id), this).Add(batches);
         }
     }
 
@@ -52,6 +52,8 @@ internal sealed class ShardLinks(
     {
         if (view.State.Shard is { } own) Call(own.Id, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
     }
+
+    private PublicationQueue CreateQueue(int shard) => new(shard, RouteTo(shard), log);
 
     private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, log));
 

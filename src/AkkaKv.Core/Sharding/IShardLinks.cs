@@ -10,6 +10,8 @@ internal interface IShardLinks
     void Call(int shard, OwnedRequest request, Action<RespValue?> onReply);
 
     /// <summary>Queues published messages for one server of every other shard. They stay in order, and are dropped if it is down.</summary>
-    /// <param name="messages">Immutable bytes in a format that only gateways know. Two such batches may be concatenated.</param>
-    void Publish(ReadOnlyMemory<byte> messages);
+    /// <param name="batches">
+    /// Immutable bytes in a format that only gateways know. They may be concatenated. A full queue refuses all of them or none.
+    /// </param>
+    void Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches);
 }

@@ -17,12 +17,6 @@ internal static class PubSubCommands
     private const CommandFlags SubscribeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.WhileSubscribed;
     private const CommandFlags PublishFlags = BaseFlags | CommandFlags.Fast;
 
-    /// <summary>
-    /// PUBLISH fails while more bytes than this are on their way, because another server's queue would drop it. Clients wait much
-    /// earlier (<see cref="PublisherOrder"/>), so only a transaction or many large messages at once get this far.
-    /// </summary>
-    private const long InFlightBytesMax = 48 * 1024 * 1024;
-
     public static readonly LocalCommand[] Commands =
     [
         new("pubsub", "SUBSCRIBE channel [channel ...]", "Subscribes to channels.", SubscribeFlags,
@@ -129,14 +123,13 @@ internal static class PubSubCommands
     /// <summary>Queues a message for the other servers. Returns an error if they would not get it, otherwise null.</summary>
     private static string? Broadcast(CommandContext context, ChannelKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
-        var (gateway, publications) = (context.Gateway, context.Gateway.Publications);
+        var gateway = context.Gateway;
         var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
         if (content.Length > Limits.ValueBytesMax && gateway.Settings.Servers().Length > 1)
             return $"ERR message is longer than the {Limits.ValueBytesMax} bytes that can be sent to the other servers";
-        return gateway.Receipts.HasArrived(publications.Position - InFlightBytesMax, null, context.Now)
-            && publications.TryAdd(wireKind, channel, content)
-                ? null
-                : "TRYAGAIN too many messages are queued for the other servers; the message was not published";
+        return gateway.Receipts.TryBroadcast(wireKind, channel, content, context.Now)
+            ? null
+            : "TRYAGAIN too many messages are queued for the other servers; the message was not published";
     }
 
     private static void PubSub(CommandContext context, RequestArguments arguments)

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using Akka.Actor;
 using AkkaKv.Core;
@@ -41,15 +40,9 @@ internal sealed class Publications(Action<Broadcast> send)
     /// <summary>The bytes that may accumulate; from then on, publishing fails until some are sent.</summary>
     private const int BytesMax = 32 * 1024 * 1024;
 
-    /// <summary>The size of a batch, unless it consists of one larger message.</summary>
-    private const int BatchBytesMax = 1024 * 1024;
-    private const int CopiedBytesMax = 16 * 1024;
-
     private readonly Lock _lock = new();
-    private readonly Queue<ReadOnlyMemory<byte>> _full = new();
-    private ArrayBufferWriter<byte> _pending = new();
+    private readonly PublicationBuffer _unsent = new();
     private long _position;
-    private long _sentPosition;
     private bool _isInFlight;
 
     /// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
@@ -61,22 +54,19 @@ internal sealed class Publications(Action<Broadcast> send)
     /// <summary>The bytes of all publications so far.</summary>
     public long Position => Volatile.Read(ref _position);
 
+    /// <summary>True if too much is waiting for <see cref="TryAdd"/> to accept a message.</summary>
+    public bool IsFull => _unsent.Bytes >= BytesMax;
+
     /// <summary>Adds a publication to the next batch. Those that order messages are few and short, and are always accepted.</summary>
+    /// <param name="positionMax">The highest <see cref="Position"/> at which the publication may begin.</param>
     /// <returns>False if too much is waiting.</returns>
-    public bool TryAdd(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
+    public bool TryAdd(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, long positionMax = long.MaxValue)
     {
-        var bytes = 1 + sizeof(int) + channel.Length + sizeof(int) + content.Length;
         lock (_lock)
         {
-            if (_position - _sentPosition >= BytesMax && kind < PublicationKind.AfterEntry)
+            if ((IsFull || _position > positionMax) && kind < PublicationKind.AfterEntry)
                 return false;
-            if (_pending.WrittenCount > 0 && _pending.WrittenCount + bytes > BatchBytesMax)
-                _full.Enqueue(TakePending());
-            _pending.GetSpan(bytes)[0] = (byte)kind; // Reserves the full size, so large content is copied once.
-            _pending.Advance(1);
-            Write(channel);
-            Write(content);
-            Volatile.Write(ref _position, _position + bytes);
+            Volatile.Write(ref _position, _position + _unsent.Add(kind, channel, content));
             if (!_isInFlight)
                 Flush();
             return true;
@@ -105,30 +95,10 @@ internal sealed class Publications(Action<Broadcast> send)
         return true;
     }
 
-    private void Write(ReadOnlySpan<byte> block)
-    {
-        BinaryPrimitives.WriteInt32LittleEndian(_pending.GetSpan(sizeof(int)), block.Length);
-        _pending.Advance(sizeof(int));
-        _pending.Write(block);
-    }
-
     private void Flush()
     {
         _isInFlight = true;
-        var bytes = _full.Count > 0 ? _full.Dequeue() : TakePending();
-        _sentPosition += bytes.Length;
-        send(new Broadcast(bytes, OnTaken));
-    }
-
-    private ReadOnlyMemory<byte> TakePending()
-    {
-        var isLarge = _pending.WrittenCount > CopiedBytesMax;
-        var bytes = isLarge ? _pending.WrittenMemory : _pending.WrittenSpan.ToArray();
-        if (isLarge)
-            _pending = new ArrayBufferWriter<byte>();
-        else
-            _pending.ResetWrittenCount();
-        return bytes;
+        send(new Broadcast(_unsent.Take(), OnTaken));
     }
 
     private void OnTaken()
@@ -136,7 +106,7 @@ internal sealed class Publications(Action<Broadcast> send)
         lock (_lock)
         {
             _isInFlight = false;
-            if (_position > _sentPosition)
+            if (_unsent.Bytes > 0)
                 Flush();
         }
     }

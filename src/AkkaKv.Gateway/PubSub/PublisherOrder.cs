@@ -15,9 +15,6 @@ namespace AkkaKv.Gateway.PubSub;
 /// </summary>
 internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
 {
-    /// <summary>PUBLISH waits while more bytes than this are on their way, so that no queue to another server overflows.</summary>
-    private const long InFlightBytesMax = 8 * 1024 * 1024;
-
     /// <summary>The <see cref="Publications.Position"/> after the client's last broadcast; 0 once that has arrived.</summary>
     private long _broadcastEnd;
 
@@ -65,7 +62,7 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
 
     private bool MayBroadcast(long now) =>
         (_scriptEntry is not { } index || gateway.ScriptMessages!.IsDelivered(index, client.Connection))
-        && gateway.Receipts.HasArrived(gateway.Publications.Position - InFlightBytesMax, client.Connection, now);
+        && gateway.Receipts.HasRoom(client.Connection, now);
 
     private void Announce(LogIndex index)
     {

@@ -15,6 +15,12 @@ internal sealed class Receipts(GatewayContext gateway)
     /// <summary>The interval at which a waiting client checks again, and at which a request that may have been lost is repeated.</summary>
     public const int RetryMilliseconds = 100;
 
+    /// <summary>Publishers wait while more bytes than this are on their way, so that they keep to the pace of the other servers.</summary>
+    private const long PacedBytesMax = 8 * 1024 * 1024;
+
+    /// <summary>No message is accepted while more bytes than this are on their way. Another server's queue drops it at 64 MiB.</summary>
+    private const long InFlightBytesMax = 48 * 1024 * 1024;
+
     private const int RequestBytes = 2 * sizeof(long);
 
     /// <summary>Receipts are broadcast, so this distinguishes them from those for other servers and for earlier runs.</summary>
@@ -40,6 +46,19 @@ internal sealed class Receipts(GatewayContext gateway)
                 _waiting.Add(connection);
             return position <= _arrived;
         }
+    }
+
+    /// <summary>Returns true if a publisher need not wait. Many may find that at once, so <see cref="TryBroadcast"/> can fail.</summary>
+    /// <param name="connection">Is woken by the next receipt if it waits for one; may be null.</param>
+    public bool HasRoom(IClientConnection? connection, long now) =>
+        HasArrived(gateway.Publications.Position - PacedBytesMax, connection, now) && !gateway.Publications.IsFull;
+
+    /// <summary>Queues a message for the other servers. Returns false if they would not get it.</summary>
+    public bool TryBroadcast(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, long now)
+    {
+        // Other threads may add messages between the two steps, so the second checks again, with some slack.
+        return HasArrived(gateway.Publications.Position - InFlightBytesMax, null, now)
+            && gateway.Publications.TryAdd(kind, channel, content, Volatile.Read(ref _arrived) + InFlightBytesMax + PacedBytesMax);
     }
 
     /// <summary>Answers another server's request.</summary>

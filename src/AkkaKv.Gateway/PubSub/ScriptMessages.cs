@@ -50,13 +50,10 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
 
     public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
     {
+        gateway.CrossShardMessages.Forward(messages);
         var bytes = 0L;
         foreach (var message in messages)
-        {
             bytes += MessageBytes + message.Channel.Length + message.Content.Length;
-            if (message.IsForwarded)
-                gateway.CrossShardMessages.Forward(message.Channel, message.Content);
-        }
 
         if (Volatile.Read(ref BacklogFor(bytes)) >= BacklogBytesMax)
         {

@@ -60,7 +60,8 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     }
 
     /// <inheritdoc/>
-    public void Deliver(ReadOnlySpan<byte> messages) => gateway.Gateway?.CrossShardMessages.Deliver(messages);
+    public Task DeliverAsync(ReadOnlyMemory<byte> messages) =>
+        gateway.Gateway?.CrossShardMessages.DeliverAsync(messages) ?? Task.CompletedTask;
 
     private static string? FindProblem(ReadOnlySpan<byte> bytes, int level)
     {

@@ -43,7 +43,7 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
     /// <summary>The last argument of each command that has arrived.</summary>
     public ConcurrentQueue<byte[]> Submitted { get; } = new();
 
-    public ConcurrentQueue<byte> Delivered { get; } = new();
+    public ConcurrentQueue<ReadOnlyMemory<byte>> Delivered { get; } = new();
 
     public KeyValueState State { get; private set; } = new(ClusterId.None);
 
@@ -114,10 +114,10 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
 
     public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request) => throw new NotSupportedException();
 
-    public void Deliver(ReadOnlySpan<byte> messages)
+    public Task DeliverAsync(ReadOnlyMemory<byte> messages)
     {
-        foreach (var message in messages)
-            Delivered.Enqueue(message);
+        Delivered.Enqueue(messages);
+        return Task.CompletedTask;
     }
 
     public void Dispose()

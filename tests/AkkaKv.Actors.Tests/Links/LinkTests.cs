@@ -168,10 +168,23 @@ public sealed class LinkTests : IDisposable
         byte[] messages = [.. Enumerable.Range(0, 10_000).Select(static number => (byte)number)];
 
         foreach (var message in messages)
-            _sender.Links.Publish(new[] { message });
+            _sender.Links.Publish([new[] { message }]);
 
-        Assert.True(SpinWait.SpinUntil(() => _receiver.Delivered.Count >= messages.Length, StreamServer.Timeout));
-        Assert.Equal(messages, _receiver.Delivered);
+        AwaitDelivery(messages.Length);
+        Assert.Equal(messages, _receiver.Delivered.SelectMany(static batch => batch.ToArray()));
+    }
+
+    [Fact]
+    public async Task Publications_of_one_entry_may_exceed_a_frame()
+    {
+        LinkServer.Deploy(_sender, _receiver);
+        await _sender.CallUntilRepliedAsync(1, "x");
+        ReadOnlyMemory<byte> batch = new byte[1024 * 1024];
+
+        _sender.Links.Publish([.. Enumerable.Repeat(batch, 70)]);
+        _sender.Links.Publish([batch]);
+
+        AwaitDelivery(71 * batch.Length);
     }
 
     [Theory]
@@ -221,4 +234,7 @@ public sealed class LinkTests : IDisposable
         Assert.Equal(LinkVerdict.Accepted, (LinkVerdict)verdict[0]);
         return client;
     }
+
+    private void AwaitDelivery(int bytes) =>
+        Assert.True(SpinWait.SpinUntil(() => _receiver.Delivered.Sum(static batch => batch.Length) == bytes, StreamServer.Timeout));
 }

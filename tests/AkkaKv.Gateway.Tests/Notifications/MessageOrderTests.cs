@@ -121,6 +121,23 @@ public sealed class MessageOrderTests : IDisposable
     }
 
     [Fact]
+    public async Task Messages_of_another_shard_keep_to_the_pace_of_the_other_servers()
+    {
+        _fixture.Replica.Peers = [Peer(1)];
+        var batches = new PublicationBuffer();
+        batches.Add(PublicationKind.Message, "elsewhere"u8, new byte[9 * MiB]);
+        batches.Add(PublicationKind.Message, "c"u8, "last"u8);
+
+        var delivery = _fixture.Context.CrossShardMessages.DeliverAsync((byte[])[.. batches.Take().Span, .. batches.Take().Span]);
+        var request = AwaitBroadcast(PublicationKind.RequestReceipt);
+        Assert.False(delivery.IsCompleted);
+
+        Deliver(_fixture, PublicationKind.Receipt, [1], request);
+        await delivery.WaitAsync(RawClient.Timeout);
+        Assert.Equal(["last"], Receive(1));
+    }
+
+    [Fact]
     public void Silent_server_and_missing_entry_delay_messages_only_briefly()
     {
         using var fixture = new GatewayFixture(static settings => settings with { PeerMessageWait = TimeSpan.FromMilliseconds(100) });

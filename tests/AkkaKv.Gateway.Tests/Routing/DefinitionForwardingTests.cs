@@ -129,7 +129,7 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
         static RespValue Number(long value) => new(RespKind.Integer, default, value, []);
     }
 
-    void IShardLinks.Publish(ReadOnlyMemory<byte> messages) => throw new NotSupportedException();
+    void IShardLinks.Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches) => throw new NotSupportedException();
 
     private void Define(string users = "") => Define(_fixture, users);
 

@@ -68,7 +68,7 @@ public sealed class PrimaryHandOverTests
             if (shardsReply) onReply(null);
         }
 
-        public void Publish(ReadOnlyMemory<byte> messages) => throw new NotSupportedException();
+        public void Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches) => throw new NotSupportedException();
 
         private static KeyValueState StateWith(int primary)
         {
