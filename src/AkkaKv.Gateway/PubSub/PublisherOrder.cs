@@ -22,6 +22,9 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
     private LogIndex? _scriptEntry;
     private long _giveUpAt = Deadline.Never;
 
+    /// <summary>Until when the current PUBLISH starts over, once it has found no room.</summary>
+    private long _retriesUntil = Deadline.Never;
+
     /// <summary>Records that the client has broadcast a message.</summary>
     public void OnBroadcast() => _broadcastEnd = gateway.Publications.Position;
 
@@ -56,6 +59,17 @@ internal sealed class PublisherOrder(GatewayContext gateway, ClientState client)
         if (broadcasts && _scriptEntry is { } index)
             Announce(index);
         return null;
+    }
+
+    /// <summary>
+    /// Returns true if a PUBLISH outside a transaction must wait again instead of giving this reply. All waiting clients pass
+    /// <see cref="Check"/> together, so others may have taken the room.
+    /// </summary>
+    public bool MustRetry(ReadOnlySpan<byte> reply, long now)
+    {
+        var mustRetry = reply.StartsWith("-TRYAGAIN"u8) && now < _retriesUntil;
+        _retriesUntil = mustRetry ? Math.Min(_retriesUntil, Deadline.After(now, gateway.Settings.RequestTimeout)) : Deadline.Never;
+        return mustRetry;
     }
 
     private bool HaveBroadcastsArrived(long now) => gateway.Receipts.HasArrived(_broadcastEnd, client.Connection, now);

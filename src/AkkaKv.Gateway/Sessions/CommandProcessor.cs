@@ -666,10 +666,13 @@ internal sealed class CommandProcessor : IDisposable
         return Complete(isTimed: true);
     }
 
-    /// <summary>Completes a read or local command, unless it is an attempt that found nothing.</summary>
+    /// <summary>Completes a read or local command, unless it is an attempt that found nothing, or a PUBLISH that found no room.</summary>
     private ProcessorStep CompleteRead(bool isTimed)
     {
-        if (!Client.Blocking.MayRetry || !BlockingState.IsEmptyReply(_context.Reply))
+        var startsOver = Client.Blocking.MayRetry
+            ? BlockingState.IsEmptyReply(_context.Reply)
+            : PubSubCommands.IsPublish(Requests.Command!) && Client.Publisher.MustRetry(_context.Reply, _context.Now);
+        if (!startsOver)
             return Complete(isTimed: isTimed);
         _context.DiscardReply();
         _progress = RoutingFlags.None;

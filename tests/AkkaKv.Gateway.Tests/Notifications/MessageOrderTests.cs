@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Notifications;
 
@@ -118,6 +119,23 @@ public sealed class MessageOrderTests : IDisposable
 
         Deliver(_fixture, PublicationKind.Receipt, [1], request);
         Assert.Equal(["second"], Receive(1));
+    }
+
+    [Fact]
+    public void Publisher_waits_again_if_others_have_taken_the_room()
+    {
+        _fixture.Replica.Peers = [Peer(1)];
+        using var client = new ProcessorClient(_fixture.Context);
+        client.BeforeSlowWork = () =>
+        {
+            if (client.ThreadPoolSteps == 1)
+                Assert.True(_fixture.Context.Publications.TryAdd(PublicationKind.Message, "elsewhere"u8, new byte[49 * MiB]));
+        };
+
+        // The client's waits take no time, so the other server soon counts as silent.
+        Assert.Equal("1", client.Execute([["PUBLISH", "c", new string('v', MiB / 2)]]).Single().ToString());
+        Assert.InRange(client.ThreadPoolSteps, 2, 3);
+        Assert.Equal(MiB / 2, Receive(1)[0].Length);
     }
 
     [Fact]

@@ -25,6 +25,9 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     /// <summary>How often the processor has asked for the thread pool.</summary>
     public int ThreadPoolSteps { get; private set; }
 
+    /// <summary>Runs before each piece of work for the thread pool, where other clients can intervene.</summary>
+    public Action? BeforeSlowWork { get; set; }
+
     public bool IsDisconnected => false;
 
     public ConnectionStatus Status => default;
@@ -87,6 +90,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     break;
                 case ProcessorStep.RunOnThreadPool:
                     ThreadPoolSteps++;
+                    BeforeSlowWork?.Invoke();
                     _processor.RunSlowWork();
                     break;
                 case ProcessorStep.Wait:
