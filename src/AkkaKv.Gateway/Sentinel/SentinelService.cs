@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
-using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
@@ -133,8 +132,8 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// have to start again.
     /// </summary>
     private static bool FollowsPrimary(ClientState client) =>
-        client is { IsSentinel: false, IsInProcess: false, IsStackExchangeRedis: false }
-        && !(client.LastCommand is { } command && (command.Is(CommandFlags.Staging) || command.Parent == CommandTable.BeginBackup.Parent));
+        client is { IsSentinel: false, IsInProcess: false, IsStackExchangeRedis: false, IsBackingUp: false }
+        && client.LastCommand?.Is(CommandFlags.Staging) != true;
 
     /// <summary>
     /// Closes connections after the replies to the requests in flight. Most clients query the sentinels only when they reconnect, and would

@@ -152,8 +152,13 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The client's <see cref="Memory"/> and its messages, which it may share with other clients.</summary>
     public long HeldBytes => Memory.Bytes + MessageBytes;
 
-    /// <summary>The client-output-buffer-limit of the client's class.</summary>
-    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.OutputLimits.PubSub : gateway.OutputLimits.Normal;
+    /// <summary>True if the client's last command was part of a backup.</summary>
+    public bool IsBackingUp => LastCommand?.Parent == CommandTable.BeginBackup.Parent;
+
+    /// <summary>The client-output-buffer-limit of the client's class. The class normal excludes backups and this process.</summary>
+    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.OutputLimits.PubSub
+        : IsInProcess || IsBackingUp ? default
+        : gateway.OutputLimits.Normal;
 
     /// <summary>Why the server has disconnected the client, for the log; null if it has not.</summary>
     public string? DropReason => Volatile.Read(ref _dropReason);

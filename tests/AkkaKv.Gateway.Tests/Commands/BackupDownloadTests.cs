@@ -30,6 +30,22 @@ public sealed class BackupDownloadTests : IDisposable
         Assert.StartsWith("-ERR there is no such backup", client.Do("BACKUP", "NEXT", "1"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Limit_for_normal_clients_spares_backups_and_the_embedding_application()
+    {
+        var client = _fixture.Connect();
+        client.Run("SETRANGE a 99999 x => 100000");
+        Assert.Equal("OK", client.Do("CONFIG", "SET", "client-output-buffer-limit", "normal 20kb 0 0"));
+        client.Run("BACKUP BEGIN => 1");
+
+        var bytes = 0;
+        while (NextChunk(client, "1") is { } chunk)
+            bytes += chunk.Length;
+        Assert.InRange(bytes, 100_000, int.MaxValue);
+        using var inProcess = new Routing.ProcessorClient(_fixture.Context);
+        Assert.Equal(default, inProcess.State.OutputLimit);
+    }
+
     /// <summary>Polls until the next chunk is available. Returns null after the last chunk.</summary>
     private static byte[]? NextChunk(RawClient client, string number)
     {
