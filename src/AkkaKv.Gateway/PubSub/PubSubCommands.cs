@@ -44,9 +44,12 @@ internal static class PubSubCommands
 
     public static bool IsPublish(CommandSpec command) => command == CommandTable.Publish || command == CommandTable.ShardPublish;
 
+    public static bool ChangesSubscriptions(CommandSpec command) =>
+        command.Is(CommandFlags.PubSub) && command.Is(CommandFlags.WhileSubscribed);
+
     /// <summary>Returns true if a reply confirms a subscription change. CLIENT REPLY suppresses neither these nor messages.</summary>
     public static bool IsConfirmation(CommandSpec command, ReadOnlySpan<byte> reply) =>
-        command.Is(CommandFlags.PubSub) && command.Is(CommandFlags.WhileSubscribed) && reply[0] != (byte)'-';
+        ChangesSubscriptions(command) && reply[0] != (byte)'-';
 
     /// <summary>Returns true if the client has so many subscriptions that removing them all is slow.</summary>
     public static bool HasManySubscriptions(CommandContext context, RequestArguments arguments) =>

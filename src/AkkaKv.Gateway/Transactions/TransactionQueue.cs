@@ -35,6 +35,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private long _localBytes;
     private int _expensiveCommands;
     private bool _hasMessages;
+    private bool _changesSubscriptions;
 
     /// <summary>In cluster mode, the slot of the first queued key.</summary>
     private int? _slot;
@@ -72,8 +73,11 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>True if EXEC broadcasts messages, while its reply is written.</summary>
     public bool Broadcasts => _hasMessages && !LogsMessages;
 
-    /// <summary>True if PUBLISH goes through the log, where it keeps its position among the messages of the scripts.</summary>
-    private bool LogsMessages => _hasMessages && HasScripts && gateway.View.State.Level >= FeatureLevel.V6;
+    /// <summary>
+    /// True if PUBLISH goes through the log, where it keeps its position among the messages of the scripts. It would overtake a queued
+    /// change of subscriptions there, which takes effect only while the reply is written.
+    /// </summary>
+    private bool LogsMessages => _hasMessages && HasScripts && !_changesSubscriptions && gateway.View.State.Level >= FeatureLevel.V6;
 
     /// <summary>True if the local commands, which run while the reply of EXEC is written, need the thread pool.</summary>
     public bool HasSlowReply { get; private set; }
@@ -149,6 +153,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
         LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
         _hasMessages |= PubSubCommands.IsPublish(command);
+        _changesSubscriptions |= PubSubCommands.ChangesSubscriptions(command);
         _localBytes += requestBytes + LocalCommandBytes;
         _expensiveCommands += IsExpensive(command, isSlow) ? 1 : 0;
         HasSlowReply |= isSlow || LocalCommands.Count > InlineCommandsMax;

@@ -65,6 +65,15 @@ public sealed class MessageOrderTests : IDisposable
     }
 
     [Fact]
+    public void Transaction_with_a_script_receives_its_message_on_a_channel_that_it_has_subscribed_to()
+    {
+        _publisher.Do("HELLO", "3");
+        _publisher.Run("MULTI => OK", "SUBSCRIBE q => QUEUED", "EVAL return(7) 0 => QUEUED", "PUBLISH q m => QUEUED");
+        _publisher.Run("EXEC => [[subscribe, q, 1], 7, 1]");
+        Assert.Equal("[message, q, m]", _publisher.Read().ToString());
+    }
+
+    [Fact]
     public void Broadcast_after_a_script_names_its_entry()
     {
         _publisher.Send(Script("first") + "PUBLISH c second\r\n");
