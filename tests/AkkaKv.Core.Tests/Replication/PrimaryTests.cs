@@ -17,7 +17,8 @@ public sealed class PrimaryTests
     [InlineData("0 f-f => b4", "149 f-f => b4", "150 f-f => a5", "200 fff => a5")]
     [InlineData("400 f-f? => b4", "500 fff => b4")]
     [InlineData("1000 fff => b4", "1050 fhf => a5")]
-    [InlineData("1000 fff => b4", "2999 fcf => b4", "3000 fcf => a5")]
+    [InlineData("1000 fff => b4", "7999 fcf => b4", "8000 fcf => a5")]
+    [InlineData("1000 fff => b4", "20000 ccc => b4", "26999 fcf => b4", "27000 fcf => a5")]
     [InlineData("0 fuf => a5")]
     [InlineData("0 frf => a5")]
     [InlineData("0 flf => b4", "1000 l-f => c5", "2000 l-- => a6")]
@@ -25,7 +26,7 @@ public sealed class PrimaryTests
     [InlineData("1000 u-r => b4", "2000 ufr => b4")]
     public void Primary_stays_while_it_serves(params string[] steps)
     {
-        var selector = new PrimarySelector(new ReplicaId(0), default);
+        var selector = new PrimarySelector(new ReplicaId(0), default, commandTimeMax: TimeSpan.FromSeconds(5));
         selector.OnReport(new PrimaryChoice(4, new ReplicaId(1)));
         selector.OnReport(new PrimaryChoice(3, new ReplicaId(2)));
 

@@ -6,12 +6,15 @@ namespace AkkaKv.Core.Replication;
 /// R33: chooses the primary in one term. Every server accepts writes, and a client that moves loses its connection. So the primary of the
 /// earlier terms stays for as long as it serves, wherever the leader is.
 /// </summary>
-internal sealed class PrimarySelector(ReplicaId leader, Instant termStart)
+/// <param name="leader">The leader of the term.</param>
+/// <param name="termStart">When the term began.</param>
+/// <param name="commandTimeMax">How long a large command may run. A healthy server applies nothing else meanwhile.</param>
+internal sealed class PrimarySelector(ReplicaId leader, Instant termStart, TimeSpan commandTimeMax)
 {
     /// <summary>How long a new leader waits for the primary. Healthy servers look unreachable until their promises have arrived.</summary>
     private static readonly TimeSpan PromiseGrace = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>How long the primary may be catching up. A burst of writes puts a healthy follower into that condition.</summary>
+    /// <summary>How long the primary may be catching up, beyond one large command. A burst of writes has that effect too.</summary>
     private static readonly TimeSpan BacklogGrace = TimeSpan.FromSeconds(2);
 
     private readonly Instant _promisesDue = termStart + PromiseGrace;
@@ -35,16 +38,18 @@ internal sealed class PrimarySelector(ReplicaId leader, Instant termStart)
     {
         _isAnnounced = true;
         var eligible = roster.Voters - unfit;
+        var serving = eligible & ReplicaSet.Of(peers.Where(static peer => peer.IsServing).Select(static peer => peer.Id));
         if (_choice != PrimaryChoice.Pending && eligible.Contains(_choice.Server))
         {
             var primary = peers.First(peer => peer.Id == _choice.Server);
-            if (primary.IsServing) _servedAt = now;
+
+            // Time in which all servers are behind, as after several large commands, does not count against the primary.
+            if (primary.IsServing || serving.IsEmpty) _servedAt = now;
             if (primary.IsServing || !isCommitting || now < _promisesDue) return _choice;
-            if (primary.Condition == PeerCondition.CatchingUp && now < _servedAt + BacklogGrace) return _choice;
+            if (primary.Condition == PeerCondition.CatchingUp && now < _servedAt + commandTimeMax + BacklogGrace) return _choice;
         }
 
         // A voter that is about to be removed is the last resort, because its clients would have to move again.
-        var serving = eligible & ReplicaSet.Of(peers.Where(static peer => peer.IsServing).Select(static peer => peer.Id));
         var candidates = (serving & roster.TargetVoters).IsEmpty ? serving : serving & roster.TargetVoters;
         if (candidates.IsEmpty) return _choice;
         var next = candidates.Contains(leader) ? leader : peers.First(peer => candidates.Contains(peer.Id)).Id;

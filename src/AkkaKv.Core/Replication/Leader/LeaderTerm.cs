@@ -69,7 +69,7 @@ internal sealed class LeaderTerm
         _oldLeases.OnReleased(_replicas.WithoutOldLease);
         _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, _oldLeases);
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
-        _primary = new PrimarySelector(settings.Self, clock.Now);
+        _primary = new PrimarySelector(settings.Self, clock.Now, settings.CommandTimeMax);
         _planner = new RosterPlanner(settings, rules, ready, _term, _replicas, _health);
         _clockVotes = new ClockVotes(_time, _replicas);
     }
