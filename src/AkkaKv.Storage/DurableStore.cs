@@ -29,6 +29,7 @@ internal sealed class DurableStore : IDisposable
     private KeyValueState? _state;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
+    private volatile bool _isSegmentRefused;
 
     private DurableStore(
         IDisposable directoryLock, IFileSystem files, StoreOptions options, StoreIdentity identity,
@@ -38,7 +39,7 @@ internal sealed class DurableStore : IDisposable
         _files = files;
         _reserve = new DiskReserve(files);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
-        Snapshots = new SnapshotStore(files, options.PrepareInBackground ? Thread.Sleep : null, _reserve);
+        Snapshots = new SnapshotStore(files, options.PrepareInBackground ? PauseSnapshot : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
@@ -49,7 +50,7 @@ internal sealed class DurableStore : IDisposable
             else VerifySnapshot(content.Base);
             Snapshots.DropAllExcept(content.Base.Index);
             Identity = UpdateIdentity(identity, content);
-            Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(files, _reserve, options, recovered.HasSpare));
+            Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasSpare));
             Log.Start();
         }
         catch
@@ -269,12 +270,6 @@ internal sealed class DurableStore : IDisposable
         return length > 0 ? Encoding.UTF8.GetString(reason[..length]) : "these files are older than what was acknowledged";
     }
 
-    private static ISegmentSource OpenSource(IFileSystem files, DiskReserve reserve, StoreOptions options, bool hasSpare)
-    {
-        var factory = new SegmentFactory(files, reserve, options.SegmentBytes, hasSpare);
-        return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
-    }
-
     private static void RemoveTemporaries(IFileSystem files)
     {
         foreach (var name in files.List())
@@ -312,24 +307,74 @@ internal sealed class DurableStore : IDisposable
         return updated;
     }
 
+    private ISegmentSource OpenSource(StoreOptions options, bool hasSpare)
+    {
+        var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasSpare, TryAdmitSegment);
+        return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
+    }
+
     /// <summary>
-    /// Resizes the disk reserve for the next snapshot, estimated as the current snapshot plus the log after it. An extra eighth is reserved
-    /// so that a snapshot is triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few
-    /// bytes.
+    /// Returns the most that the next snapshot takes, which is the current one plus the log after it, and the space that the log must leave
+    /// so that this snapshot and all later ones fit (rule R19). Callable from any thread.
+    /// </summary>
+    private (long Next, long Needed) MeasureSnapshots()
+    {
+        // Measure the log first, so that a concurrent checkpoint can only enlarge the result.
+        var log = Log.BytesAfterSnapshot;
+        var (current, pending) = Snapshots.Measure(Log.Base.Index);
+
+        // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
+        // entries in the segment in which it ends.
+        var growth = Math.Min(log, _segmentBytes);
+
+        // The data still grows by the writes in flight when growth is refused, and by locks (R32).
+        var margin = _segmentBytes / 2;
+        return (current + log, Math.Max(0, current + log + growth + margin - pending));
+    }
+
+    /// <summary>
+    /// Returns whether the log may create another segment. It must leave the space for snapshots, unless it has a single segment: no
+    /// snapshot can free that one, so waiting would gain nothing. Callable from any thread.
+    /// </summary>
+    private bool TryAdmitSegment()
+    {
+        var isAdmitted = _reserve.TryHold((Log.Summary.Segments == 1 ? 0 : MeasureSnapshots().Needed) + _segmentBytes);
+        _isSegmentRefused = !isAdmitted;
+        return isAdmitted;
+    }
+
+    /// <summary>Throttles a snapshot, unless the log needs the segments that it frees.</summary>
+    private void PauseSnapshot(TimeSpan time)
+    {
+        if (!_isSegmentRefused) Thread.Sleep(time);
+    }
+
+    /// <summary>
+    /// Resizes the disk reserve for the snapshots and one segment. An extra eighth of the next snapshot is reserved so that a snapshot is
+    /// triggered before space runs out, and so that a state that fills half the disk is not rewritten after every few bytes.
     /// </summary>
     private DiskRoom UpdateReserve()
     {
         var written = Log.Written;
-        var (current, pending) = Snapshots.Measure(Log.Base.Index);
-        var next = current + Log.BytesAfterSnapshot;
-        var needed = Math.Max(0, next - pending);
+        var (next, forSnapshots) = MeasureSnapshots();
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
-        Volatile.Write(ref _cleanupDueAt, written + (headroom / 2));
-        if (_reserve.TryResize(needed + headroom, _segmentBytes)) return DiskRoom.Enough;
+
+        // A snapshot that frees all segments but one does not end a shortage if the spare is about to take that space again.
+        var lacksSpare = _diskSpace == DiskRoom.Short && Log.Summary.Segments == 1 && !_files.List().Contains(FileNames.NextSegment);
+        var needed = forSnapshots + ((lacksSpare ? 2L : 1L) * _segmentBytes);
+        var isEnough = _reserve.TryResize(needed + headroom);
+
+        // Without the headroom, a shortage must be noticed before the data has grown by the margin.
+        Volatile.Write(ref _cleanupDueAt, written + (isEnough ? headroom / 2 : _segmentBytes / 16));
+        if (isEnough) return DiskRoom.Enough;
 
         // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.
         if (_diskSpace == DiskRoom.Short) needed += headroom / 2;
-        return _reserve.Has(needed + _segmentBytes) || _reserve.TryResize(needed, _segmentBytes) ? DiskRoom.Low : DiskRoom.Short;
+        if (_reserve.TryHold(needed)) return DiskRoom.Low;
+
+        // Take back what the last snapshot has freed, before another program uses it.
+        _reserve.TryHold(forSnapshots);
+        return DiskRoom.Short;
     }
 
     private void VerifySnapshot(LogPosition position)

@@ -12,12 +12,14 @@ public sealed class DiskReserveTests
     public void Snapshot_is_written_and_frees_the_log_on_a_full_disk()
     {
         using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 300));
+        store.WriteAll(Records.Appends(1, 1, 360));
         Assert.Equal(DiskRoom.Enough, store.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
         // These entries stand for deletions, which need another segment.
-        store.WriteAll(Records.Appends(1, 301, 420));
+        var segments = store.Log.Summary.Segments;
+        store.WriteAll(Records.Appends(1, 361, 420));
+        Assert.Equal(segments + 1, store.Log.Summary.Segments);
         Assert.Equal(DiskRoom.Short, store.CleanUp());
         store.WriteSnapshot(Records.At(1, 420), 20_000);
         Assert.True(store.Log.TryCheckpoint(Records.At(1, 420)));
@@ -40,6 +42,68 @@ public sealed class DiskReserveTests
         store.WriteSnapshot(Records.At(1, index - 1), 10_000);
     }
 
+    /// <summary>
+    /// The data grows until that is refused, and by a few writes in flight. Then the log always outruns the snapshots: it takes all the
+    /// space that it gets before a snapshot that frees almost nothing is written, and then one that covers the whole log.
+    /// </summary>
+    [Theory]
+    [InlineData(10)]
+    [InlineData(1_000)]
+    public void Log_and_snapshots_cycle_for_ever_after_growth_is_refused(int entriesPerSnapshot)
+    {
+        const int EntryBytes = 900;
+        for (var capacity = 80 * 1024; capacity < 240 * 1024; capacity += 7 * 1024)
+        {
+            using var store = Records.Open(new SimulatedFileSystem { CapacityBytes = capacity });
+            var last = 0;
+            bool TryAppend() => store.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 1 && ++last > 0;
+            DiskRoom Snapshot(int index, int keys)
+            {
+                store.WriteSnapshot(Records.At(1, index), keys * EntryBytes);
+                Assert.True(store.Log.TryCheckpoint(Records.At(1, index)));
+                return store.CleanUp();
+            }
+
+            while (store.CleanUp() != DiskRoom.Short || (last > store.Log.Base.Index.Value && Snapshot(last, last) != DiskRoom.Short))
+            {
+                if (TryAppend() && last % entriesPerSnapshot == 0) Snapshot(last, last);
+            }
+
+            var keys = last + 3;
+            for (var cycle = 0; cycle < 6; cycle++)
+            {
+                var before = last;
+                while (TryAppend()) store.CleanUp();
+                Assert.True(last > before, $"The log is blocked after snapshot {cycle} on a disk of {capacity} bytes.");
+                Snapshot(before + 1, keys);
+                if (last > before + 1) Snapshot(last, keys);
+            }
+
+            Assert.True(TryAppend());
+            Assert.True(Snapshot(last, keys: 0) >= DiskRoom.Low, $"A flush does not free a disk of {capacity} bytes.");
+        }
+    }
+
+    [Fact]
+    public void Store_without_space_for_a_second_snapshot_can_still_log_deletions_and_recover()
+    {
+        using (var store = Records.Open(_disk))
+        {
+            store.WriteAll(Records.Appends(1, 1, 10));
+            store.WriteSnapshot(Records.At(1, 10), 100_000);
+            Assert.True(store.Log.TryCheckpoint(Records.At(1, 10)));
+        }
+
+        _disk.CapacityBytes = _disk.UsedBytes + (20 * 1024);
+        using var again = Records.Open(_disk);
+        Assert.Equal(DiskRoom.Short, again.CleanUp());
+        again.WriteAll(Records.Appends(1, 11, 120));
+        Assert.Equal(2, again.Log.Summary.Segments);
+
+        again.TakeSnapshot(120);
+        Assert.Equal(DiskRoom.Enough, again.CleanUp());
+    }
+
     [Fact]
     public void Leaving_the_Short_state_requires_extra_space()
     {
@@ -54,7 +118,7 @@ public sealed class DiskReserveTests
 
         _disk.CapacityBytes = _disk.UsedBytes + (16 * 1024);
         Assert.Equal(DiskRoom.Short, store.CleanUp());
-        _disk.CapacityBytes = _disk.UsedBytes + (64 * 1024);
+        _disk.CapacityBytes = _disk.UsedBytes + (80 * 1024);
         Assert.Equal(DiskRoom.Enough, store.CleanUp());
     }
 

@@ -114,6 +114,28 @@ public sealed class LogWriterTests
     }
 
     [Fact]
+    public void Snapshot_ahead_of_a_log_that_waits_for_space_replaces_the_log()
+    {
+        using (var store = Records.Open(_disk))
+        {
+            store.WriteAll(Records.Appends(1, 1, 100));
+            store.WriteSnapshot(Records.At(1, 240));
+            _disk.CapacityBytes = _disk.UsedBytes;
+            using var writer = new LogWriter(store, _listener);
+            for (var index = 101; index <= 250; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
+            _listener.WaitForDiskSpace(DiskRoom.None);
+
+            writer.Checkpoint(Records.At(1, 240));
+            Assert.Equal(Records.At(1, 240), _listener.WaitForCheckpoint());
+            _listener.WaitForTicket(150);
+        }
+
+        using var again = Records.Open(_disk);
+        Assert.Equal(Records.At(1, 240), again.Log.Base);
+        Assert.Equal(Enumerable.Range(241, 10), again.Entries.Select(static entry => (int)entry.Index.Value));
+    }
+
+    [Fact]
     public void Checkpoint_on_a_full_disk_is_retried()
     {
         using var store = Records.Open(_disk);

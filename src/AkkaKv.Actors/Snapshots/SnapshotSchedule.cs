@@ -15,7 +15,8 @@ namespace AkkaKv.Actors;
 /// delays a snapshot.
 /// <para>
 /// A snapshot also frees disk space by making log segments obsolete. It is due sooner when space is low, and after every change when the
-/// disk is full, because a deletion may have made it small enough to fit.
+/// disk is full, because a deletion may have made it small enough to fit. While the log waits for space, it is due even without a change,
+/// because none can be logged.
 /// </para>
 /// </remarks>
 /// <param name="bytesMin">The setting <c>snapshot-after</c>.</param>
@@ -26,6 +27,9 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
 {
     private const int LowSpaceDivisor = 8;
     private const int DoublingsMax = 5;
+
+    /// <summary>The limit on a full disk, where writes resume only after a snapshot.</summary>
+    private const int DoublingsWhenShortMax = 1;
 
     /// <summary>The units of apply work that count as one byte of log. With the default of 64 MiB, this bounds replay to seconds.</summary>
     private const int WorkPerByte = 256;
@@ -53,7 +57,12 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     /// <summary>The slots of the current servers.</summary>
     public ReplicaSet Members { get; set; } = members;
 
-    public bool IsDue => !_running && (_isRequested || IsIntervalReached || (IsShort && _isChanged)) && _backoffUntil <= clock.Now;
+    public bool IsDue => !_running && (IsUrgent || (IsWanted && _backoffUntil <= clock.Now));
+
+    private bool IsWanted => _isRequested || IsIntervalReached || (IsShort && _isChanged) || _diskSpace == DiskRoom.None;
+
+    /// <summary>Writes wait for a snapshot that covers the newest entries, so it does not rest after the last one.</summary>
+    private bool IsUrgent => _diskSpace == DiskRoom.None && _isChanged && _failures == 0;
 
     private bool IsIntervalReached => _bytes >= IntervalBytes;
 
@@ -137,7 +146,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _bytes -= _bytesAtStart;
         if (!backOff)
             return;
-        var (now, least) = (clock.Now, BackoffMin * (1 << _failures));
+        var (now, least) = (clock.Now, BackoffMin * (1 << Math.Min(_failures, IsShort ? DoublingsWhenShortMax : DoublingsMax)));
         var took = now - _startedAt;
         _backoffUntil = now + (took < least ? least : took);
     }

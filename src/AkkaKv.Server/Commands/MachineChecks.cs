@@ -12,7 +12,7 @@ internal static partial class MachineChecks
     private const int ReservedFiles = 1200; // Mostly for pending TLS handshakes.
     private const int ClockUnsynchronized = 0x40; // STA_UNSYNC of adjtimex.
     private const int TimexStatusIndex = 10; // The index of timex.status, in 4-byte units.
-    private const long FreeBytesMin = 300L * 1024 * 1024;
+    private const long FreeBytesMin = 400L * 1024 * 1024;
 
     /// <param name="directory">The data directory of an existing or future server.</param>
     /// <param name="options">The server's configuration; null to take the limits from <paramref name="reports"/>.</param>
@@ -68,7 +68,7 @@ internal static partial class MachineChecks
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
         var text = $"{TextTable.FormatBytes(free)} of disk space is free in {directory}";
-        return free < FreeBytesMin ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 300 MB.")
+        return free < FreeBytesMin ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 400 MB.")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
                 "Once the dataset is full, deleting keys may not free it. Alert on free space, and set a quota that you can raise.")

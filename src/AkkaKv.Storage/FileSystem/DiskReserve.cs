@@ -14,9 +14,6 @@ internal sealed class DiskReserve
     private readonly IFileSystem _files;
     private long _bytes;
 
-    /// <summary>The part of the reserve that the log must not use.</summary>
-    private long _bytesForSnapshot = long.MaxValue;
-
     public DiskReserve(IFileSystem files)
     {
         _files = files;
@@ -26,11 +23,8 @@ internal sealed class DiskReserve
     }
 
     /// <summary>Resizes the reserve. Returns false and leaves its size unchanged if the disk is too full.</summary>
-    /// <param name="bytesForSnapshot">Space that only the next snapshot may use.</param>
-    /// <param name="bytesForLog">Space that the log or a snapshot may use.</param>
-    public bool TryResize(long bytesForSnapshot, long bytesForLog)
+    public bool TryResize(long bytes)
     {
-        var bytes = bytesForSnapshot + bytesForLog;
         lock (_lock)
         {
             try
@@ -39,36 +33,42 @@ internal sealed class DiskReserve
             }
             catch (StorageFailureException exception) when (exception.IsDiskFull)
             {
-                _bytesForSnapshot = Math.Min(_bytesForSnapshot, bytesForSnapshot);
                 return false;
             }
 
-            (_bytes, _bytesForSnapshot) = (bytes, bytesForSnapshot);
+            _bytes = bytes;
             return true;
         }
     }
 
-    /// <summary>Returns whether the reserve holds at least <paramref name="bytes"/> bytes.</summary>
-    public bool Has(long bytes)
+    /// <summary>Enlarges the reserve if it holds less than <paramref name="bytes"/>. Returns false if the disk is too full.</summary>
+    public bool TryHold(long bytes)
     {
-        lock (_lock) return bytes <= _bytes;
+        lock (_lock) return bytes <= _bytes || TryResize(bytes);
     }
 
-    /// <summary>Writes to a new log segment, using the reserve if the disk is full.</summary>
-    /// <exception cref="StorageFailureException">The write failed, or the disk is full and the log's share is used up.</exception>
-    public void WriteLog(IFile file, long offset, ReadOnlySpan<byte> source)
-    {
-        while (!TryWrite(file, offset, source, forLog: true))
-        {
-        }
-    }
-
-    /// <summary>Writes to a snapshot, using the reserve if the disk is full.</summary>
+    /// <summary>Writes to a snapshot or a new log segment, using the reserve if the disk is full.</summary>
     /// <exception cref="StorageFailureException">The write failed, or the disk is full and the reserve is used up.</exception>
-    public void WriteSnapshot(IFile file, long offset, ReadOnlySpan<byte> source)
+    public void Write(IFile file, long offset, ReadOnlySpan<byte> source)
     {
-        while (!TryWrite(file, offset, source, forLog: false))
+        while (true)
         {
+            try
+            {
+                file.Write(offset, source);
+                return;
+            }
+            catch (StorageFailureException exception) when (exception.IsDiskFull)
+            {
+                if (!TryRelease()) break;
+            }
+        }
+
+        // An attempt to enlarge the reserve fills the disk until it fails, so only a failure under the lock is final.
+        lock (_lock)
+        {
+            TryRelease();
+            file.Write(offset, source);
         }
     }
 
@@ -82,33 +82,19 @@ internal sealed class DiskReserve
                 write();
                 return;
             }
-            catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease(forLog: false))
+            catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease())
             {
                 // Space was released. Retry.
             }
         }
     }
 
-    private bool TryWrite(IFile file, long offset, ReadOnlySpan<byte> source, bool forLog)
-    {
-        try
-        {
-            file.Write(offset, source);
-            return true;
-        }
-        catch (StorageFailureException exception) when (exception.IsDiskFull && TryRelease(forLog))
-        {
-            return false;
-        }
-    }
-
-    private bool TryRelease(bool forLog)
+    private bool TryRelease()
     {
         lock (_lock)
         {
-            var floor = forLog ? _bytesForSnapshot : 0;
-            if (_bytes <= floor) return false;
-            _bytes = Math.Max(floor, _bytes - StepBytes);
+            if (_bytes == 0) return false;
+            _bytes = Math.Max(0, _bytes - StepBytes);
             _files.Preallocate(FileNames.Reserve, _bytes);
             return true;
         }

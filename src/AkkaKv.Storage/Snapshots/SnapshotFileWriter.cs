@@ -33,7 +33,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
         try
         {
-            store.Reserve.WriteSnapshot(file, 0, header);
+            store.Reserve.Write(file, 0, header);
         }
         catch
         {
@@ -120,7 +120,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     {
         var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
         SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
-        _store.Reserve.WriteSnapshot(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
+        _store.Reserve.Write(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
         _frames++;
         _fill = 0;
         _unsynced += frame.Length;

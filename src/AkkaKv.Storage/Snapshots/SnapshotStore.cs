@@ -127,14 +127,19 @@ internal sealed class SnapshotStore
     internal void Publish(SnapshotFileWriter writer, IoThrottle throttle, SnapshotReader? verifier)
     {
         var name = FileNames.Snapshot(writer.Position.Index.Value);
+        long length;
         using (var reader = new SnapshotFileReader(_files.Open(writer.TemporaryName), _files.PathOf(writer.TemporaryName)))
+        {
             reader.Verify(throttle, verifier);
+            length = reader.Length; // The writer counts its last frame as a full one.
+        }
+
         _files.Rename(writer.TemporaryName, name);
         _files.SyncDirectory();
         lock (_lock)
         {
             _temporaries.Remove(writer.TemporaryName);
-            _complete[writer.Position.Index.Value] = writer.Length;
+            _complete[writer.Position.Index.Value] = length;
         }
     }
 

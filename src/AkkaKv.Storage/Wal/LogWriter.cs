@@ -17,8 +17,11 @@ internal sealed class LogWriter : IDisposable
     /// <summary>The threshold for a slow batch: ten times the worst case of a healthy disk.</summary>
     public static readonly TimeSpan SlowSync = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The interval between retries while disk space is insufficient.</summary>
+    /// <summary>The interval between cleanups while disk space is insufficient.</summary>
     private static readonly TimeSpan DiskFullRetryInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The interval at which waiting records are retried. It is short, because clients wait for them.</summary>
+    private static readonly TimeSpan WriteRetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The idle time before a durability marker is written. Under steady traffic the next batch serves the same purpose.</summary>
     private static readonly TimeSpan MarkerDelay = TimeSpan.FromMilliseconds(20);
@@ -36,6 +39,7 @@ internal sealed class LogWriter : IDisposable
     private List<DurableRecord> _incoming = [];
     private List<DurableRecord> _pending = [];
     private LogPosition? _checkpoint;
+    private LogPosition? _skippedTo;
     private bool _isCheckpointStuck;
     private bool _isStopping;
     private bool _hasFailed;
@@ -119,6 +123,7 @@ internal sealed class LogWriter : IDisposable
                 isMarked = work == Work.Mark;
                 if (isMarked) WriteMarker();
                 else WritePending();
+                if (_pending.Count > 0 && TrySkipToCheckpoint()) WritePending();
                 WriteCheckpoint();
             }
 
@@ -144,7 +149,7 @@ internal sealed class LogWriter : IDisposable
                 if (_hasFailed) return Work.Stop;
                 if (TakeIncoming() || (IsCheckpointReady && !_isCheckpointStuck)) return Work.Write;
                 if (_isStopping) return Work.Stop;
-                timeout = !isMarked ? MarkerDelay : _pending.Count > 0 || _isCheckpointStuck ? DiskFullRetryInterval : null;
+                timeout = !isMarked ? MarkerDelay : _pending.Count > 0 || _isCheckpointStuck ? WriteRetryInterval : null;
             }
 
             if (!_work.Wait(timeout)) return isMarked ? Work.Write : Work.Mark;
@@ -221,6 +226,23 @@ internal sealed class LogWriter : IDisposable
         if (_checkpoint is not { } waiting || waiting.Index < checkpoint.Index) _checkpoint = checkpoint;
     }
 
+    /// <summary>
+    /// Entries that a majority has committed are applied before they are written here, so a snapshot can be ahead of a log that waits for
+    /// the space that this snapshot frees. It then replaces the log, as a received one does: its last entry becomes a restart record.
+    /// </summary>
+    private bool TrySkipToCheckpoint()
+    {
+        lock (_lock)
+        {
+            if (_checkpoint is not { } position || Replaces(_pending, position) || Replaces(_incoming, position)) return false;
+            var last = _pending.FindIndex(record => record.Entry?.Position == position);
+            if (last < 0) return false;
+            _pending[last] = new DurableRecord { Kind = DurableRecordKind.Restart, Ticket = _pending[last].Ticket, Base = position };
+            _skippedTo = position;
+            return true;
+        }
+    }
+
     private void WriteCheckpoint()
     {
         LogPosition position;
@@ -230,6 +252,9 @@ internal sealed class LogWriter : IDisposable
             position = _checkpoint!.Value;
             _checkpoint = null;
         }
+
+        if (position == _skippedTo && position == _store.Log.Base) _listener.OnCheckpoint(position);
+        _skippedTo = null;
 
         // A newer snapshot may have been installed in the meantime.
         if (position.Index <= _store.Log.Base.Index) return;

@@ -23,7 +23,13 @@ internal interface ISegmentSource : IDisposable
 /// metadata) and does not guarantee space on every file system. But fallocate is instant, so it is used when large writes fill segments
 /// faster than throttled zero-filling can supply them.
 /// </remarks>
-internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false) : ISegmentSource
+/// <param name="files">The data directory.</param>
+/// <param name="reserve">The space to use when the disk is full.</param>
+/// <param name="segmentBytes">The length of a segment.</param>
+/// <param name="hasSpare">Whether the previous run left a spare segment.</param>
+/// <param name="tryAdmit">Returns whether the log may take the space for another segment. Null admits every segment.</param>
+internal sealed class SegmentFactory(
+    IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false, Func<bool>? tryAdmit = null) : ISegmentSource
 {
     /// <summary>The smallest segment size, which fits the header, the reserved tail and a few records.</summary>
     public const int SegmentBytesMin = 16 * 1024;
@@ -61,6 +67,8 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
 
     private IFile? Create(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
+        if (tryAdmit?.Invoke() == false) return null;
+
         var temporary = FileNames.TemporaryFor(FileNames.NextSegment);
         try
         {
@@ -72,7 +80,7 @@ internal sealed class SegmentFactory(IFileSystem files, DiskReserve reserve, int
                 for (var offset = 0; offset < segmentBytes; offset += IoThrottle.ChunkBytes)
                 {
                     if (isWriterWaiting() && TryReserve(file)) break;
-                    reserve.WriteLog(file, offset, Zeroes.AsSpan(0, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset)));
+                    reserve.Write(file, offset, Zeroes.AsSpan(0, Math.Min(IoThrottle.ChunkBytes, segmentBytes - offset)));
                     file.Sync();
                     throttle.Pause();
                 }

@@ -55,7 +55,6 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         _batchBytes = Math.Min(BatchBytesTarget, options.SegmentBytes / 4);
         (_offset, _sequence, _chain) = recovered.Tail;
         _durable = new LogAddress(Current.Number, _offset);
-        _source.Prepare();
     }
 
     /// <summary>
@@ -147,6 +146,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     /// <exception cref="StorageFailureException">The disk is full, including the reserved space.</exception>
     internal void Start()
     {
+        _source.Prepare();
         if (!TryEnsureSpace(BatchPlan.ForControlRecord(sizeof(long))))
             throw new StorageFailureException("pwrite", _files.Root, StorageFailureException.NoSpace);
 

@@ -150,6 +150,28 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Log_that_waits_for_space_gets_a_snapshot_at_once_and_again_after_a_short_backoff()
+    {
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(long.MaxValue, clock);
+        schedule.OnDiskSpaceChanged(DiskRoom.Short);
+        Log(schedule, 1);
+        Take(schedule, length: 1);
+        Log(schedule, 1);
+        Assert.False(schedule.IsDue);
+
+        schedule.OnDiskSpaceChanged(DiskRoom.None);
+        for (var failures = 0; failures < 6; failures++)
+        {
+            Assert.True(schedule.IsDue);
+            schedule.OnStarted();
+            schedule.OnFailed();
+            Assert.False(schedule.IsDue);
+            clock.Now += TimeSpan.FromSeconds(4);
+        }
+    }
+
+    [Fact]
     public void Snapshot_is_due_sooner_when_disk_space_is_low()
     {
         var schedule = ForSingleServer(8 * EntryBytes);
