@@ -25,5 +25,10 @@ internal static class CommonOptions
         Description = "Replace the data that the store holds. Otherwise the store must be empty.",
     };
 
+    public static Option<bool> IgnoreClock() => new("--ignore-clock")
+    {
+        Description = "Restore although the store's time is behind the backup's. Fencing tokens may then repeat.",
+    };
+
     public static Argument<string> FileArgument(string description) => new("FILE") { Description = description };
 }

@@ -162,7 +162,7 @@ internal static class ServerCommandLine
 
     private static Command CreateRestore()
     {
-        var (servers, force) = (new ServersOption(), Force());
+        var (servers, force, ignoreClock) = (new ServersOption(), Force(), IgnoreClock());
         var file = FileArgument("A file written by `backup`, or - for standard input.");
         var users = new Option<bool>("--users")
         {
@@ -170,10 +170,16 @@ internal static class ServerCommandLine
         };
         var command = new Command("restore", "Replaces the data of a running cluster with that of a backup, all or nothing.")
         {
-            file, force, users,
+            file, force, users, ignoreClock,
         };
-        command.SetAction((parsed, _) => Task.Run(() => new RestoreCommand(
-            servers.Read(parsed), parsed.GetValue(force), parsed.GetValue(users), Console.Out).Run(parsed.GetValue(file)!)));
+        command.SetAction((parsed, _) => Task.Run(() =>
+        {
+            var restore = new RestoreCommand(servers.Read(parsed), parsed.GetValue(force), parsed.GetValue(users), Console.Out)
+            {
+                IgnoresClock = parsed.GetValue(ignoreClock),
+            };
+            return restore.Run(parsed.GetValue(file)!);
+        }));
         return servers.AddTo(command);
     }
 

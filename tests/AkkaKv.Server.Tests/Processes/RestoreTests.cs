@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text;
 using AkkaKv.Cli;
 using AkkaKv.Core;
@@ -118,6 +120,39 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         client.Execute("SET", "later", "1");
         var changes = client.Execute("XREAD", "BLOCK", "0", "STREAMS", "akkakv:changes", after);
         Assert.Contains("later", changes.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Scripts_read_a_later_time_than_those_of_the_backup_unless_the_clock_is_ignored()
+    {
+        const string ReadTime = "local t = redis.call('TIME') redis.call('SET', 'k', 1) return t[1] * 1000000 + t[2]";
+        await StartAsync(servers: 1);
+        long ScriptTime() => long.Parse(Send(0, "EVAL", ReadTime, "0"), CultureInfo.InvariantCulture);
+        var state = BackupFile.Read(Backup(), static _ => new SnapshotReader()).Parts[0];
+
+        state.ScriptTime = ScriptTime() + 1_000_000;
+        Restore(Write(state));
+        Assert.InRange(ScriptTime(), state.ScriptTime + 1, long.MaxValue);
+
+        state.ScriptTime += 3_600_000_000;
+        var refusal = Assert.Throws<IOException>(() => Restore(Write(state)));
+        Assert.Contains("--ignore-clock", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal("1", Send(0, "DBSIZE"));
+
+        new RestoreCommand(_servers, replacesData: true, restoresUsers: false, TextWriter.Null) { IgnoresClock = true }.Run(Write(state));
+        Assert.Equal("0", Send(0, "DBSIZE"));
+    }
+
+    private string Write(KeyValueState state)
+    {
+        using var view = state.OpenView();
+        var (writer, bytes) = (new SnapshotWriter(view), new ArrayBufferWriter<byte>());
+        while (writer.WriteNext(bytes))
+        {
+        }
+
+        File.WriteAllBytes(_folder.At("edited"), bytes.WrittenSpan);
+        return _folder.At("edited");
     }
 
     private async Task StartAsync(int servers, string settings = "")

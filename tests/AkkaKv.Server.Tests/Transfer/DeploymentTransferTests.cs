@@ -187,7 +187,8 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
 
         await _plain.WaitUntilReadyAsync();
         var command = new ShardCommand([_shards[0].Address], output, CancellationToken.None);
-        Task Replace(string? backup) => command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: []);
+        Task Replace(string? backup) =>
+            command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: [], ignoresClock: false);
         Assert.Contains("Pass --from", (await Assert.ThrowsAsync<IOException>(() => Replace(null))).Message);
         Assert.Contains("lacks the slots", (await Assert.ThrowsAsync<IOException>(() => Replace(_folder.At("partial")))).Message);
         await Replace(_folder.At("three"));

@@ -58,12 +58,18 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
 
     /// <summary>Puts the store of a server in the place of a shard.</summary>
     /// <param name="backup">See <see cref="ShardReplacement"/>, also for the later parameters.</param>
-    public async Task ReplaceAsync(int shard, ServerAddress server, string? backup, bool acceptsLoss, int[] alsoLost)
+    public async Task ReplaceAsync(int shard, ServerAddress server, string? backup, bool acceptsLoss, int[] alsoLost, bool ignoresClock)
     {
         using var store = new StoreClient([named[0] with { Host = server.Host, Port = server.Port }]);
         using var deployment = Connect(ReadNamed());
-        await new ShardReplacement(deployment, shard, store, output) { Backup = backup, AcceptsLoss = acceptsLoss, AlsoLost = alsoLost }
-            .RunAsync(cancellation).ConfigureAwait(false);
+        var replacement = new ShardReplacement(deployment, shard, store, output)
+        {
+            Backup = backup,
+            AcceptsLoss = acceptsLoss,
+            AlsoLost = alsoLost,
+            IgnoresClock = ignoresClock,
+        };
+        await replacement.RunAsync(cancellation).ConfigureAwait(false);
     }
 
     public Task RebalanceAsync() => ChangePlanAsync(Request<ShardRebalance>(BytesPerSecond), static _ => "The slots are balanced.");

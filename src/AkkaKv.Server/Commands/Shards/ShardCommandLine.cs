@@ -47,13 +47,14 @@ internal static class ShardCommandLine
             Description = "Another shard that is lost too, and will be replaced next. May be repeated.",
             HelpName = "ID",
         };
+        var ignoreClock = CommonOptions.IgnoreClock();
         var command = new Command("replace", "Puts a store in the place of a shard that is lost, or whose addresses have all changed.")
         {
-            id, address, from, empty, alsoLost,
+            id, address, from, empty, alsoLost, ignoreClock,
         };
         return Connect(command, (shards, parsed) => shards.ReplaceAsync(
             parsed.GetValue(id), parsed.GetValue(address)!, parsed.GetValue(from), parsed.GetValue(empty),
-            parsed.GetValue(alsoLost) ?? []));
+            parsed.GetValue(alsoLost) ?? [], parsed.GetValue(ignoreClock)));
     }
 
     private static Command CreateRebalance() => Connect(

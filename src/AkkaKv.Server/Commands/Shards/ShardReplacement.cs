@@ -21,6 +21,9 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
     /// <summary>True if the operator accepts that slots which no backup fills stay empty.</summary>
     public bool AcceptsLoss { get; init; }
 
+    /// <inheritdoc cref="RestoreCommand.IgnoresClock"/>
+    public bool IgnoresClock { get; init; }
+
     /// <summary>The other shards whose data is lost too.</summary>
     public IReadOnlyCollection<int> AlsoLost { get; init; } = [];
 
@@ -36,7 +39,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
         using var filling = Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, store, output);
-        filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss);
+        filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss, IgnoresClock);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;
         var replacement = new Replacement(known, id, facts.Report.Listing!);

@@ -24,6 +24,9 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     private long _scriptBytes;
     private bool _hasLongLimit;
 
+    /// <summary>True to skip the <see cref="ClockCheck"/>.</summary>
+    public bool IgnoresClock { get; init; }
+
     /// <exception cref="ServerLostException">No server is reachable.</exception>
     /// <exception cref="IOException">The file cannot be read or is damaged, or the servers refuse the data.</exception>
     public int Run(string file)
@@ -38,6 +41,8 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
             map = map with { Shards = [FindShardOf(verified!, map)] };
         foreach (var shard in verified is null ? [] : map.Shards)
             CheckMemory(shard, isOneShard || map.Shards.Length > 1 ? $" in shard {shard.Id}" : "");
+        if (verified is not null)
+            AwaitTimeOf(verified, map);
 
         // Any shard but the first keeps its functions and scripts in every mode.
         var keepsCode = isOneShard && map.Shards[0].Id == 0;
@@ -53,6 +58,8 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
         }, progress);
         if (!backup.HasAllSlots && map.Shards.Length > 1)
             throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
+        if (verified is null)
+            AwaitTimeOf(backup, map);
         if (!isOneShard)
             staging.SetScriptLimit(_hasLongLimit);
 
@@ -105,6 +112,12 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
                 + $"{StagingClient.Unchanged} Raise max-memory."
             : $"The backup needs {TextTable.FormatBytes(needed)}{where} beside the {TextTable.FormatBytes(used)} in use, but max-memory is "
                 + $"{TextTable.FormatBytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
+    }
+
+    private void AwaitTimeOf(BackupContent backup, DeploymentMap map)
+    {
+        foreach (var shard in IgnoresClock ? [] : map.Shards)
+            ClockCheck.AwaitTimeOf(backup, shard.Servers, output);
     }
 
     private void Stage(DeploymentStaging staging, int database, Item item)

@@ -12,8 +12,9 @@ internal sealed class ShardFilling(string file, StoreClient store, TextWriter ou
 
     /// <summary>Verifies that the backup is whole, has the slots, and fits. It changes nothing.</summary>
     /// <param name="acceptsLoss">True if the backup may lack some of the slots.</param>
+    /// <param name="ignoresClock">True to skip the <see cref="ClockCheck"/>.</param>
     /// <exception cref="IOException">It does not.</exception>
-    public void Verify(SlotSet slots, bool acceptsLoss)
+    public void Verify(SlotSet slots, bool acceptsLoss, bool ignoresClock)
     {
         if (!_content.CanSeek)
             throw new IOException($"--from needs a regular file, not a pipe. {StagingClient.Unchanged}");
@@ -32,6 +33,9 @@ internal sealed class ShardFilling(string file, StoreClient store, TextWriter ou
                 $"The shard's keys need {TextTable.FormatBytes(needed)}, but max-memory is {TextTable.FormatBytes(max)}. "
                 + $"{StagingClient.Unchanged} Raise max-memory.");
         }
+
+        if (!ignoresClock)
+            ClockCheck.AwaitTimeOf(backup, store.Servers, output);
     }
 
     /// <param name="slots">The slots that the store has received.</param>
