@@ -91,11 +91,14 @@ public sealed record ReplicaStatus
     /// <summary>True if too few servers have disk space for more data, so that all servers reject commands that add data.</summary>
     public required bool RefusesGrowth { get; init; }
 
-    /// <summary>
-    /// True while a large command runs or waits (rule R27) or writes wait for eviction (rule R23), and shortly afterwards. Requests may
-    /// then take longer than the request timeout.
-    /// </summary>
+    /// <summary>True while a large command runs or waits (rule R27), and shortly afterwards.</summary>
     public bool HasLargeCommands { get; init; }
+
+    /// <summary>True while writes wait for eviction (rule R23), and shortly afterwards.</summary>
+    internal bool WaitsForEviction { get; init; }
+
+    /// <summary>True while requests may take longer than the request timeout.</summary>
+    internal bool DelaysRequests => HasLargeCommands || WaitsForEviction;
 
     public required int PendingRequests { get; init; }
 

@@ -28,7 +28,7 @@ internal sealed class Replica : IReplicaView
     private readonly EntryTracer _tracer;
     private readonly RequestForwarder _forwarder;
     private readonly MemoryGuard _memory;
-    private readonly EvictionQueue _evictionQueue;
+    private readonly RequestAdmission _admission;
     private readonly DivergenceMonitor _divergence;
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
@@ -45,7 +45,6 @@ internal sealed class Replica : IReplicaView
     private readonly SnapshotExchange _snapshots;
     private readonly RemovalProposer _removals;
     private readonly ClockSkewMonitor _clockSkew = new();
-    private readonly OperationReader _commands = new();
 
     /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
     private readonly Action _onEntryApplied;
@@ -87,7 +86,6 @@ internal sealed class Replica : IReplicaView
         _tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
         _memory = new MemoryGuard(settings, nonce);
-        _evictionQueue = new EvictionQueue(settings, rules, _forwarder);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
@@ -99,6 +97,7 @@ internal sealed class Replica : IReplicaView
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
+        _admission = new RequestAdmission(settings, rules, clock, _log, _applier, _leader, _memory, _forwarder);
         _follower = new FollowerLog(rules, _log, _applier, _disk, _tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
         _snapshots = new SnapshotExchange(settings, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
@@ -203,8 +202,6 @@ internal sealed class Replica : IReplicaView
     /// </summary>
     private bool AcceptsEntries => DiskRoom >= DiskRoom.Low || (DiskRoom == DiskRoom.Short && _leader.AreDisksFull != false);
 
-    private bool RefusesGrowth => _leader.AreDisksFull == true && _leader.IsActive;
-
     /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
     private bool IsMajorityReachable => _leader.IsServing || _rosters.Newest.Quorum.IsMetBy(_contacts.Recent);
 
@@ -256,17 +253,10 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
-    public void Submit(ClientRequest request)
-    {
-        if (!TryRefuse(request) && !_evictionQueue.TryHold(request, ServiceTime(_clock.Now))) Forward(request);
-    }
+    public void Submit(ClientRequest request) => _admission.Submit(request, CurrentRefusal());
 
-    /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
-    public void Kill(KillScripts kill)
-    {
-        var (killed, left) = _forwarder.RefuseUnsent(CommandFlags.Script, ReplyStatus.Killed);
-        kill.Done(killed + _evictionQueue.Refuse(CommandFlags.Script, ReplyStatus.Killed), left);
-    }
+    /// <inheritdoc cref="RequestAdmission.Kill"/>
+    public void Kill(KillScripts kill) => _admission.Kill(kill);
 
     /// <summary>Passes a membership change on to the leader, unless the leader would refuse it (M4).</summary>
     public void ChangeMembers(ChangeMembers request)
@@ -315,7 +305,7 @@ internal sealed class Replica : IReplicaView
         var serviceTime = ServiceTime(now);
         if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
         _reads.OnLogReceived(_follower.Received, State, serviceTime);
-        if (!IsExecutingLargeEntry) AdvanceEvictionQueue(now, serviceTime);
+        if (!IsExecutingLargeEntry) _admission.Advance(CurrentRefusal(), RefusalWithoutLeader, now);
         _forwarder.StartLargeCommand(Applied, serviceTime);
         if (_leader.IsActive)
         {
@@ -324,12 +314,11 @@ internal sealed class Replica : IReplicaView
             _reads.SendRequests(_acceptor.Promised, Ready, serviceTime);
         }
 
-        var reachable = IsMajorityReachable;
-        _forwarder.Expire(reachable, serviceTime);
-        _reads.Expire(RefusalOfRead(reachable), serviceTime);
+        _forwarder.Expire(IsMajorityReachable, serviceTime);
+        _reads.Expire(_leader.IsServing ? ReplyStatus.Loading : RefusalWithoutLeader, serviceTime);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         var haveMembersChanged = !ReferenceEquals(_status.Roster, _rosters.Committed) || _status.ProvenMembers != _proven.Claimable;
-        if (_statusDue <= now || haveMembersChanged || IsOutOfMemory() != _status.IsOutOfMemory)
+        if (_statusDue <= now || haveMembersChanged || _admission.IsOutOfMemory != _status.IsOutOfMemory)
             Publish(now);
         _claims.Send(_status);
         NextWake = Wake(now);
@@ -756,7 +745,7 @@ internal sealed class Replica : IReplicaView
     private void UpdateRosters()
     {
         _rosters.Update(State.Stores.Roster, _follower.NewestStores().Roster);
-        _memory.Servers = _evictionQueue.Servers = _forwarder.LargeCommands.Servers = _rosters.Committed.Members.Length;
+        _admission.OnRoster(_rosters.Committed);
     }
 
     private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
@@ -796,54 +785,14 @@ internal sealed class Replica : IReplicaView
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
-    private bool TryRefuse(ClientRequest request)
-    {
-        var refusal = CurrentRefusal();
-        if (refusal is null && (RefusesGrowth || IsOutOfMemory() || IsStagingOutOfMemory(request))
-            && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
-        {
-            refusal = RefusesGrowth ? ReplyStatus.DiskFull : ReplyStatus.OutOfMemory;
-        }
-
-        if (refusal is { } status) request.Sink.OnReply(new ClientReply(status, default));
-        return refusal is not null;
-    }
-
-    private void AdvanceEvictionQueue(Instant now, Instant serviceTime)
-    {
-        _evictionQueue.Observe(_memory.BacklogAt(State, now), serviceTime);
-        while (_evictionQueue.TryRelease(serviceTime, out var request))
-            if (!TryRefuse(request)) Forward(request);
-        if (serviceTime < _evictionQueue.Deadline) return;
-        _evictionQueue.RefuseAll(_leader.IsServing ? ReplyStatus.EvictionStalled : RefusalWithoutLeader);
-    }
-
-    private void Forward(ClientRequest request)
-    {
-        if (State.Level >= FeatureLevel.V3 && _forwarder.LargeCommands.NeedsUpload(request)) _forwarder.AddUpload(request);
-        else _forwarder.Add(request, ServiceTime(_clock.Now));
-    }
-
     private void FailRequests()
     {
         _forwarder.FailAll(IsMajorityReachable);
-        _evictionQueue.RefuseAll(RefusalWithoutLeader);
+        _admission.RefuseWaiting(RefusalWithoutLeader);
     }
 
     private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
         : _leavesBy is not null || !_acceptor.MayVote || State.IsMetadataOnly || _guard.HasYielded ? ReplyStatus.Loading : null;
-
-    private ReplyStatus RefusalOfRead(bool majorityReachable)
-    {
-        if (_leader.IsServing) return ReplyStatus.Loading;
-        return majorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
-    }
-
-    /// <summary>R23: requests in flight and unapplied entries count as data.</summary>
-    private bool IsOutOfMemory() => _memory.IsExhausted(State, _log.BytesAfter(Applied), _forwarder.Bytes, _clock.Now);
-
-    private bool IsStagingOutOfMemory(ClientRequest request) =>
-        _memory.IsFullForStaging(State, _clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
 
     private void TryLeave(Instant now)
     {
@@ -859,7 +808,7 @@ internal sealed class Replica : IReplicaView
     {
         if (MustFlushAgain) return now;
         var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
-        wake = Instant.Min(wake, _evictionQueue.Deadline);
+        wake = Instant.Min(wake, _admission.Deadline);
         wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.Sender.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
@@ -900,7 +849,8 @@ internal sealed class Replica : IReplicaView
             LeaseValid = _leases.IsValid(now),
             Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
                 && _acceptor.Mode == StoreMode.Voter && isCaughtUp && !_guard.HasYielded,
-            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0 || _evictionQueue.IsDelaying(ServiceTime(now)),
+            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0,
+            WaitsForEviction = _admission.WaitsForEviction,
             Divergence = _divergence.Repair.Divergence,
             DivergedPeers = _divergence.DivergedPeers,
             IsChecksumDisputed = _divergence.IsDisputed,
@@ -911,11 +861,11 @@ internal sealed class Replica : IReplicaView
             Room = DiskRoom,
             DiskWait = _disk.Wait,
             IsLeaderStandby = isLeaderActive && _leader.IsStandby,
-            RefusesGrowth = RefusesGrowth,
-            PendingRequests = _forwarder.Count + _evictionQueue.Count,
+            RefusesGrowth = _admission.RefusesGrowth,
+            PendingRequests = _admission.Count,
             ParkedReads = _reads.Count,
             Memory = _memory.Measure(State, now) with { Max = _memory.LimitAt(State, now).Max },
-            IsOutOfMemory = IsOutOfMemory(),
+            IsOutOfMemory = _admission.IsOutOfMemory,
             MemoryPeak = _memory.Peak,
             EvictionPolicy = _memory.LimitAt(State, now).Policy,
             ConfiguredMemoryLimit = _memory.ConfiguredAt(now),

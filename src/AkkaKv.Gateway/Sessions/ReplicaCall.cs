@@ -70,7 +70,7 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
             return;
 
         // A working replica may take longer while large commands delay it (rule R27).
-        if (gateway.View.Status is { HasLargeCommands: true, Ready: true })
+        if (gateway.View.Status is { DelaysRequests: true, Ready: true })
             Interlocked.CompareExchange(ref _giveUpAt, Deadline.After(now, Timeout), giveUpAt);
         else
             GiveUp();

@@ -34,7 +34,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
             {
                 return await reply.WaitAsync(requestTimeout * 2, cancellation).ConfigureAwait(false);
             }
-            catch (TimeoutException) when (view.Status is { HasLargeCommands: true, Ready: true })
+            catch (TimeoutException) when (view.Status is { DelaysRequests: true, Ready: true })
             {
                 // The replica is working, and will reply.
             }

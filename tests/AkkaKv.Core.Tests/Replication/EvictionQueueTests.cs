@@ -41,6 +41,34 @@ public sealed class EvictionQueueTests
     }
 
     [Fact]
+    public void Values_of_20_MB_displace_a_million_small_keys()
+    {
+        var cluster = TestCluster.Running(1, configure: static settings => settings with
+        {
+            EvictionPolicy = EvictionPolicy.AllKeysLru,
+            EvictionLagBytes = Lag,
+        });
+        var state = cluster.Servers[0].Replica!.State;
+        void Commit(Action<OperationWriter> write)
+        {
+            var reply = cluster.Submit(0, write);
+            while (reply.Status is null) cluster.Run(1);
+            Assert.Equal(ReplyStatus.Committed, reply.Status);
+        }
+
+        foreach (var keys in Enumerable.Range(0, 1_000_000).Chunk(10_000))
+            Commit(writer => Array.ForEach(keys, key => writer.Set(TestCluster.Bytes($"k{key}"), "value"u8)));
+        var max = state.MemoryBytes;
+        Commit(writer => writer.Add("CONFIG", "SET", "maxmemory", $"{max}"));
+
+        for (var i = 0; i < 3; i++)
+        {
+            Commit(writer => writer.Set(TestCluster.Bytes($"big{i}"), new byte[20_000_000]));
+            Assert.InRange(state.MemoryBytes, 0, max + (max / 32) + 20_001_000);
+        }
+    }
+
+    [Fact]
     public void Writes_continue_while_a_lowered_limit_is_reached()
     {
         Fill(15_000);

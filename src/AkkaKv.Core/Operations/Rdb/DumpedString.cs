@@ -51,7 +51,7 @@ internal readonly ref struct DumpedString
 
     /// <summary>Consumes a string from the start of <paramref name="source"/>. Compressed data is not validated yet.</summary>
     /// <param name="level">Below feature level 6, a compressed string has at most 64 MiB.</param>
-    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text, int level = FeatureLevel.Initial)
+    public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out DumpedString text, int level)
     {
         text = default;
         if (source.IsEmpty) return false;

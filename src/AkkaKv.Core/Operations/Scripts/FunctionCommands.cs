@@ -215,6 +215,6 @@ internal sealed class FunctionRestore() : Operation(
         text = default;
         if (rest[0] != (byte)DumpType.Library) return false;
         rest = rest[1..];
-        return DumpedString.TryRead(ref rest, out text);
+        return DumpedString.TryRead(ref rest, out text, FeatureLevel.Initial); // No level allows a longer library.
     }
 }

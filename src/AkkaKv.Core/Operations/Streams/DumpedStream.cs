@@ -220,10 +220,10 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         HasProducers = producers > 0;
         for (; producers > 0; producers--)
         {
-            if (!DumpedString.TryRead(ref _remaining, out _) || !TryReadCount(out var records) || !TryCharge(1)) return false;
+            if (!DumpedString.TryRead(ref _remaining, out _, rules.Level) || !TryReadCount(out var records) || !TryCharge(1)) return false;
             for (; records > 0; records--)
             {
-                if (!DumpedString.TryRead(ref _remaining, out _) || !TryReadId(out _) || !TryCharge(1)) return false;
+                if (!DumpedString.TryRead(ref _remaining, out _, rules.Level) || !TryReadId(out _) || !TryCharge(1)) return false;
             }
         }
 
