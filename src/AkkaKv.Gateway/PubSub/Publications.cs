@@ -57,14 +57,14 @@ internal sealed class Publications(Action<Broadcast> send)
     /// <summary>True if too much is waiting for <see cref="TryAdd"/> to accept a message.</summary>
     public bool IsFull => _unsent.Bytes >= BytesMax;
 
-    /// <summary>Adds a publication to the next batch. Those that order messages are few and short, and are always accepted.</summary>
+    /// <summary>Adds a publication to the next batch.</summary>
     /// <param name="positionMax">The highest <see cref="Position"/> at which the publication may begin.</param>
     /// <returns>False if too much is waiting.</returns>
     public bool TryAdd(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, long positionMax = long.MaxValue)
     {
         lock (_lock)
         {
-            if ((IsFull || _position > positionMax) && kind < PublicationKind.AfterEntry)
+            if ((IsFull || _position > positionMax) && !IsAlwaysAccepted(kind))
                 return false;
             Volatile.Write(ref _position, _position + _unsent.Add(kind, channel, content));
             if (!_isInFlight)
@@ -94,6 +94,10 @@ internal sealed class Publications(Action<Broadcast> send)
         bytes = bytes[(sizeof(int) + length)..];
         return true;
     }
+
+    /// <summary>These kinds are few and short, and no client could be told that one was lost.</summary>
+    private static bool IsAlwaysAccepted(PublicationKind kind) =>
+        kind is PublicationKind.AfterEntry or PublicationKind.RequestReceipt or PublicationKind.Receipt or PublicationKind.SentinelQueried;
 
     private void Flush()
     {
