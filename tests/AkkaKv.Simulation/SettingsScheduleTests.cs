@@ -8,7 +8,7 @@ public sealed class SettingsScheduleTests
     [Fact]
     public void Replicas_agree_on_settings_and_evictions_in_every_schedule()
     {
-        var (changes, evicted, snapshots) = (0, 0L, 0);
+        var (changes, evicted, snapshots, waits) = (0, 0L, 0, 0);
         for (var seed = 950_001UL; seed <= 950_060; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { ChangesSettings = true });
@@ -17,12 +17,13 @@ public sealed class SettingsScheduleTests
 
             Assert.True(failure is null, $"seed {seed}: {failure}");
             changes += cluster.Operator.Committed;
+            waits += cluster.Operator.WaitsSeen;
             evicted += cluster.Checks.Reference.State!.EvictedCount;
             snapshots += cluster.Snapshots;
         }
 
         Assert.True(
-            changes > 50 && evicted > 5 && snapshots > 50,
-            $"Too little coverage: {changes} changes, {evicted} evictions, {snapshots} snapshots");
+            changes > 50 && evicted > 5 && snapshots > 50 && waits > 5,
+            $"Too little coverage: {changes} changes, {evicted} evictions, {snapshots} snapshots, {waits} waits for eviction");
     }
 }

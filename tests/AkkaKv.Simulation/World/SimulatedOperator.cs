@@ -14,6 +14,9 @@ internal sealed class SimulatedOperator(SimulatedCluster cluster, Prng random) :
 {
     public int Committed { get; private set; }
 
+    /// <summary>How often the chosen server had writes that waited for eviction.</summary>
+    public int WaitsSeen { get; private set; }
+
     public static Plan AdjustPlan(Plan plan) => plan with
     {
         IsCurrentLevel = true,
@@ -42,12 +45,16 @@ internal sealed class SimulatedOperator(SimulatedCluster cluster, Prng random) :
         Schedule();
         var server = cluster.Servers[random.Next(cluster.Servers.Length)];
         if (!server.IsUp || server.IsPaused || server.Replica!.State.Level < FeatureLevel.V3) return;
+        if (server.Replica.Status.WaitsForEviction) WaitsSeen++;
         var policy = (EvictionPolicy)((int)EvictionPolicy.VolatileLru + random.Next(4));
         var command = new OperationWriter();
 
         // Each threshold is rarely overwritten, so a replica that loses one stays different.
         var threshold = ClusterSetting.All[2 + random.Next(ClusterSetting.All.Length - 2)].Name;
-        command.Add(["CONFIG", "SET", "maxmemory", random.Chance(0.3) ? "1" : "1gb", "maxmemory-policy", policy.Name(), threshold, "7"]);
+
+        // With a limit just below the current size, eviction can help, so writes wait for it.
+        var limit = random.Chance(0.3) ? "1" : random.Chance(0.5) ? $"{Math.Max(1, server.Replica.State.DataBytes - 1)}" : "1gb";
+        command.Add(["CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", policy.Name(), threshold, "7"]);
         var (replica, request) = (server.Replica, new ClientRequest(command.Take(), 1, this));
         server.PostToReplica(() => replica.Submit(request));
     }
