@@ -37,6 +37,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>Blocks submissions and reads in the replica actor while it is not set.</summary>
     public ManualResetEventSlim Gate { get; } = new(initialState: true);
 
+    /// <summary>Set once a submission is blocked at <see cref="Gate"/>.</summary>
+    public ManualResetEventSlim AtGate { get; } = new();
+
     /// <summary>Blocks local multi-key reads on their calling thread while it is not set.</summary>
     public ManualResetEventSlim StoreGate { get; } = new(initialState: true);
 
@@ -244,6 +247,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         private void OnRequest(ClientRequest request)
         {
+            if (!_replica.Gate.IsSet)
+                _replica.AtGate.Set();
             _replica.Gate.Wait(TimeSpan.FromSeconds(30));
             if (request.Commands.Length > Limits.EntryBytesTarget && _replica.LargeSubmissions is { } held)
             {

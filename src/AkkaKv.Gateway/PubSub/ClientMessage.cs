@@ -16,6 +16,9 @@ internal sealed class ClientMessage
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
     public ClientMessage(ReplyWriter written) => _bytes = written.Written.ToArray();
 
+    /// <summary>True for a message of client-side caching, which overtakes the others in a <see cref="MessageQueue"/>.</summary>
+    public bool IsInvalidation { get; init; }
+
     /// <summary>The bytes that a client receives, which count toward client-output-buffer-limit.</summary>
     public int WireBytes => _bytes.Length;
 
@@ -40,6 +43,12 @@ internal sealed class ClientMessage
 
     /// <summary>Writes the first byte: a push in RESP3, an array in RESP2, or a simple string for a MONITOR line.</summary>
     public void WriteTypeByte(ReplyWriter replies) => replies.Raw(_bytes[0] == (byte)'+' ? "+"u8 : replies.IsResp3 ? ">"u8 : "*"u8);
+
+    public void CopyTo(ReplyWriter replies)
+    {
+        WriteTypeByte(replies);
+        replies.Raw(Body.Span);
+    }
 
     /// <summary>Returns true if a tally has counted the message before. Tallies must not run concurrently.</summary>
     /// <param name="tally">A number that no earlier tally had.</param>

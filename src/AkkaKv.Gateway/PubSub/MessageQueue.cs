@@ -2,11 +2,20 @@ using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 
-/// <summary>The messages that wait to be sent to one client, in order. Any thread may add; only its connection takes.</summary>
+/// <summary>
+/// The messages that wait to be sent to one client. Invalidations go before all others, so that a backlog never keeps a cached value alive;
+/// otherwise the order is kept. Any thread may add; only the client's connection takes.
+/// </summary>
 internal sealed class MessageQueue(Channels channels)
 {
     private readonly Queue<ClientMessage> _messages = new();
+    private readonly Queue<ClientMessage> _invalidations = new();
     private WaitingConnections? _waiting;
+
+    /// <summary>The wire bytes of all invalidations so far: those added, those taken, and those that the socket has accepted.</summary>
+    private long _added;
+    private long _taken;
+    private long _sent;
     private long _wireBytes;
     private bool _isClosed;
 
@@ -33,7 +42,7 @@ internal sealed class MessageQueue(Channels channels)
         get
         {
             lock (_messages)
-                return _messages.Count;
+                return _messages.Count + _invalidations.Count;
         }
     }
 
@@ -43,6 +52,12 @@ internal sealed class MessageQueue(Channels channels)
     /// <summary>The memory of the messages, whether or not other clients share them.</summary>
     public long Bytes => WireBytes + ((long)Count * ClientMessage.ObjectBytes);
 
+    /// <summary>A position that covers the invalidations added so far; see <see cref="HasSent"/>.</summary>
+    public long InvalidationMark => Volatile.Read(ref _added);
+
+    /// <summary>The wire bytes of the queued invalidations. Only for the client's connection.</summary>
+    public long InvalidationBytes => InvalidationMark - _taken;
+
     /// <summary>Queues a message.</summary>
     /// <param name="limit">Its hard limit applies to the queue including this message. A single message always fits.</param>
     public AddResult Add(ClientMessage message, OutputLimit limit)
@@ -51,33 +66,52 @@ internal sealed class MessageQueue(Channels channels)
         {
             if (_isClosed)
                 return AddResult.Closed;
-            if (_messages.Count > 0 && limit.IsHardLimitReachedBy(_wireBytes + message.WireBytes))
+            var isFirst = _wireBytes == 0;
+            if (!isFirst && limit.IsHardLimitReachedBy(_wireBytes + message.WireBytes))
             {
                 Close();
                 return AddResult.Overflow;
             }
 
             message.AddReference();
-            _messages.Enqueue(message);
+            (message.IsInvalidation ? _invalidations : _messages).Enqueue(message);
+            if (message.IsInvalidation)
+                Volatile.Write(ref _added, _added + message.WireBytes);
             Volatile.Write(ref _wireBytes, _wireBytes + message.WireBytes);
-            return _messages.Count == 1 ? AddResult.First : AddResult.Added;
+            return isFirst ? AddResult.First : AddResult.Added;
         }
     }
 
     public ClientMessage[] ToArray()
     {
         lock (_messages)
-            return [.. _messages];
+            return [.. _invalidations, .. _messages];
     }
 
-    /// <summary>Returns true if no message is queued. Otherwise a connection is woken once that is so.</summary>
-    public bool IsEmptyOrWake(IClientConnection connection)
+    /// <summary>
+    /// Returns true if the invalidations up to an <see cref="InvalidationMark"/> have been sent, or never will be. Otherwise a connection
+    /// is woken after the next send.
+    /// </summary>
+    public bool HasSent(long mark, IClientConnection connection)
     {
         lock (_messages)
         {
-            if (_messages.Count > 0)
-                (_waiting ??= new()).Add(connection);
-            return _messages.Count == 0;
+            if (_isClosed || mark <= _sent)
+                return true;
+            (_waiting ??= new()).Add(connection);
+            return false;
+        }
+    }
+
+    /// <summary>Records that all messages taken so far have been sent.</summary>
+    public void OnSent()
+    {
+        if (_sent == _taken)
+            return;
+        lock (_messages)
+        {
+            _sent = _taken;
+            _waiting?.WakeAll();
         }
     }
 
@@ -86,11 +120,11 @@ internal sealed class MessageQueue(Channels channels)
     {
         lock (_messages)
         {
-            if (!_messages.TryDequeue(out var message))
+            if (_invalidations.TryDequeue(out var message))
+                _taken += message.WireBytes;
+            else if (!_messages.TryDequeue(out message))
                 return null;
             Volatile.Write(ref _wireBytes, _wireBytes - message.WireBytes);
-            if (_messages.Count == 0)
-                _waiting?.WakeAll();
             return message;
         }
     }
@@ -101,9 +135,10 @@ internal sealed class MessageQueue(Channels channels)
         lock (_messages)
         {
             Volatile.Write(ref _isClosed, true);
-            while (_messages.TryDequeue(out var message))
+            while (_invalidations.TryDequeue(out var message) || _messages.TryDequeue(out message))
                 channels.Release(message);
             Volatile.Write(ref _wireBytes, 0);
+            _waiting?.WakeAll();
         }
     }
 }

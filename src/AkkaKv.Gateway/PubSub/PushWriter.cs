@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -6,7 +8,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// Moves one client's push messages (pub/sub, invalidations and MONITOR lines) from its queue into its output. Messages go between replies,
 /// never inside one. Used on the loop's thread.
 /// </summary>
-internal sealed class PushWriter(Channels channels)
+internal sealed class PushWriter(Channels channels, ClientState client)
 {
     /// <summary>A larger message is sent from its shared buffer instead of being copied for each receiver.</summary>
     private const int CopiedBytesMax = 16 * 1024;
@@ -18,26 +20,47 @@ internal sealed class PushWriter(Channels channels)
     public int BorrowedBytes => Borrowed?.Body.Length ?? 0;
 
     /// <summary>Appends messages until the output reaches a size.</summary>
-    public void Write(MessageQueue messages, ReplyWriter output, int outputBytesMax)
+    public void Write(ReplyWriter output, int outputBytesMax)
     {
-        while (output.Length < outputBytesMax && messages.Take() is { } message)
+        while (output.Length < outputBytesMax && client.Messages!.Take() is { } message)
         {
-            message.WriteTypeByte(output);
             if (message.Bytes > CopiedBytesMax)
             {
                 Borrowed = message;
+                message.WriteTypeByte(output);
                 output.RawBorrowed(message.Body);
                 return;
             }
 
-            output.Raw(message.Body.Span);
+            message.CopyTo(output);
             channels.Release(message);
         }
     }
 
-    /// <summary>Releases the shared message, once the output has been sent or will never be.</summary>
+    /// <summary>
+    /// Appends all queued invalidations for a RESP3 client. If they exceed a size, they stay queued, and one for all keys covers them.
+    /// </summary>
+    public void WriteInvalidations(ReplyWriter output, int bytesMax)
+    {
+        var bytes = client.Messages!.InvalidationBytes;
+        if (bytes > bytesMax)
+        {
+            TrackedKeys.AllKeysPush.CopyTo(output);
+            return;
+        }
+
+        while (bytes > 0 && client.Messages.Take() is { } message)
+        {
+            bytes -= message.WireBytes;
+            message.CopyTo(output);
+            channels.Release(message);
+        }
+    }
+
+    /// <summary>Releases the shared message and those who wait for the output, once that has been sent or will never be.</summary>
     public void Release()
     {
+        client.Messages?.OnSent();
         if (Borrowed is not null)
             channels.Release(Borrowed);
         Borrowed = null;

@@ -59,7 +59,7 @@ internal sealed class CommandProcessor : IDisposable
         (_gateway, Client, _loop) = (gateway, client, loop);
         Requests = new RequestCursor(gateway, client);
         Call = new ReplicaCall(gateway, client, loop);
-        Pushes = new PushWriter(gateway.Channels);
+        Pushes = new PushWriter(gateway.Channels, client);
         _context = new CommandContext(gateway, client, loop);
         _recorder = new CommandRecorder(gateway, client, Requests, loop);
         _reads = new ReadExecutor(_context, Requests);
@@ -170,7 +170,7 @@ internal sealed class CommandProcessor : IDisposable
             return false;
         if (Client.Subscriptions is { HasLostSlots: true } subscriptions)
             _gateway.ShardChannels.Unsubscribe(Client, subscriptions);
-        Pushes.Write(messages, Replies, OutputBytesMax);
+        Pushes.Write(Replies, OutputBytesMax);
         return messages.Count > 0;
     }
 
@@ -615,8 +615,9 @@ internal sealed class CommandProcessor : IDisposable
             return ProcessorStep.Hold;
         }
 
-        Pushes.Write(Client.Messages!, Replies, Replies.Length + OutputBytesMax);
-        return Pushes.BorrowedBytes > 0 ? ProcessorStep.Send : ProcessorStep.Continue;
+        if (Client.IsResp3)
+            Pushes.WriteInvalidations(Replies, OutputBytesMax);
+        return ProcessorStep.Continue;
     }
 
     private void WriteReplies()

@@ -33,6 +33,9 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     /// <summary>The marker for an invalidation of all keys.</summary>
     private static readonly byte[][] AllKeys = [];
 
+    /// <summary>The RESP3 message that invalidates all keys. It is only for copying, not for a queue.</summary>
+    public static readonly ClientMessage AllKeysPush = Invalidation(AllKeys, isPush: true);
+
     private readonly SubscriberTable<Tracker> _keys = new();
     private readonly SubscriberTable<Tracker> _prefixes = new();
     private IEnumerator<SubscriberSet<Tracker>>? _evictionCursor;
@@ -201,7 +204,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             writer.Array(keys.Length);
         foreach (var key in keys)
             writer.Bulk(key);
-        return new ClientMessage(writer);
+        return new ClientMessage(writer) { IsInvalidation = true };
     }
 
     private void NotifyBrokenRedirect(Tracker tracker)
@@ -213,7 +216,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         writer.Push(2);
         writer.Bulk("tracking-redir-broken");
         writer.Integer(tracker.Redirect);
-        gateway.Channels.Send([client], new ClientMessage(writer));
+        gateway.Channels.Send([client], new ClientMessage(writer) { IsInvalidation = true });
     }
 
     /// <summary>Stops tracking a key.</summary>

@@ -2,6 +2,8 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Tests.Routing;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
 
@@ -90,6 +92,82 @@ public sealed class TrackingTests : IDisposable
             _reader.Send(write + "\r\n");
             Assert.Equal(reply + invalidation, Encoding.ASCII.GetString(packet, 0, _reader.Receive(packet)));
         }
+    }
+
+    [Theory]
+    [InlineData("ON", "SET a 1", "OK", 1, 20_000)]
+    [InlineData("ON", "SET a 1", "OK", 40, 10_000)]
+    [InlineData("ON BCAST", "SET a 1", "OK", 1, 20_000)]
+    [InlineData("ON", "MULTI\r\nSET a 1\r\nEXEC", "OK QUEUED [OK]", 1, 20_000)]
+    [InlineData("ON", "EVAL \"return redis.call('incr', 'a')\" 1 a", "1", 1, 20_000)]
+    public void Invalidation_of_the_own_write_overtakes_waiting_messages(string mode, string write, string replies, int messages, int bytes)
+    {
+        _reader.Run($"CLIENT TRACKING {mode} => OK", "SUBSCRIBE c => [subscribe, c, 1]", "EXISTS a => 0");
+        _fixture.Replica.Gate.Reset();
+        _reader.Send(write + "\r\n");
+        Assert.True(_fixture.Replica.AtGate.Wait(RawClient.Timeout));
+        var contents = Enumerable.Range(0, messages).Select(number => $"{number}".PadRight(bytes, 'v')).ToList();
+        Assert.All(contents, content => Assert.Equal("1", _writer.Do("PUBLISH", "c", content)));
+        _fixture.Replica.Gate.Set();
+
+        Assert.Equal([.. replies.Split(' '), "[invalidate, [a]]"], Receive(replies.Split(' ').Length + 1));
+        Assert.Equal(contents, contents.Select(_ => _reader.Read().Items[2].Text));
+    }
+
+    /// <summary>A client could read the reply long before the last of many invalidations, so one for all keys goes first.</summary>
+    [Theory]
+    [InlineData(3, 0)]
+    [InlineData(20, 1)]
+    public void Invalidations_that_do_not_fit_into_the_send_of_the_reply_follow_one_for_all_keys(int count, int flushes)
+    {
+        string[] keys = [.. Enumerable.Range(0, count).Select(static number => $"{number}".PadRight(20_000, 'k'))];
+        _reader.Run("CLIENT TRACKING ON => OK");
+        Assert.Equal("0", _reader.Do(["EXISTS", .. keys]));
+
+        Assert.Equal("OK", _reader.Do(["MSET", .. keys.SelectMany(static key => new[] { key, "1" })]));
+
+        Assert.Equal(Enumerable.Repeat("[invalidate, nil]", flushes), Receive(flushes));
+        Assert.Equal(keys, keys.Select(_ => _reader.Read().Items[1].Items[0].Text));
+    }
+
+    [Fact]
+    public void Reply_to_the_own_write_waits_until_the_redirect_target_has_sent_the_invalidation()
+    {
+        var target = _fixture.Connect();
+        var id = target.Request("CLIENT", "ID").Integer;
+        var queued = _fixture.Context.Find(id)!;
+        target.Run("SUBSCRIBE __redis__:invalidate c => [subscribe, __redis__:invalidate, 1]");
+        target.Read();
+        using var client = new ProcessorClient(_fixture.Context);
+        client.Execute(["CLIENT", "TRACKING", "ON", "REDIRECT", $"{id}"], ["GET", "a"]);
+        FillSocketOfSubscriber("c");
+        Assert.True(SpinWait.SpinUntil(() => queued.Messages!.Count == 0, RawClient.Timeout));
+        Assert.Equal("1", _writer.Do("PUBLISH", "c", "later"));
+        var received = new List<string>();
+        client.FrozenAt = client.Now;
+        client.OnHold = () =>
+        {
+            if (received.Count == 0 && queued.Messages!.Count == 2)
+                received.AddRange(Enumerable.Range(0, 3).Select(_ => target.Read().Items[1].Text));
+        };
+
+        Assert.Equal("OK", client.Execute([["SET", "a", "1"]]).Single().ToString());
+
+        Assert.Equal(["c", "__redis__:invalidate", "c"], received);
+    }
+
+    [Fact]
+    public void Redirect_target_that_does_not_read_does_not_block_writes()
+    {
+        var target = _fixture.Connect();
+        var id = target.Do("CLIENT", "ID");
+        target.Run("SUBSCRIBE __redis__:invalidate => [subscribe, __redis__:invalidate, 1]");
+        FillSocketOfSubscriber("__redis__:invalidate");
+
+        _reader.Run($"CLIENT TRACKING ON REDIRECT {id} => OK", "GET a => nil", "SET a 1 => OK");
+
+        target.Read();
+        Assert.Equal("[message, __redis__:invalidate, [a]]", target.Read().ToString());
     }
 
     [Fact]
@@ -361,6 +439,9 @@ public sealed class TrackingTests : IDisposable
         foreach (var command in commands)
             _writer.Do(command.Split(' '));
     }
+
+    private void FillSocketOfSubscriber(string channel) =>
+        Assert.Equal(1, _fixture.Context.Channels.Publish(ChannelKind.Channel, Encoding.ASCII.GetBytes(channel), new byte[16_000_000]));
 
     private string[] Receive(int messages) => [.. Enumerable.Range(0, messages).Select(_ => _reader.Read().ToString())];
 

@@ -28,11 +28,17 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
     /// <summary>Runs before each piece of work for the thread pool, where other clients can intervene.</summary>
     public Action? BeforeSlowWork { get; set; }
 
+    /// <summary>Runs whenever the processor holds back its replies.</summary>
+    public Action? OnHold { get; set; }
+
+    /// <summary>If set, only the client's waits advance its clock from this time.</summary>
+    public long? FrozenAt { get; set; }
+
     public bool IsDisconnected => false;
 
     public ConnectionStatus Status => default;
 
-    public long Now => EventLoop.Clock + _skippedMilliseconds;
+    public long Now => (FrozenAt ?? EventLoop.Clock) + _skippedMilliseconds;
 
     public LoopStatistics Statistics { get; } = new();
 
@@ -98,6 +104,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     _skippedMilliseconds += Math.Max(0, _processor.Wait.Until - Now);
                     break;
                 case ProcessorStep.Hold:
+                    OnHold?.Invoke();
                     Thread.Yield(); // The publisher actor ends the hold.
                     break;
                 case ProcessorStep.Send:
