@@ -342,7 +342,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         if (_gateway.Sentinel is not { IsInUse: true } sentinel)
             return;
-        sentinel.Refresh();
+        sentinel.Multiplexers.Check(sentinel.Refresh(), EventLoop.Clock);
         if (!sentinel.Channels.IsEmpty)
             Timers.StartSingleTimer(nameof(RefreshSentinel), RefreshSentinel.Instance, LeaderCheckInterval);
     }

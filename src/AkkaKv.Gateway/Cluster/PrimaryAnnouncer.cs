@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Cluster;
 
@@ -15,7 +16,17 @@ internal sealed class PrimaryAnnouncer(GatewayContext gateway)
     private int? _ownPrimary;
     private ShardDirectory? _directory;
 
-    private static ReadOnlySpan<byte> Channel => "__Booksleeve_MasterChanged"u8;
+    public static ReadOnlySpan<byte> Channel => "__Booksleeve_MasterChanged"u8;
+
+    /// <summary>The message that makes a client recheck every server.</summary>
+    private static ReadOnlySpan<byte> AllServers => "*"u8;
+
+    /// <summary>Sends the message to one client. With RESP3, StackExchange.Redis accepts it without a subscription.</summary>
+    public static void Tell(GatewayContext gateway, ClientState client)
+    {
+        client.ExpectMessages();
+        gateway.Channels.Send([client], ClientMessage.Of("message", null, Channel, AllServers));
+    }
 
     /// <summary>Publishes a message if a primary has changed. The first primary is no change. Called periodically, on one thread.</summary>
     public void Check()
@@ -25,7 +36,7 @@ internal sealed class PrimaryAnnouncer(GatewayContext gateway)
             ? Update(ref _ownPrimary, gateway.OwnListing?.Primary.Id)
             : Update(ref _leader, gateway.View.Status.Leader);
         if (UpdateOtherShards() || isOwnNew)
-            gateway.Channels.Publish(ChannelKind.Channel, Channel, "*"u8); // "*" makes clients recheck every server.
+            gateway.Channels.Publish(ChannelKind.Channel, Channel, AllServers);
     }
 
     private static bool Update<T>(ref T? known, T? current)

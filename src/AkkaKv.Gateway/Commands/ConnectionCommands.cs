@@ -60,6 +60,7 @@ internal static class ConnectionCommands
     /// </summary>
     private static void Echo(CommandContext context, RequestArguments arguments)
     {
+        context.Gateway.Sentinel?.Multiplexers.OnEcho(context.Client, arguments[1]);
         if (context.Gateway.Sentinel is { IsCutOff: true } && !context.Client.IsSentinel)
             context.Replies.Error("MASTERDOWN this server is not ready, or not in contact with a majority; connect to another server");
         else

@@ -17,17 +17,30 @@ internal static class ReportedRole
         if (gateway.IsClusterMode)
             return InClusterMode(gateway);
         if (gateway.Sentinel?.FindOtherPrimary() is not { } primary)
+        {
+            gateway.Sentinel?.Multiplexers.OnRoleVerified(context.Client, context.Now);
             return null;
+        }
+
         context.Client.WasToldReplicaRole = true;
         return primary.ToShardServer(isDown: false);
     }
 
     /// <summary>
     /// ioredis verifies a sentinel's answer with INFO, and ignores the role otherwise. StackExchange.Redis and valkey-glide would not write
-    /// to a replica, and their older versions do not name themselves.
+    /// to a replica, and their older versions do not name themselves. In Sentinel mode that keeps StackExchange.Redis on the primary.
     /// </summary>
-    public static ShardServer? ForInfo(CommandContext context) =>
-        context.Client.LibraryName.StartsWith("ioredis", StringComparison.Ordinal) ? ForRole(context) : InClusterMode(context.Gateway);
+    public static ShardServer? ForInfo(CommandContext context)
+    {
+        var (gateway, client) = (context.Gateway, context.Client);
+        if (client.LibraryName.StartsWith("ioredis", StringComparison.Ordinal))
+            return ForRole(context);
+        if (gateway.IsClusterMode || !client.IsStackExchangeRedis || gateway.Sentinel is not { IsInUse: true } sentinel)
+            return InClusterMode(gateway);
+        var primary = sentinel.FindOtherPrimary() is { } other && sentinel.Multiplexers.UsesPrimary(client, context.Now) ? other : null;
+        client.IsReplicaInInfo = primary is not null;
+        return primary?.ToShardServer(isDown: false);
+    }
 
     /// <summary>StackExchange.Redis takes a server's role from INFO, and its primary from CLUSTER NODES, so the two must agree.</summary>
     public static ShardServer? InClusterMode(GatewayContext gateway) =>

@@ -63,6 +63,9 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
                 case PublicationKind.SentinelQueried:
                     _gateway.Sentinel?.OnQueried(isHere: false);
                     break;
+                case PublicationKind.SentinelMultiplexers:
+                    _gateway.Sentinel?.Multiplexers.OnBroadcast(content, now);
+                    break;
                 case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
                     _gateway.NotifiedEvents = events;
                     break;

@@ -27,6 +27,9 @@ internal enum PublicationKind : byte
 
     /// <summary>A client has asked the sender's sentinel for the primary.</summary>
     SentinelQueried,
+
+    /// <summary>The content is the IDs of the <see cref="Sentinel.SentinelMultiplexers"/> that are connected to the primary.</summary>
+    SentinelMultiplexers,
 }
 
 /// <summary>

@@ -39,12 +39,14 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
     public Channels Channels { get; } = new(gateway);
 
+    public SentinelMultiplexers Multiplexers { get; } = new(gateway);
+
     /// <summary>True from the disconnection of the data clients until this server is ready again.</summary>
     public bool IsCutOff => _hasDisconnectedClients && !gateway.View.Status.Ready;
 
     /// <summary>Returns the primary if this server is listed as its replica; otherwise null. Callable from any thread.</summary>
     public ServerListing? FindOtherPrimary() =>
-        IsInUse && Refresh() is { HasRoles: true, Primary: { } primary } view && primary != view.Self
+        IsInUse && Refresh() is { IsReplica: true, Primary: { } primary }
             ? gateway.Settings.Servers().FirstOrDefault(server => server.Slot == primary)
             : null;
 
@@ -128,8 +130,8 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     }
 
     /// <summary>
-    /// StackExchange.Redis connects to every server, and would only return. A backup or an import is sent to a list of servers, and would
-    /// have to start again.
+    /// StackExchange.Redis would only return, so <see cref="Multiplexers"/> moves it instead. A backup or an import is sent to a list of
+    /// servers, and would have to start again.
     /// </summary>
     private static bool FollowsPrimary(ClientState client) =>
         client is { IsSentinel: false, IsInProcess: false, IsStackExchangeRedis: false, IsBackingUp: false }

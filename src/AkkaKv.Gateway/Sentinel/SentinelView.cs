@@ -11,8 +11,11 @@ namespace AkkaKv.Gateway.Sentinel;
 internal sealed record SentinelView(ReplicaId Self, ReplicaId? Primary, ImmutableSortedSet<ReplicaId> Down, ulong Epoch)
 {
     /// <summary>
-    /// True if the other servers admit to being replicas. Servers of earlier releases always report <c>master</c>, so no server does while
-    /// one of them may run.
+    /// True if ROLE returns <c>slave</c> on all servers but the primary. Servers of earlier releases always return <c>master</c>, so all
+    /// servers do while one of those may run.
     /// </summary>
     public bool HasRoles { get; init; }
+
+    /// <summary>True if the sentinel's own server is listed as a replica of the primary.</summary>
+    public bool IsReplica => HasRoles && Primary is { } primary && primary != Self;
 }

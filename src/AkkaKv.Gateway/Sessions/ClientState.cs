@@ -55,6 +55,12 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public bool IsStackExchangeRedis => LibraryName.StartsWith("SE.Redis", StringComparison.Ordinal);
 
+    /// <summary>The ID that all connections of a StackExchange.Redis multiplexer share; null until its handshake has ended.</summary>
+    public Guid? MultiplexerId { get; set; }
+
+    /// <summary>The role that INFO last reported to StackExchange.Redis outside cluster mode; null if it has reported none.</summary>
+    public bool? IsReplicaInInfo { get; set; }
+
     public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));
 
     /// <inheritdoc cref="Authentication.User"/>
