@@ -267,7 +267,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(command);
         ReadOnlyMemory<byte>[] bytes = [.. arguments.Select(static argument => argument.Bytes)];
-        StoreClient client = AnyShardExecutor.IsMarked(arguments) ? _anyShard : Commands;
+        StoreClient client = arguments.Any(static argument => argument.IsInAnyShard) ? _anyShard : Commands;
         return CommandReply.From(await client.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
     }
 

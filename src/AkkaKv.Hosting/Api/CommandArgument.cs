@@ -9,6 +9,12 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
     /// <summary>The argument as it is sent: a string in UTF-8, a number in decimal.</summary>
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
 
+    /// <summary>
+    /// True for a key whose command an embedded server passes on to the key's shard, instead of failing with MOVED. As part of the
+    /// argument, the flag survives the executors that wrap the store, such as the lease's.
+    /// </summary>
+    internal bool IsInAnyShard { get; private init; }
+
     public static implicit operator CommandArgument(ReadOnlyMemory<byte> bytes) => new(bytes);
 
     public static implicit operator CommandArgument(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
@@ -30,4 +36,7 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
 
     public static implicit operator CommandArgument(double number) =>
         double.IsInfinity(number) ? (number > 0 ? "+inf" : "-inf") : number.ToString(CultureInfo.InvariantCulture);
+
+    /// <summary>Returns a key with <see cref="IsInAnyShard"/> set.</summary>
+    internal static CommandArgument KeyInAnyShard(string key) => new(KeyValueStore.Utf8.GetBytes(key)) { IsInAnyShard = true };
 }

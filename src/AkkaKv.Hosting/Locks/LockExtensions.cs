@@ -18,7 +18,7 @@ public static class LockExtensions
     public static async Task<KeyValueLock?> TryLockAsync(
         this ICommandExecutor store, string key, LockOptions? options = null, CancellationToken cancellation = default)
     {
-        var commands = new LockCommands(new AnyShardExecutor(store), key, (options ?? new()).Validate());
+        var commands = new LockCommands(store, key, (options ?? new()).Validate());
         cancellation.ThrowIfCancellationRequested();
         try
         {
@@ -41,13 +41,12 @@ public static class LockExtensions
     {
         var stopping = (store as KeyValueStore)?.Startup.Stopping ?? default;
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
-        var owner = new AnyShardExecutor(store);
         for (var isFirst = true; ; isFirst = false)
         {
             try
             {
                 // Waiters poll with a read, which the server answers from its own memory.
-                var isFree = isFirst || (await owner.ExecuteAsync("EXISTS", [key], cancellation).ConfigureAwait(false)).AsInt64() == 0;
+                var isFree = isFirst || !await LockCommands.IsHeldAsync(store, key, cancellation).ConfigureAwait(false);
                 if (isFree && await store.TryLockAsync(key, options, cancellation).ConfigureAwait(false) is { } held)
                     return held;
             }
