@@ -1,6 +1,9 @@
+using System.Buffers;
+using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Coordination.Tests;
 
@@ -37,19 +40,18 @@ internal sealed class MockServer : IDisposable
     private async Task ServeAsync(TcpClient client)
     {
         using var connection = client;
-        using var reader = new StreamReader(client.GetStream(), Encoding.Latin1, detectEncodingFromByteOrderMarks: false);
-        while (await reader.ReadLineAsync() is ['*', .. var count])
+        var (input, reader) = (PipeReader.Create(client.GetStream()), new ReplyReader());
+        while (await input.ReadAsync() is { IsCompleted: false, Buffer: var unread })
         {
-            var command = new string[int.Parse(count, null)];
-            for (var i = 0; i < command.Length; i++)
+            while (reader.Read(unread.ToArray(), out var request, out var consumed) == OperationStatus.Done)
             {
-                var text = new char[int.Parse((await reader.ReadLineAsync())![1..], null) + 2];
-                await reader.ReadBlockAsync(text);
-                command[i] = new string(text[..^2]);
+                unread = unread.Slice(consumed);
+                string[] command = [.. request!.Items.Select(static argument => Encoding.Latin1.GetString(argument.Bytes.Span))];
+                if (Reply is { } reply)
+                    await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes($"{Answer(command, reply)}\r\n"));
             }
 
-            if (Reply is { } reply)
-                await client.GetStream().WriteAsync(Encoding.Latin1.GetBytes($"{Answer(command, reply)}\r\n"));
+            input.AdvanceTo(unread.Start, unread.End);
         }
     }
 

@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Tests.Routing;
+using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Tests.Notifications;
 
@@ -171,11 +171,12 @@ public sealed class MessageOrderTests : IDisposable
         var (subscriber, publisher) = (fixture.Connect(), fixture.Connect());
         subscriber.Run("SUBSCRIBE c => [subscribe, c, 1]");
         fixture.Replica.Peers = [Peer(1)];
-        var began = Stopwatch.StartNew();
-        publisher.Send(string.Concat(Enumerable.Repeat("PUBLISH other x\r\n" + Script("x"), 400)));
-        for (var i = 0; i < 400; i++)
-            Assert.Equal("[message, c, x]", subscriber.Read().ToString());
-        Assert.InRange(began.Elapsed, TimeSpan.Zero, RawClient.Timeout); // Waiting for each script would take 40 s.
+        publisher.Send("PUBLISH other x\r\n" + Script("x"));
+        Assert.Equal("[message, c, x]", subscriber.Read().ToString());
+
+        // Only the first script waits for the silent server.
+        fixture.Connect().Run("PUBLISH other x => 0");
+        Assert.True(fixture.Context.Receipts.HasArrived(fixture.Context.Publications.Position, null, EventLoop.Clock));
 
         Deliver(fixture, PublicationKind.AfterEntry, [], BitConverter.GetBytes(long.MaxValue));
         Deliver(fixture, PublicationKind.Message, "c"u8, "late"u8);
