@@ -250,9 +250,6 @@ internal sealed class GatewayContext
         }
     }
 
-    /// <summary>The bytes of the <see cref="ClientMemory"/>.</summary>
-    public long HeldBytes => ClientMemory.Bytes;
-
     /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
     public string? LeaderEndpoint =>
         View.Status.Leader is { } leader ? Settings.Servers().FirstOrDefault(server => server.Slot == leader)?.ClientEndpoint : null;

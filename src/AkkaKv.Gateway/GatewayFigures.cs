@@ -23,7 +23,7 @@ public sealed class GatewayFigures
     public long Rejections => _gateway?.Statistics.ConnectionsRejected ?? 0;
 
     /// <summary>The bytes held for clients: replies, messages and queued transaction commands.</summary>
-    public long HeldBytes => _gateway?.HeldBytes ?? 0;
+    public long HeldBytes => _gateway?.ClientMemory.Bytes ?? 0;
 
     /// <summary>The longest current step of the client loops.</summary>
     internal Stall Stall => new(WatchedThread.ClientLoop, _gateway?.Statistics.LoopBusyFor ?? TimeSpan.Zero);

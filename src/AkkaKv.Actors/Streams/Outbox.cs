@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
@@ -21,14 +22,9 @@ internal sealed class Outbox
     /// </summary>
     public const int SmallMax = 64 * 1024;
 
-    /// <summary>
-    /// The maximum queued bytes of broadcasts, which all streams share. The gateway keeps less than this in flight to a peer that responds.
-    /// </summary>
-    private const int BroadcastBytesMax = 64 * 1024 * 1024;
-
     private readonly Queue<QueuedMessage> _small = new();
     private readonly OutgoingLane _data = new(BytesMax);
-    private readonly OutgoingLane _broadcasts = new(BroadcastBytesMax);
+    private readonly OutgoingLane _broadcasts = new(Broadcast.QueuedBytesMax);
     private bool _areBroadcastsFirst;
 
     /// <summary>Queues a message, or drops it if its lane is full.</summary>

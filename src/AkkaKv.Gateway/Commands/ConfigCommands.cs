@@ -64,8 +64,8 @@ internal static class ConfigCommands
                     ? Failed(name, reason)
                 : parameter is { Set: null, Setting: null } && parameter.Get(context.Gateway) != value
                     ? Failed(name, "can't set immutable config; change the server's configuration file")
-                : parameter.Set is not null && change is null ? Failed(name, parameter.Rule!(value))
-                : !changes.TryAdd(name, change) ? Failed(name, "duplicate parameter")
+                : change?.Problem is { } problem ? Failed(name, problem)
+                : !changes.TryAdd(name, change?.Apply) ? Failed(name, "duplicate parameter")
                 : null;
         }
 

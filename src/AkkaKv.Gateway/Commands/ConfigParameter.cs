@@ -9,22 +9,22 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
 
+/// <summary>A parsed value of CONFIG SET: the action that applies it, or the reason why it is invalid.</summary>
+internal readonly record struct ConfigChange(Action? Apply = null, string? Problem = null);
+
 /// <summary>A parameter of CONFIG GET, with Redis's name. A few can be changed with CONFIG SET.</summary>
 /// <param name="Name">The lowercase name.</param>
 /// <param name="Get">Returns the value in Redis's format.</param>
-/// <param name="Set">
-/// Parses a value, and returns the action that applies it, or null if the value is invalid. Null for a read-only parameter.
-/// </param>
-/// <param name="Rule">Returns the error text for an invalid value.</param>
+/// <param name="Set">Parses a value. Null for a read-only parameter.</param>
 internal sealed record ConfigParameter(
-    string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, Action?>? Set = null, Func<string, string>? Rule = null)
+    string Name, Func<GatewayContext, string> Get, Func<GatewayContext, string, ConfigChange>? Set = null)
 {
     public static readonly ConfigParameter[] All =
     [
         Fixed("appendfsync", "always"),
         Fixed("appendonly", "yes"),
         new("bind", static gateway => gateway.Settings.Endpoint.Address.ToString()),
-        new("client-output-buffer-limit", static gateway => gateway.OutputLimits.ToString(), SetOutputLimits, ExplainOutputLimits),
+        new("client-output-buffer-limit", static gateway => gateway.OutputLimits.ToString(), SetOutputLimits),
         new("cluster-enabled", static gateway => gateway.IsClusterMode ? "yes" : "no"),
         Fixed("databases", Text(Limits.DatabasesMax)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
@@ -33,13 +33,12 @@ internal sealed record ConfigParameter(
         Fixed("lfu-decay-time", "0"),
         Number("maxclients", int.MaxValue, static gateway => gateway.MaxClients, static (gateway, value) => gateway.MaxClients = (int)value,
             min: 1),
-        new("notify-keyspace-events", static gateway => gateway.NotifiedEvents.Text, SetEvents,
-            static _ => "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'."),
+        new("notify-keyspace-events", static gateway => gateway.NotifiedEvents.Text, SetEvents),
         new("port", static gateway => Text(gateway.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
-        new("requirepass", static gateway => gateway.ImplicitUser is null ? "(hidden)" : "", static (_, _) => null,
-            static _ => "set it in a separate CONFIG SET, because it applies to all servers"),
+        new("requirepass", static gateway => gateway.ImplicitUser is null ? "(hidden)" : "",
+            static (_, _) => new(Problem: "set it in a separate CONFIG SET, because it applies to all servers")),
         Fixed("save", ""),
         Fixed("slave-read-only", "no"),
         Number("slowlog-log-slower-than", long.MaxValue, static gateway => gateway.SlowLog.Threshold,
@@ -64,20 +63,19 @@ internal sealed record ConfigParameter(
             name,
             gateway => Text(get(gateway)),
             (gateway, text) => RespNumber.TryParse(System.Text.Encoding.ASCII.GetBytes(text), out var value) && value >= min && value <= max
-                ? () => set(gateway, value)
-                : null,
-            _ => string.Create(CultureInfo.InvariantCulture, $"argument must be between {min} and {max} inclusive"));
+                ? new(() => set(gateway, value))
+                : new(Problem: $"argument must be between {Text(min)} and {Text(max)} inclusive"));
 
-    private static Action? SetEvents(GatewayContext gateway, string text) => NotifiedEvents.Read(text) is not { } events ? null : () =>
-    {
-        gateway.NotifiedEvents = events;
-        gateway.BroadcastNotifiedEvents();
-    };
+    private static ConfigChange SetEvents(GatewayContext gateway, string text) => NotifiedEvents.Read(text) is not { } events
+        ? new(Problem: "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'.")
+        : new(() =>
+        {
+            gateway.NotifiedEvents = events;
+            gateway.BroadcastNotifiedEvents();
+        });
 
-    private static Action? SetOutputLimits(GatewayContext gateway, string text) =>
-        gateway.OutputLimits.With(text, out _) is { } limits ? () => gateway.OutputLimits = limits : null;
-
-    private static string ExplainOutputLimits(string text) => OutputBufferLimits.Default.With(text, out var problem) is null ? problem : "";
+    private static ConfigChange SetOutputLimits(GatewayContext gateway, string text) =>
+        gateway.OutputLimits.With(text, out var problem) is { } limits ? new(() => gateway.OutputLimits = limits) : new(Problem: problem);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

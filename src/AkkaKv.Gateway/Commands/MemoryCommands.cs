@@ -27,7 +27,7 @@ internal static class MemoryCommands
         [
             ("peak.allocated", peak),
             ("total.allocated", used),
-            ("clients.normal", context.Gateway.HeldBytes),
+            ("clients.normal", context.Gateway.ClientMemory.Bytes),
             ("keys.count", keys),
             ("keys.bytes-per-key", used / Math.Max(1, keys)),
             ("dataset.bytes", used),

@@ -44,7 +44,7 @@ internal static class MemoryFields
             ("maxmemory_policy", limit.Policy.Name()),
             ("mem_fragmentation_ratio", Ratio(resident, used)),
             ("mem_fragmentation_bytes", Number(resident - used)),
-            ("mem_clients_normal", Number(gateway.HeldBytes)),
+            ("mem_clients_normal", Number(gateway.ClientMemory.Bytes)),
             ("mem_allocator", "dotnet"),
         ];
     }

@@ -15,9 +15,15 @@ internal sealed class Channels(GatewayContext gateway)
     /// </summary>
     private const int MatchStepsPerByte = 16;
 
+    /// <summary>The estimated memory of a message that waits to be published, excluding its channel and content.</summary>
+    private const long WaitingMessageBytes = 96;
+
     private readonly SubscriberTable<ClientState>[] _tables = [new(), new(), new()];
 
     public SubscriberTable<ClientState> this[ChannelKind kind] => _tables[(int)kind];
+
+    /// <summary>Estimates the memory of a message that waits to be published.</summary>
+    public static long EstimateBytes(byte[] channel, byte[] content) => WaitingMessageBytes + channel.Length + content.Length;
 
     /// <summary>Returns true if matching a name against all patterns is too slow for the event loop's thread.</summary>
     public bool IsMatchingExpensive(int nameBytes) => MatchCost(nameBytes) > InlineMatchCostMax;

@@ -10,7 +10,6 @@ internal sealed class ClientMessage
 
     private readonly byte[] _bytes;
     private int _references;
-    private int _tally;
 
     /// <summary>Copies an encoded message.</summary>
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
@@ -48,15 +47,6 @@ internal sealed class ClientMessage
     {
         WriteTypeByte(replies);
         replies.Raw(Body.Span);
-    }
-
-    /// <summary>Returns true if a tally has counted the message before. Tallies must not run concurrently.</summary>
-    /// <param name="tally">A number that no earlier tally had.</param>
-    public bool IsRepeatedIn(int tally)
-    {
-        var isRepeated = _tally == tally;
-        _tally = tally;
-        return isRepeated;
     }
 
     /// <summary>Adds a reference.</summary>

@@ -16,10 +16,13 @@ internal sealed class Receipts(GatewayContext gateway)
     public const int RetryMilliseconds = 100;
 
     /// <summary>Publishers wait while more bytes than this are on their way, so that they keep to the pace of the other servers.</summary>
-    private const long PacedBytesMax = 8 * 1024 * 1024;
+    private const long PacedBytesMax = Broadcast.QueuedBytesMax / 8;
 
-    /// <summary>No message is accepted while more bytes than this are on their way. Another server's queue drops it at 64 MiB.</summary>
-    private const long InFlightBytesMax = 48 * 1024 * 1024;
+    /// <summary>
+    /// No message is accepted while more bytes than this are on their way. That leaves room in the queue for the slack of
+    /// <see cref="TryBroadcast"/>, and as much again for the publications that are not paced.
+    /// </summary>
+    private const long InFlightBytesMax = Broadcast.QueuedBytesMax - (2 * PacedBytesMax);
 
     private const int RequestBytes = 2 * sizeof(long);
 

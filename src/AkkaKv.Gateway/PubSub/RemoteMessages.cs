@@ -56,9 +56,6 @@ internal sealed class RemoteMessages(GatewayContext gateway)
 
     private readonly record struct Held((LogIndex Entry, long Until) After, ChannelKind Kind, byte[] Channel, byte[] Content)
     {
-        /// <summary>The estimated memory of a message, excluding its channel and content.</summary>
-        private const int OverheadBytes = 96;
-
-        public long Bytes => OverheadBytes + Channel.Length + Content.Length;
+        public long Bytes => Channels.EstimateBytes(Channel, Content);
     }
 }

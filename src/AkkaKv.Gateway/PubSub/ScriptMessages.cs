@@ -16,9 +16,6 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
     private const long BacklogBytesMax = 64 * 1024 * 1024;
     private const long SmallEntryBytesMax = 16 * 1024 * 1024;
 
-    /// <summary>The estimated memory of a message, excluding its channel and content.</summary>
-    private const int MessageBytes = 96;
-
     /// <summary>If more channels than this have lost messages, all subscribers are disconnected.</summary>
     private const int LostChannelsMax = 16;
 
@@ -53,7 +50,7 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
         gateway.CrossShardMessages.Forward(messages);
         var bytes = 0L;
         foreach (var message in messages)
-            bytes += MessageBytes + message.Channel.Length + message.Content.Length;
+            bytes += Channels.EstimateBytes(message.Channel, message.Content);
 
         if (Volatile.Read(ref BacklogFor(bytes)) >= BacklogBytesMax)
         {

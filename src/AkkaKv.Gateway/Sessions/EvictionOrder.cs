@@ -15,18 +15,24 @@ internal readonly record struct MemoryHolder<T>(T Client, long Bytes, bool IsSta
 /// </summary>
 internal static class EvictionOrder
 {
-    private static int _tallies;
-
-    /// <summary>Returns the part of a limit that exempt clients may hold together.</summary>
-    public static long ExemptBytesOf(long bytesMax) => bytesMax / 4 * 3;
-
     public static IEnumerable<T> Of<T>(IEnumerable<MemoryHolder<T>> holders, long bytesMax)
     {
         var all = holders.OrderByDescending(static holder => holder.Bytes).ToList();
-        var first = Beyond(ExemptBytesOf(bytesMax), all.FindAll(static holder => holder.IsExempt))
+        var first = ExemptBeyondShare(bytesMax, all)
             .Concat(Beyond(bytesMax / 8, all.FindAll(static holder => holder is { IsStalled: true, IsExempt: false })));
         return first.Union(all.Where(static holder => !holder.IsExempt)).Select(static holder => holder.Client);
     }
+
+    /// <summary>Returns only the stalled clients, the largest first. Exempt ones count only while all of them exceed their share.</summary>
+    public static List<T> OfStalled<T>(IEnumerable<MemoryHolder<T>> holders, long bytesMax)
+    {
+        var all = holders.OrderByDescending(static holder => (holder.IsStalled, holder.Bytes)).ToList();
+        var beyond = ExemptBeyondShare(bytesMax, all);
+        return [.. from holder in all where holder.IsStalled && (!holder.IsExempt || beyond.Contains(holder)) select holder.Client];
+    }
+
+    private static List<MemoryHolder<T>> ExemptBeyondShare<T>(long bytesMax, List<MemoryHolder<T>> holders) =>
+        Beyond(bytesMax / 4 * 3, holders.FindAll(static holder => holder.IsExempt));
 
     /// <summary>Returns the first holders, as many as must go for the rest to fit into a size.</summary>
     private static List<MemoryHolder<T>> Beyond<T>(long bytesMax, List<MemoryHolder<T>> holders)
@@ -34,10 +40,10 @@ internal static class EvictionOrder
         if (holders.Sum(static holder => holder.Bytes) <= bytesMax)
             return []; // This saves the walk through their messages.
 
-        var (tally, bytes) = (Interlocked.Increment(ref _tallies), 0L);
+        var (counted, bytes) = (new HashSet<ClientMessage>(), 0L);
         for (var i = holders.Count - 1; i >= 0; i--)
         {
-            bytes += holders[i].Bytes - holders[i].Messages.Sum(message => message.IsRepeatedIn(tally) ? message.Bytes : 0L);
+            bytes += holders[i].Bytes - holders[i].Messages.Sum(message => counted.Add(message) ? 0L : message.Bytes);
             if (bytes > bytesMax)
                 return holders[..(i + 1)];
         }

@@ -90,20 +90,21 @@ internal sealed class ReadExecutor : IDisposable
 
     private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
 
-    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic)
-        ? FullEnvironment
-        : new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
+    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment : BasicEnvironment;
+
+    /// <summary>Omits the time and the settings, which most reads do not need.</summary>
+    private ReadEnvironment BasicEnvironment =>
+        new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
         {
             Reads = _gateway.View.State.Reads,
             Database = _context.Client.Database,
         };
 
-    private ReadEnvironment FullEnvironment => new(
-        OrdinaryReplyBytesMax, _gateway.View.UnixMicroseconds / 1000, Random.Shared.NextInt64(), _gateway.View.State.UsageClock,
-        _context.Client.NoTouch, ClusterConfig.MemoryLimitOf(_gateway.View).Policy, _context.Client.ActiveTracker)
+    private ReadEnvironment FullEnvironment => BasicEnvironment with
     {
-        Reads = _gateway.View.State.Reads,
-        Database = _context.Client.Database,
+        Now = _gateway.View.UnixMicroseconds / 1000,
+        Policy = ClusterConfig.MemoryLimitOf(_gateway.View).Policy,
+        Observer = _context.Client.ActiveTracker,
         Settings = _gateway.View.State.Settings,
     };
 

@@ -65,21 +65,9 @@ internal sealed class RequestBudget(long bytesMax)
         }
     }
 
-    /// <summary>Returns the claims of stalled clients, the largest first. Exempt ones count only while they exceed their share.</summary>
-    private List<RequestClaim> FindEvictable(long now)
-    {
-        var exemptBytes = _claims.Sum(static claim => claim.Client.NoEvict ? claim.Bytes : 0);
-        var evictable = new List<RequestClaim>();
-        foreach (var claim in _claims.Where(claim => claim.Client.IsStalled(now)).OrderByDescending(static claim => claim.Bytes))
-        {
-            if (claim.Client.NoEvict && exemptBytes <= EvictionOrder.ExemptBytesOf(bytesMax))
-                continue;
-            exemptBytes -= claim.Client.NoEvict ? claim.Bytes : 0;
-            evictable.Add(claim);
-        }
-
-        return evictable;
-    }
+    private List<RequestClaim> FindEvictable(long now) => EvictionOrder.OfStalled(
+        _claims.Select(claim => new MemoryHolder<RequestClaim>(claim, claim.Bytes, claim.Client.IsStalled(now), claim.Client.NoEvict, [])),
+        bytesMax);
 }
 
 /// <summary>One client's share of the <see cref="RequestBudget"/>. Used by the thread that owns the client's processor.</summary>
