@@ -2,7 +2,6 @@ using System.Globalization;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.PubSub;
-using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
