@@ -304,9 +304,9 @@ internal sealed class KeyValueActor : ReplicationShell
                 _stopRequester.Tell(new Stop.Done());
             }
         }
-        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry && _schedule.IsDue)
+        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry)
         {
-            TakeSnapshot(replica);
+            ConsiderSnapshot(replica);
         }
 
         if (!replica.IsExecutingLargeEntry)
@@ -314,6 +314,16 @@ internal sealed class KeyValueActor : ReplicationShell
         if (replica.MustFlushAgain)
             RequestFlushAfterOthers();
         TickAt(replica.NextWake);
+    }
+
+    private void ConsiderSnapshot(Replica replica)
+    {
+        _store!.DataBytes = replica.State.SnapshotBytes;
+        _schedule.OnApplied(replica.State.AppliedIndex);
+
+        // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
+        if (!replica.IsReceivingSnapshot && _schedule.IsDue)
+            TakeSnapshot(replica);
     }
 
     private void TakeSnapshot(Replica replica)
@@ -356,6 +366,9 @@ internal sealed class KeyValueActor : ReplicationShell
             case Effect.WriteSnapshot e:
                 RunIncoming(e.Transfer, () => work.Write(e), written => new ReplicaCallback(
                     replica => replica.OnSnapshotWritten(e.Transfer, written)));
+                break;
+            case Effect.DiscardSnapshot:
+                work.Incoming.Add(work.Discard, static discarded => discarded);
                 break;
             case Effect.InstallSnapshot e:
                 RunIncoming(e.Transfer, () => work.Install(e.Transfer, e.Position), loaded => new ReplicaCallback(

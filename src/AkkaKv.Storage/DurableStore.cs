@@ -29,6 +29,8 @@ internal sealed class DurableStore : IDisposable
     private KeyValueState? _state;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
+    private long _dataBytes;
+    private long _cleanupDueAtDataBytes;
     private volatile bool _isSegmentRefused;
 
     private DurableStore(
@@ -90,6 +92,12 @@ internal sealed class DurableStore : IDisposable
 
     /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
     public string? DiscardedInto { get; private set; }
+
+    /// <summary><see cref="DataBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
+    private long SnapshotOfData => DataBytes + (DataBytes / 1_000);
+
+    /// <summary>Space for what the data still gains once growth is refused: the writes in flight, and locks (rule R32).</summary>
+    private long Margin => _segmentBytes / 2;
 
     /// <summary>Locks the directory and recovers the store. An empty directory becomes an uninitialized store.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
@@ -186,9 +194,19 @@ internal sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// True if the log has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
+    /// The size that a snapshot of the replica's state would have now. The log alone does not bound it, because a short command such as
+    /// SETBIT can add much data. The host sets it, on any thread.
     /// </summary>
-    public bool IsCleanupDue => Volatile.Read(ref _cleanupDueAt) <= Log.Written;
+    public long DataBytes
+    {
+        get => Volatile.Read(ref _dataBytes);
+        set => Volatile.Write(ref _dataBytes, value);
+    }
+
+    /// <summary>
+    /// True if the log or the data has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
+    /// </summary>
+    public bool IsCleanupDue => Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtDataBytes) <= DataBytes;
 
     /// <summary>
     /// Copies the cluster id to the identity file, deletes old snapshots and the segments that only they needed, and reserves disk space
@@ -314,8 +332,8 @@ internal sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// Returns the most that the next snapshot takes, which is the current one plus the log after it, and the space that the log must leave
-    /// so that this snapshot and all later ones fit (rule R19). Callable from any thread.
+    /// Returns the most that the next snapshot takes, and the space that the log must leave so that this snapshot and all later ones fit
+    /// (rule R19). Callable from any thread.
     /// </summary>
     private (long Next, long Needed) MeasureSnapshots()
     {
@@ -323,24 +341,35 @@ internal sealed class DurableStore : IDisposable
         var log = Log.BytesAfterSnapshot;
         var (current, pending) = Snapshots.Measure(Log.Base.Index);
 
+        // The state lacks entries that are not applied yet, and all data while a snapshot is loading.
+        var next = Math.Max(current + log, SnapshotOfData);
+
         // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
         // entries in the segment in which it ends.
-        var growth = Math.Min(log, _segmentBytes);
-
-        // The data still grows by the writes in flight when growth is refused, and by locks (R32).
-        var margin = _segmentBytes / 2;
-        return (current + log, Math.Max(0, current + log + growth + margin - pending));
+        var freed = Math.Max(0, log - _segmentBytes);
+        var growth = next - current - freed;
+        return (next, Math.Max(0, next + growth + Margin - pending));
     }
 
-    /// <summary>
-    /// Returns whether the log may create another segment. It must leave the space for snapshots, unless it has a single segment: no
-    /// snapshot can free that one, so waiting would gain nothing. Callable from any thread.
-    /// </summary>
+    /// <summary>Returns whether the log may create another segment. Callable from any thread.</summary>
     private bool TryAdmitSegment()
     {
-        var isAdmitted = _reserve.TryHold((Log.Summary.Segments == 1 ? 0 : MeasureSnapshots().Needed) + _segmentBytes);
+        var isAdmitted = _reserve.TryHold(SpaceThatTheLogLeaves() + _segmentBytes);
         _isSegmentRefused = !isAdmitted;
         return isAdmitted;
+    }
+
+    /// <summary>The log leaves the space for snapshots, unless waiting for a snapshot would gain nothing.</summary>
+    private long SpaceThatTheLogLeaves()
+    {
+        // No snapshot frees the only segment.
+        if (Log.Summary.Segments == 1) return 0;
+
+        // Data that has outgrown the disk must be deleted first, and that takes log. An older snapshot that is still being sent is about
+        // to free its space.
+        var isOutgrown = Snapshots.OldestOpen() >= Log.Base.Index
+            && !_reserve.TryHold(SnapshotOfData - Snapshots.Measure(Log.Base.Index).Pending);
+        return isOutgrown ? Margin : MeasureSnapshots().Needed;
     }
 
     /// <summary>Throttles a snapshot, unless the log needs the segments that it frees.</summary>
@@ -355,7 +384,7 @@ internal sealed class DurableStore : IDisposable
     /// </summary>
     private DiskRoom UpdateReserve()
     {
-        var written = Log.Written;
+        var (written, data) = (Log.Written, DataBytes);
         var (next, forSnapshots) = MeasureSnapshots();
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
 
@@ -365,7 +394,9 @@ internal sealed class DurableStore : IDisposable
         var isEnough = _reserve.TryResize(needed + headroom);
 
         // Without the headroom, a shortage must be noticed before the data has grown by the margin.
-        Volatile.Write(ref _cleanupDueAt, written + (isEnough ? headroom / 2 : _segmentBytes / 16));
+        var step = isEnough ? headroom / 2 : _segmentBytes / 16;
+        Volatile.Write(ref _cleanupDueAt, written + step);
+        Volatile.Write(ref _cleanupDueAtDataBytes, data + (step / 2)); // Data counts twice: for the next snapshot and its successor.
         if (isEnough) return DiskRoom.Enough;
 
         // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.

@@ -53,6 +53,8 @@ public sealed class ScenarioTests
         ["a store yields to an old roster"] = (BootstrapScenarios.RemovedWhileAMemberWasDown, GuardedPlan, "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
+        ["a stalled transfer never ends"] =
+            (static driver => DiskScenarios.TransferIsCutOff(driver, receiverDies: true), Plan.ForScenario(3), "R19: server 1"),
         ["writes do not wait for eviction"] = (CacheScenarios.WritersOutpaceEviction, CacheScenarios.Plan, "R23: the data"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
         ["snapshots do not store the time of scripts"] = (
@@ -228,6 +230,18 @@ public sealed class ScenarioTests
     [Fact]
     public void Cluster_with_full_disks_elects_a_leader_and_recovers_through_deletions() =>
         Run(Mutant.None, DiskScenarios.FullCluster, Plan.ForScenario(3));
+
+    [Fact]
+    public void Sender_closes_the_snapshot_of_a_dead_receiver() => AssertCaught("a stalled transfer never ends");
+
+    [Fact]
+    public void Receiver_deletes_a_snapshot_that_is_never_completed() => AssertCaught(
+        "a stalled transfer never ends", static driver => DiskScenarios.TransferIsCutOff(driver, receiverDies: false), Plan.ForScenario(3),
+        "R19: server 3");
+
+    [Fact]
+    public void Full_disks_recover_from_data_that_is_larger_than_its_log() =>
+        Run(Mutant.None, DiskScenarios.DataOutgrowsItsLog, Plan.ForScenario(3) with { IsCurrentLevel = true });
 
     [Fact]
     public void Reserve_that_allocates_no_space_is_caught()

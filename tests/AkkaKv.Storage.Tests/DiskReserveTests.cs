@@ -105,6 +105,46 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
+    public void Data_that_grows_without_log_is_reserved_for()
+    {
+        _disk.CapacityBytes = 400_000;
+        using var store = Records.Open(_disk);
+        store.WriteAll(Records.Appends(1, 1, 10));
+        var room = store.CleanUp();
+        while (room != DiskRoom.Short)
+        {
+            store.DataBytes += 1_000;
+            if (store.IsCleanupDue) room = store.CleanUp();
+        }
+
+        Assert.InRange(store.DataBytes, 150_000, 190_000);
+        foreach (var index in (int[])[5, 10])
+        {
+            store.WriteSnapshot(Records.At(1, index), (int)store.DataBytes);
+            Assert.True(store.Log.TryCheckpoint(Records.At(1, index)));
+            store.CleanUp();
+        }
+    }
+
+    [Fact]
+    public void Log_takes_the_reserve_for_deletions_when_the_data_has_outgrown_the_disk()
+    {
+        _disk.CapacityBytes = 400_000;
+        using var store = Records.Open(_disk);
+        store.WriteAll(Records.Appends(1, 1, 10));
+        store.DataBytes = 1_000_000;
+        Assert.Equal(DiskRoom.Short, store.CleanUp());
+
+        var last = 10;
+        while (store.Log.Write([Records.Append(1, last + 1, 900)]) == 1) last++;
+        Assert.InRange(store.Log.Summary.Bytes, 360_000, 400_000);
+
+        store.DataBytes = 0;
+        store.TakeSnapshot(last);
+        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+    }
+
+    [Fact]
     public void Leaving_the_Short_state_requires_extra_space()
     {
         using var store = Records.Open(_disk);

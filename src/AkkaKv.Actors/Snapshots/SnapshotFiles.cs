@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 internal sealed class SnapshotFiles(DurableStore store)
 {
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = new();
-    private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileWriter> _incoming = new();
+    private IncomingFile? _incoming;
 
     /// <summary>The queue for work on incoming snapshots, which writes their chunks in order.</summary>
     public SerialTaskQueue Incoming { get; } = new();
@@ -69,23 +69,32 @@ internal sealed class SnapshotFiles(DurableStore store)
     {
         if (chunk.Offset == 0)
         {
-            Abandon();
-            _incoming[chunk.Transfer] = store.Snapshots.Receive(chunk.Cluster, chunk.Position);
+            Discard();
+            _incoming = new IncomingFile(chunk.Transfer, store.Snapshots.Receive(chunk.Cluster, chunk.Position));
         }
 
         // Ignore a chunk of an abandoned transfer.
-        if (!_incoming.TryGetValue(chunk.Transfer, out var file))
+        if (_incoming is not var (transfer, file) || transfer != chunk.Transfer)
             return 0;
         if (file.Length == chunk.Offset)
             file.Append(chunk.Bytes.Span);
         return file.Length;
     }
 
+    /// <summary>Deletes the file of the incoming snapshot.</summary>
+    /// <returns>False if there is none.</returns>
+    public bool Discard()
+    {
+        var file = Interlocked.Exchange(ref _incoming, null)?.File;
+        file?.Dispose();
+        return file is not null;
+    }
+
     /// <summary>Completes an incoming snapshot.</summary>
     /// <returns>The snapshot's metadata-only state and its size.</returns>
     public (KeyValueState State, long Length) Install(SnapshotTransfer transfer, LogPosition position)
     {
-        if (!_incoming.TryRemove(transfer, out var file))
+        if (Interlocked.Exchange(ref _incoming, null) is not var (open, file) || open != transfer)
             throw new InvalidOperationException("The snapshot transfer to install is not open.");
         using (file)
             file.Complete();
@@ -110,17 +119,10 @@ internal sealed class SnapshotFiles(DurableStore store)
     /// <summary>Closes all transfers when the server stops.</summary>
     public void Close()
     {
-        Abandon();
+        Discard();
         foreach (var transfer in _outgoing.Keys)
             Close(transfer);
     }
 
-    private void Abandon()
-    {
-        foreach (var transfer in _incoming.Keys)
-        {
-            if (_incoming.TryRemove(transfer, out var file))
-                file.Dispose();
-        }
-    }
+    private sealed record IncomingFile(SnapshotTransfer Transfer, SnapshotFileWriter File);
 }

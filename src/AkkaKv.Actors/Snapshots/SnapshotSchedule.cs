@@ -48,7 +48,8 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private bool _running;
     private bool _isRequested;
     private bool _wasRequested;
-    private bool _isChanged;
+    private LogIndex _applied;
+    private LogIndex _appliedAtStart;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private int _failures;
     private Instant _startedAt;
@@ -59,10 +60,12 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
 
     public bool IsDue => !_running && (IsUrgent || (IsWanted && _backoffUntil <= clock.Now));
 
-    private bool IsWanted => _isRequested || IsIntervalReached || (IsShort && _isChanged) || _diskSpace == DiskRoom.None;
+    private bool IsWanted => _isRequested || IsIntervalReached || (IsShort && IsChanged) || _diskSpace == DiskRoom.None;
 
     /// <summary>Writes wait for a snapshot that covers the newest entries, so it does not rest after the last one.</summary>
-    private bool IsUrgent => _diskSpace == DiskRoom.None && _isChanged && _failures == 0;
+    private bool IsUrgent => _diskSpace == DiskRoom.None && IsChanged && _failures == 0;
+
+    private bool IsChanged => _applied > _appliedAtStart;
 
     private bool IsIntervalReached => _bytes >= IntervalBytes;
 
@@ -95,18 +98,19 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _bytes += bytes;
         _workDone += bytes * WorkPerByte;
         foreach (var record in records)
-        {
             _bytes += record.Entry?.EncodedLength ?? 0;
-            _isChanged |= record.Entry is not null;
-        }
     }
+
+    /// <summary>Records the last entry that a snapshot would cover now. An entry changes the state only when it is applied.</summary>
+    public void OnApplied(LogIndex applied) => _applied = applied;
 
     public void OnStarted()
     {
         _running = true;
         _startedAt = clock.Now;
         _wasRequested = _isRequested;
-        _isRequested = _isChanged = false;
+        _isRequested = false;
+        _appliedAtStart = _applied;
         _bytesAtStart = IsIntervalReached ? _bytes : 0;
     }
 

@@ -28,6 +28,9 @@ internal abstract record Effect
     public sealed record WriteSnapshot(
         SnapshotTransfer Transfer, ClusterId Cluster, LogPosition Position, long Offset, ReadOnlyMemory<byte> Bytes) : Effect;
 
+    /// <summary>Deletes the temporary file of a snapshot that will not be installed. There is no result.</summary>
+    public sealed record DiscardSnapshot : Effect;
+
     /// <summary>
     /// Verifies the complete file and makes it a durable snapshot of this store. The log is restarted only by a later record. Result:
     /// <see cref="Replica.OnSnapshotInstalled"/>.

@@ -70,6 +70,9 @@ internal class ProtocolRules
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 
+    /// <summary>R19: a stalled snapshot transfer ends. Otherwise a server that never returns would keep disk space in use.</summary>
+    public virtual bool EndsTransfer(bool hasStalled) => hasStalled;
+
     /// <summary>R23: a write waits while eviction is behind. Otherwise fast writers would exceed the limit without a bound.</summary>
     public virtual bool WaitsForEviction(bool isBehind) => isBehind;
 

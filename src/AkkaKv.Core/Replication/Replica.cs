@@ -100,7 +100,7 @@ internal sealed class Replica : IReplicaView
         _admission = new RequestAdmission(settings, rules, clock, _log, _applier, _leader, _memory, _forwarder);
         _follower = new FollowerLog(rules, _log, _applier, _disk, _tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
-        _snapshots = new SnapshotExchange(settings, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
+        _snapshots = new SnapshotExchange(settings, _rules, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
         _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
         _onEntryApplied = OnEntryApplied;
 
@@ -167,6 +167,9 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>The free disk space, as last reported by the host.</summary>
     public DiskRoom DiskRoom { get; private set; } = DiskRoom.Enough;
+
+    /// <summary>True from the first chunk of another replica's snapshot until it is installed or discarded.</summary>
+    public bool IsReceivingSnapshot => _snapshots.Receiver.Transfer is not null;
 
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
@@ -328,7 +331,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>
     public void Tick()
     {
-        _snapshots.Sender.Tick(_clock.Now);
+        _snapshots.Tick(DiskRoom);
         Flush();
     }
 
@@ -809,7 +812,7 @@ internal sealed class Replica : IReplicaView
         if (MustFlushAgain) return now;
         var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
         wake = Instant.Min(wake, _admission.Deadline);
-        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.Sender.NextWake);
+        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.NextWake);
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
         if (ProposesRemovals) wake = Instant.Min(wake, _removals.NextWake(State, now));

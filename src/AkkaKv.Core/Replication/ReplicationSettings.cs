@@ -114,6 +114,9 @@ internal sealed record ReplicationSettings
     /// <summary>The delay before an unanswered message is sent again.</summary>
     public TimeSpan RetryInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Both ends abandon a snapshot transfer that makes no progress for this long, and free its disk space (rule R19).</summary>
+    public TimeSpan TransferTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>A takeover without a majority of promises is abandoned after twice this duration.</summary>
     public TimeSpan TakeoverTimeout { get; init; } = TimeSpan.FromSeconds(1);
 

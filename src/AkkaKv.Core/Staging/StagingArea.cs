@@ -42,6 +42,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
 
     public long MemoryBytes => databases.MemoryBytes + Pending.MemoryBytes;
 
+    public long SnapshotBytes => databases.SnapshotBytes + Pending.MemoryBytes;
+
     /// <summary>
     /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command; <see cref="Offset"/> tells
     /// the owner where to continue. From level 6 it also stops before a command that is too large for that budget. If no byte precedes the

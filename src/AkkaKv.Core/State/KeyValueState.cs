@@ -183,6 +183,11 @@ public sealed partial class KeyValueState
     /// </summary>
     public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes + StagedBytes;
 
+    /// <summary>
+    /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
+    /// </summary>
+    internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (_staging.Area?.SnapshotBytes ?? 0);
+
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
     internal long DataBytes => _databases.MemoryBytes;
 

@@ -7,6 +7,8 @@ public sealed class SnapshotScheduleTests
 {
     private const int EntryBytes = 1000;
 
+    private LogIndex _applied;
+
     [Fact]
     public void Snapshot_is_due_after_the_configured_bytes_of_entries()
     {
@@ -150,6 +152,22 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Entry_that_is_applied_after_a_snapshot_began_gets_another_when_the_disk_is_full()
+    {
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(long.MaxValue, clock);
+        schedule.OnDiskSpaceChanged(DiskRoom.Short);
+        Log(schedule, 1);
+        schedule.Count([new DurableRecord { Kind = DurableRecordKind.Append, Ticket = 1, Entry = Entries(1)[0] }], workDone: 0);
+        Take(schedule, length: 1);
+        clock.Now += TimeSpan.FromMinutes(1);
+        Assert.False(schedule.IsDue);
+
+        schedule.OnApplied(_applied.Next);
+        Assert.True(schedule.IsDue);
+    }
+
+    [Fact]
     public void Log_that_waits_for_space_gets_a_snapshot_at_once_and_again_after_a_short_backoff()
     {
         var clock = new SettableClock();
@@ -286,7 +304,7 @@ public sealed class SnapshotScheduleTests
     private static SnapshotSchedule ForSingleServer(long bytesMin, SettableClock? clock = null) =>
         new(bytesMin, new ReplicaId(0), Roster.Configured(1).Slots, clock ?? new SettableClock());
 
-    private static void AssertDueAfter(int entries, SnapshotSchedule schedule)
+    private void AssertDueAfter(int entries, SnapshotSchedule schedule)
     {
         Log(schedule, entries - 1);
         Assert.False(schedule.IsDue);
@@ -300,10 +318,11 @@ public sealed class SnapshotScheduleTests
         schedule.OnTaken(length);
     }
 
-    private static void Log(SnapshotSchedule schedule, int entries)
+    private void Log(SnapshotSchedule schedule, int entries)
     {
         foreach (var entry in Entries(entries))
             schedule.Count([new DurableRecord { Kind = DurableRecordKind.Append, Ticket = 1, Entry = entry }], workDone: 0);
+        schedule.OnApplied(_applied += entries);
     }
 
     private static Entry[] Entries(int count)

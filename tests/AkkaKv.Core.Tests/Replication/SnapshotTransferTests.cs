@@ -33,10 +33,8 @@ public sealed class SnapshotTransferTests
     [InlineData(3)]
     public void A_snapshot_that_could_not_be_installed_is_sent_again_from_its_beginning(int failures)
     {
-        var sender = new SnapshotSender(_settings, _sent);
-        var receiver = new SnapshotReceiver(_settings, _received);
-        sender.OnOrder(new Message.SendSnapshot(CurrentEpoch, Receiver, 1, StoreId.None), ClusterId.None, LogIndex.Zero, _now);
-        sender.OnOpened(AtSender, Position, 35, _now);
+        var sender = Sending();
+        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
 
         for (var round = 0; round < failures; round++)
         {
@@ -48,11 +46,41 @@ public sealed class SnapshotTransferTests
         Assert.True(receiver.Finish(AtReceiver, done: true));
     }
 
+    [Theory]
+    [InlineData(true, true, false, true)]
+    [InlineData(true, false, true, true)]
+    [InlineData(true, false, false, false)]
+    [InlineData(false, true, true, false)]
+    public void A_superseded_snapshot_is_closed_if_the_log_needs_its_space_or_the_receiver_begins_again(
+        bool isSuperseded, bool isLogBlocked, bool beginsAgain, bool isClosed)
+    {
+        var sender = Sending();
+        Acknowledge(sender, 20);
+        if (beginsAgain) Acknowledge(sender, 0);
+
+        sender.Tick(_now + _settings.RetryInterval, (isSuperseded ? LaterPosition : Position).Index, isLogBlocked);
+
+        Assert.Equal(isClosed, _sent.Effects.Contains(new Effect.CloseSnapshot(AtSender)));
+    }
+
+    [Fact]
+    public void Receiver_has_time_to_read_a_large_snapshot_back()
+    {
+        const long Length = 100L * Limits.SlowestBytesPerSecond;
+        var sender = Sending(Length);
+        Acknowledge(sender, Length);
+
+        sender.Tick(_now + _settings.TransferTimeout + TimeSpan.FromSeconds(99), LaterPosition.Index, isLogBlocked: false);
+        Assert.DoesNotContain(new Effect.CloseSnapshot(AtSender), _sent.Effects);
+        sender.Tick(_now + _settings.TransferTimeout + TimeSpan.FromSeconds(100), LaterPosition.Index, isLogBlocked: false);
+        Assert.Contains(new Effect.CloseSnapshot(AtSender), _sent.Effects);
+    }
+
     /// <summary>The leader has ordered a snapshot from one server and then from another, and the two snapshots differ.</summary>
     [Fact]
     public void First_of_two_competing_senders_completes_and_the_second_is_stopped()
     {
-        var receiver = new SnapshotReceiver(_settings, _received);
+        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
         for (var offset = 0; offset < 30; offset += 10)
         {
             Arrive(receiver, Sender, Position, offset);
@@ -66,7 +94,7 @@ public sealed class SnapshotTransferTests
     [Fact]
     public void A_snapshot_comes_from_another_server_when_the_first_is_silent()
     {
-        var receiver = new SnapshotReceiver(_settings, _received);
+        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
         Arrive(receiver, Sender, Position, offset: 0);
         _now += _settings.TakeoverTimeout;
         for (var offset = 0; offset < 30; offset += 10) Arrive(receiver, Other, LaterPosition, offset);
@@ -190,6 +218,17 @@ public sealed class SnapshotTransferTests
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference StateOf(TestServer server) => new(server.Replica!.State);
 
+    private SnapshotSender Sending(long length = 35)
+    {
+        var sender = new SnapshotSender(_settings, ProtocolRules.Default, _sent);
+        sender.OnOrder(new Message.SendSnapshot(CurrentEpoch, Receiver, 1, StoreId.None), ClusterId.None, LogIndex.Zero);
+        sender.OnOpened(AtSender, Position, length, _now);
+        return sender;
+    }
+
+    private void Acknowledge(SnapshotSender sender, long offset) =>
+        sender.OnAcknowledged(Receiver, new Message.SnapshotAcknowledged(CurrentEpoch, 1, offset, Done: false), _now);
+
     /// <summary>Delivers and writes one 10-byte chunk of a 30-byte snapshot.</summary>
     private void Arrive(SnapshotReceiver receiver, ReplicaId from, LogPosition position, long offset)
     {
@@ -209,7 +248,7 @@ public sealed class SnapshotTransferTests
         {
             if (TransferOnce(sender, receiver)) return true;
             _now += _settings.RetryInterval;
-            sender.Tick(_now);
+            sender.Tick(_now, Position.Index, isLogBlocked: false);
         }
 
         return false;

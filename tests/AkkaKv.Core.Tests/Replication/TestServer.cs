@@ -164,6 +164,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
                 _arriving[write.Transfer].AddRange(write.Bytes.Span);
                 replica.OnSnapshotWritten(write.Transfer, _arriving[write.Transfer].Count);
                 break;
+            case Effect.DiscardSnapshot:
+                _arriving.Clear();
+                break;
             case Effect.InstallSnapshot install when InstallsThatFail > 0:
                 InstallsThatFail--;
                 _arriving.Remove(install.Transfer);

@@ -131,6 +131,7 @@ internal static class MutantCatalog
             AfterReplicaStep = static server => LocalStateMutations.EvictLocally(server),
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
+        new("a stalled transfer never ends") { Rules = static (_, _) => new MutantRules { KeepsStalledTransfers = true } },
         new("writes do not wait for eviction") { Rules = static (_, _) => new MutantRules { OutrunsEviction = true } },
         new("servers do not share their reads") { Tamper = static () => static sent => sent.Message is Message.KeysRead ? null : sent },
         new("one replica modifies shared collections in place")
@@ -141,7 +142,7 @@ internal static class MutantCatalog
         new("one replica reuses memory that a snapshot has borrowed")
         {
             AfterReplicaStep = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
-            AdjustPlan = static plan => Intensify(plan, CommonFaults),
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { EntriesPerSnapshot = 10 },
         },
         new("a Lua function costs one more step on one replica")
         {

@@ -42,6 +42,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool OutrunsEviction { get; init; }
 
+    public bool KeepsStalledTransfers { get; init; }
+
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
     public bool UsesOwnWallClock { get; init; }
@@ -108,6 +110,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
+
+    public override bool EndsTransfer(bool hasStalled) => hasStalled && !KeepsStalledTransfers;
 
     public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
 

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.SimulatedStorage;
+using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Scenarios;
@@ -153,6 +154,57 @@ internal static class DiskScenarios
         }
 
         driver.RunUntil(() => Succeeds(driver, driver.Put(2)), "writes are accepted again", 15_000);
+        driver.Finish();
+    }
+
+    /// <summary>
+    /// Rule R19. Short commands fill the disks with large values. Commands that add no data then fill several segments, and deletions
+    /// end the shortage.
+    /// </summary>
+    public static void DataOutgrowsItsLog(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        foreach (var server in driver.Servers) server.Disk.CapacityBytes = server.Disk.UsedBytes + (1024 * 1024);
+        var keys = 0;
+        while (driver.Execute(0, "SETBIT", $"bits-{keys}", "80000", "1") == ReplyStatus.Committed)
+        {
+            driver.Run(20);
+            if (++keys > 100) throw new ScenarioFailedException("the data no longer fits on the disks");
+        }
+
+        var missing = new string('x', 8_000);
+        for (var bytes = 0; bytes < 2 * 1024 * 1024; bytes += missing.Length)
+        {
+            if (driver.Execute(0, "DEL", missing) != ReplyStatus.Committed)
+                throw new ScenarioFailedException($"the log is stuck after {bytes} bytes");
+        }
+
+        for (var i = 0; i < keys; i++) driver.Execute(0, "DEL", $"bits-{i}");
+        driver.RunUntil(() => Succeeds(driver, driver.Put(0)), "writes are accepted again", 15_000);
+        driver.Finish();
+    }
+
+    /// <summary>
+    /// Rule R19. A store is being seeded when its server dies, or is cut off from the others, for a long time. Nobody keeps a file of that
+    /// transfer, and the store is seeded when it returns.
+    /// </summary>
+    public static void TransferIsCutOff(ScenarioDriver driver, bool receiverDies)
+    {
+        driver.Begin(0);
+        for (var i = 0; i < 8; i++) Succeeds(driver, driver.Put(0, $"large-{i}", bytes: 16 * 1024));
+        driver.Filter = static sent => sent.Message is Message.SnapshotChunk { Offset: > 0 } ? Delivery.Lost : Delivery.Normal;
+        driver.LoseDisk(2);
+        driver.RunUntil(() => driver.Servers[2].TransferFiles > 0, "server 3 receives a snapshot", 15_000);
+        if (receiverDies) driver.Kill(2);
+        driver.Filter = static sent => sent.IsFrom(2) || sent.IsTo(2) ? Delivery.Lost : Delivery.Normal;
+
+        driver.Run(driver.Cluster.SettingsOf(driver.Servers[0].Id).TransferTimeout.TotalMilliseconds + 1_000);
+        if (Array.FindLast(driver.Servers, static server => server.TransferFiles > 0) is { } holder)
+            throw new SafetyViolationException($"R19: server {holder.Id.Slot + 1} keeps the file of a stalled transfer");
+
+        driver.Filter = static _ => Delivery.Normal;
+        driver.Servers[2].Start();
+        driver.RunUntil(() => driver.Servers[2].Durable?.Mode == StoreMode.Voter, "server 3 is seeded", 15_000);
         driver.Finish();
     }
 

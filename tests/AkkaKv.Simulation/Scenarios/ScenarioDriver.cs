@@ -145,6 +145,17 @@ internal sealed class ScenarioDriver
         return request;
     }
 
+    /// <summary>Runs a command on keys that the linearizability check does not watch, and waits for the reply.</summary>
+    public ReplyStatus Execute(int slot, params string[] command)
+    {
+        var (replica, sink) = (Servers[slot].Replica!, new StatusSink());
+        _commands.Add(command);
+        var request = new ClientRequest(_commands.Take(), 1, sink);
+        Servers[slot].PostToReplica(() => replica.Submit(request));
+        RunUntil(() => sink.Status is not null, $"{command[0]} is answered", 15_000);
+        return sink.Status!.Value;
+    }
+
     /// <summary>Submits a read.</summary>
     public SimulatedRequest Get(int slot)
     {
@@ -212,6 +223,13 @@ internal sealed class ScenarioDriver
     {
         Held.Add(envelope);
         return passes;
+    }
+
+    private sealed class StatusSink : IClientReplySink
+    {
+        public ReplyStatus? Status { get; private set; }
+
+        public void OnReply(ClientReply reply) => Status = reply.Status;
     }
 }
 

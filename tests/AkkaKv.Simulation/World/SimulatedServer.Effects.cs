@@ -17,6 +17,9 @@ internal sealed partial class SimulatedServer
     private LogIndex _snapshotAt;
     private long _effectsUntil;
 
+    /// <summary>The number of snapshot files that are being sent or received.</summary>
+    public int TransferFiles => _readers.Count + _received.Count;
+
     private void ScheduleEffect(Effect effect)
     {
         var generation = Generation;
@@ -48,6 +51,9 @@ internal sealed partial class SimulatedServer
                 break;
             case Effect.WriteSnapshot write:
                 WriteSnapshot(write, replica);
+                break;
+            case Effect.DiscardSnapshot:
+                _received.Clear();
                 break;
             case Effect.InstallSnapshot install:
                 InstallSnapshot(install, replica);
@@ -121,7 +127,12 @@ internal sealed partial class SimulatedServer
 
     private void WriteSnapshot(Effect.WriteSnapshot write, Replica replica)
     {
-        if (write.Offset == 0) _received[write.Transfer] = new MemoryStream();
+        if (write.Offset == 0)
+        {
+            _received.Clear();
+            _received[write.Transfer] = new MemoryStream();
+        }
+
         if (!_received.TryGetValue(write.Transfer, out var file)) return;
         file.Position = write.Offset;
         file.Write(write.Bytes.Span);
@@ -157,6 +168,9 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
+        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _store!.DataBytes = replica.State.SnapshotBytes;
+        if (replica.IsReceivingSnapshot) return;
+
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
         if (_cluster.IsHealed && _cluster.Plan.Has(Faults.CrashInside)) return;
         var isShort = _reportedSpace <= DiskRoom.Short && replica.State.AppliedIndex > _snapshotAt;

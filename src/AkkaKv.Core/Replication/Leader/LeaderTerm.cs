@@ -179,12 +179,14 @@ internal sealed class LeaderTerm
         _oldLeases.OnReleased(_replicas.WithoutOldLease);
     }
 
-    /// <summary>Records that a replica's store is uninitialized, and seeds it if this epoch may (R12).</summary>
+    /// <summary>
+    /// Records that a replica's store is uninitialized, and seeds it if this epoch may (R12). The replica repeats its report while it runs,
+    /// and that repeats the order.
+    /// </summary>
     public void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
         if (_replicas.Find(from) is not { } progress || !_replicas.TryMarkUninitialized(progress, uninitialized.Store)) return;
-        if (progress.Mode != ProgressMode.Snapshot && _replicas.MaySeed(progress))
-            _replicator.OrderSnapshot(progress, uninitialized.Store, _clock.Now);
+        if (_replicas.MaySeed(progress)) _replicator.OrderSnapshot(progress, uninitialized.Store, _clock.Now);
     }
 
     public void Tick(Instant now)

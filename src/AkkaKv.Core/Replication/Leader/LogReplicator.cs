@@ -81,11 +81,12 @@ internal sealed class LogReplicator(
         foreach (var progress in replicas.All)
         {
             if (progress.LastProgressAt + settings.RetryAfter(progress.BytesInFlight, progress.Retries) > now) continue;
-            if (progress.Mode == ProgressMode.Snapshot && (progress.HasPromised || replicas.MaySeed(progress)))
+            if (!progress.HasPromised || !replicas.IsAlive(progress, now)) continue;
+            if (progress.Mode == ProgressMode.Snapshot)
             {
-                OrderSnapshot(progress, progress.HasPromised ? StoreId.None : progress.Store, now);
+                OrderSnapshot(progress, StoreId.None, now);
             }
-            else if (progress.HasPromised && replicas.IsAlive(progress, now))
+            else
             {
                 progress.Retries++;
 

@@ -5,27 +5,36 @@ namespace AkkaKv.Core.Replication;
 /// a diverged state (R25).
 /// </summary>
 internal sealed class SnapshotExchange(
-    ReplicationSettings settings, IClock clock, Ready ready, Acceptor acceptor, FollowerLog log, LogApplier applier, StateRepair repair)
+    ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, Acceptor acceptor, FollowerLog log, LogApplier applier,
+    StateRepair repair)
 {
-    public SnapshotSender Sender { get; } = new(settings, ready);
+    public SnapshotSender Sender { get; } = new(settings, rules, ready);
 
-    public SnapshotReceiver Receiver { get; } = new(settings, ready);
+    public SnapshotReceiver Receiver { get; } = new(settings, rules, ready);
 
     /// <summary>The last entry in the store's newest snapshot.</summary>
     public LogIndex Latest { get; private set; }
+
+    public Instant NextWake => Instant.Min(Sender.NextWake, Receiver.StallsAt);
+
+    public void Tick(DiskRoom room)
+    {
+        Sender.Tick(clock.Now, Latest, isLogBlocked: room == DiskRoom.None);
+        Receiver.Tick(clock.Now);
+    }
 
     public void OnTaken(LogPosition position) => Latest = LogIndex.Max(Latest, position.Index);
 
     public void OnSendSnapshot(Message.SendSnapshot order)
     {
-        if (acceptor.Accepts(order) && !repair.IsDiverged) Sender.OnOrder(order, acceptor.Cluster, Latest, clock.Now);
+        if (acceptor.Accepts(order) && !repair.IsDiverged) Sender.OnOrder(order, acceptor.Cluster, Latest);
     }
 
     public void OnRequestSnapshot(ReplicaId from, Message.RequestSnapshot request)
     {
         if (request.Epoch != acceptor.Promised || acceptor.Mode != StoreMode.Voter) return;
         if (repair.IsDiverged || applier.Applied < request.AtLeast) return;
-        Sender.OnRequest(from, acceptor.Promised, acceptor.Cluster, LogIndex.Max(Latest, request.AtLeast), clock.Now);
+        Sender.OnRequest(from, acceptor.Promised, acceptor.Cluster, LogIndex.Max(Latest, request.AtLeast));
     }
 
     /// <summary>

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>Receives one snapshot at a time, in order, into a temporary file of the host.</summary>
-internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready)
+internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRules rules, Ready ready)
 {
     private SnapshotTransfer _transfer;
     private LogPosition _position;
@@ -16,6 +16,9 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
 
     /// <summary>The uninitialized store that the incoming snapshot makes a voter, and its cluster.</summary>
     public (StoreId Store, ClusterId Cluster) Seed { get; private set; }
+
+    /// <summary>The time at which the transfer is abandoned unless another chunk arrives.</summary>
+    public Instant StallsAt => Transfer is null || _installing ? Instant.Never : _lastProgressAt + settings.TransferTimeout;
 
     /// <summary>Processes a chunk of a snapshot that the replica needs.</summary>
     public void OnChunk(ReplicaId from, Message.SnapshotChunk chunk, Instant now)
@@ -34,6 +37,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
             _position = chunk.Position;
             _length = chunk.Length;
             _submitted = _written = 0;
+            _lastProgressAt = now;
             Seed = (chunk.Seed, chunk.Cluster);
         }
 
@@ -66,9 +70,15 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, Ready ready
     {
         if (Transfer != transfer || (done && !_installing)) return false;
         if (done) Acknowledge(done: true);
+        else ready.Effects.Add(new Effect.DiscardSnapshot());
         _installing = false;
         _length = 0;
         return true;
+    }
+
+    public void Tick(Instant now)
+    {
+        if (rules.EndsTransfer(StallsAt <= now)) Finish(_transfer, done: false);
     }
 
     /// <summary>

@@ -4,7 +4,11 @@ namespace AkkaKv.Core.Replication;
 /// Streams this replica's snapshots to other replicas, in chunks of <see cref="ReplicationSettings.SnapshotChunkBytes"/> with a bounded
 /// window, so that entries and heartbeats are interleaved. After a timeout it resends from the first unacknowledged chunk.
 /// </summary>
-internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
+/// <remarks>
+/// A transfer keeps its snapshot and the log after it on disk, so it ends if it stalls (rule R19). If the snapshot is still needed, the
+/// leader's order or the receiver's request is repeated, and the newest one is sent.
+/// </remarks>
+internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules rules, Ready ready)
 {
     private readonly List<OutgoingTransfer> _transfers = [];
 
@@ -16,26 +20,26 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         get
         {
             var wake = Instant.Never;
-            foreach (var outgoing in _transfers) wake = Instant.Min(wake, outgoing.LastProgressAt + settings.RetryInterval);
+            foreach (var outgoing in _transfers) wake = Instant.Min(wake, outgoing.RetryAt);
             return wake;
         }
     }
 
     /// <summary>Starts a transfer that the leader has ordered. A repeated order changes nothing.</summary>
-    public void OnOrder(Message.SendSnapshot order, ClusterId cluster, LogIndex atLeast, Instant now)
+    public void OnOrder(Message.SendSnapshot order, ClusterId cluster, LogIndex atLeast)
     {
         var transfer = new SnapshotTransfer(order.Epoch, order.Transfer, order.To);
         if (Find(transfer) is not null) return;
         if (_transfers.Find(outgoing => outgoing.Transfer.Peer == order.To) is { } older) Close(older);
-        _transfers.Add(new OutgoingTransfer(transfer, order.Seed, cluster, now));
+        _transfers.Add(new OutgoingTransfer(transfer, order.Seed, cluster));
         ready.Effects.Add(new Effect.OpenSnapshot(transfer, atLeast));
     }
 
     /// <summary>A diverged replica requests a snapshot (rule R25). A transfer to it that is in progress finishes first.</summary>
-    public void OnRequest(ReplicaId from, Epoch epoch, ClusterId cluster, LogIndex atLeast, Instant now)
+    public void OnRequest(ReplicaId from, Epoch epoch, ClusterId cluster, LogIndex atLeast)
     {
         if (_transfers.Exists(outgoing => outgoing.Transfer.Peer == from)) return;
-        OnOrder(new Message.SendSnapshot(epoch, from, --_requested, StoreId.None), cluster, atLeast, now);
+        OnOrder(new Message.SendSnapshot(epoch, from, --_requested, StoreId.None), cluster, atLeast);
     }
 
     public void OnOpened(SnapshotTransfer transfer, LogPosition position, long length, Instant now)
@@ -49,8 +53,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         Invariant.Holds(length > 0);
         outgoing.Position = position;
         outgoing.Length = length;
-        outgoing.LastProgressAt = now;
-        ReadChunks(outgoing);
+        OnProgress(outgoing, now);
     }
 
     public void OnRead(SnapshotTransfer transfer, long offset, ReadOnlyMemory<byte> bytes)
@@ -74,24 +77,26 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
         if (acknowledged.Offset <= outgoing.Acknowledged) return;
         outgoing.Acknowledged = acknowledged.Offset;
         outgoing.Next = Math.Max(outgoing.Next, acknowledged.Offset);
-        outgoing.LastProgressAt = now;
-        ReadChunks(outgoing);
+        OnProgress(outgoing, now);
     }
 
-    public void Tick(Instant now)
+    /// <summary>Resends after a timeout, and ends the transfers that should hold no more disk space.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="latest">The last entry in this replica's newest snapshot.</param>
+    /// <param name="isLogBlocked">True while the log waits for disk space.</param>
+    public void Tick(Instant now, LogIndex latest, bool isLogBlocked)
     {
-        foreach (var outgoing in _transfers)
+        for (var i = _transfers.Count - 1; i >= 0; i--)
         {
-            if (outgoing.Length == 0 || now < outgoing.LastProgressAt + settings.RetryInterval) continue;
-            outgoing.LastProgressAt = now;
+            var outgoing = _transfers[i];
+            if (outgoing.Length == 0) continue;
 
-            // A receiver that reports less than before has restarted or ran out of disk space, so the transfer goes back too.
-            outgoing.Acknowledged = Math.Min(outgoing.Acknowledged, outgoing.Reported);
-
-            // If the snapshot is complete but not installed yet, resending the last byte polls the receiver.
-            var repeat = outgoing.Acknowledged == outgoing.Length ? Math.Max(0, outgoing.Length - 1) : outgoing.Acknowledged;
-            outgoing.Next = repeat;
-            ReadChunks(outgoing);
+            // A receiver that reports less than before has restarted or ran out of disk space, and begins again.
+            var isTimedOut = outgoing.RetryAt <= now;
+            var beginsAgain = isTimedOut && outgoing.Reported < outgoing.Acknowledged;
+            var isSuperseded = outgoing.Position.Index < latest;
+            if (rules.EndsTransfer(outgoing.StallsAt <= now || (isSuperseded && (isLogBlocked || beginsAgain)))) Close(outgoing);
+            else if (isTimedOut) Resend(outgoing, now);
         }
     }
 
@@ -99,6 +104,25 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
     {
         foreach (var outgoing in _transfers) ready.Effects.Add(new Effect.CloseSnapshot(outgoing.Transfer));
         _transfers.Clear();
+    }
+
+    private void OnProgress(OutgoingTransfer outgoing, Instant now)
+    {
+        // The receiver reads a complete file back before it confirms the installation.
+        var installation = outgoing.Acknowledged == outgoing.Length ? ReplicationSettings.SlowestTransfer(outgoing.Length) : TimeSpan.Zero;
+        outgoing.StallsAt = now + settings.TransferTimeout + installation;
+        outgoing.RetryAt = now + settings.RetryInterval;
+        ReadChunks(outgoing);
+    }
+
+    private void Resend(OutgoingTransfer outgoing, Instant now)
+    {
+        outgoing.RetryAt = now + settings.RetryInterval;
+        outgoing.Acknowledged = Math.Min(outgoing.Acknowledged, outgoing.Reported);
+
+        // If the snapshot is complete but not installed yet, resending the last byte polls the receiver.
+        outgoing.Next = Math.Min(outgoing.Acknowledged, outgoing.Length - 1);
+        ReadChunks(outgoing);
     }
 
     private void ReadChunks(OutgoingTransfer outgoing)
@@ -120,7 +144,7 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 
     private OutgoingTransfer? Find(SnapshotTransfer transfer) => _transfers.Find(outgoing => outgoing.Transfer == transfer);
 
-    private sealed class OutgoingTransfer(SnapshotTransfer transfer, StoreId seed, ClusterId cluster, Instant now)
+    private sealed class OutgoingTransfer(SnapshotTransfer transfer, StoreId seed, ClusterId cluster)
     {
         public SnapshotTransfer Transfer { get; } = transfer;
 
@@ -140,6 +164,8 @@ internal sealed class SnapshotSender(ReplicationSettings settings, Ready ready)
 
         public long Next { get; set; }
 
-        public Instant LastProgressAt { get; set; } = now;
+        public Instant RetryAt { get; set; } = Instant.Never;
+
+        public Instant StallsAt { get; set; }
     }
 }

@@ -44,6 +44,9 @@ internal sealed class CollectionItem(
 
     public ICollectionIndex? Index => index;
 
+    internal override long SnapshotBytes =>
+        SnapshotFormat.ItemHeaderBytes + key.Length + elements.Bytes + sizeof(int) + (index?.AuxiliaryBytes ?? 0);
+
     internal override byte[] KeyArray => key;
 
     public override Item Pin()

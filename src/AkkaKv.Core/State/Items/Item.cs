@@ -59,6 +59,9 @@ public abstract class Item
     /// </summary>
     public abstract long MemoryBytes { get; }
 
+    /// <summary>The most bytes that the item takes in a snapshot. A write in place does not change it.</summary>
+    internal abstract long SnapshotBytes { get; }
+
     internal ulong Hash => _hash;
 
     /// <summary>The recency and frequency of access, for eviction. Any thread may update it; a concurrent update may be lost.</summary>
@@ -156,6 +159,8 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
     public sealed override ReadOnlySpan<byte> Value => value.AsSpan(0, value.Length - _spare);
 
     public override long MemoryBytes => HeapSize.Slot + HeapSize.LargeItem + HeapSize.OfBytes(key.Length) + HeapSize.OfBytes(Value.Length);
+
+    internal sealed override long SnapshotBytes => (long)SnapshotFormat.ItemHeaderBytes + key.Length + Value.Length;
 
     internal sealed override byte[] KeyArray => key;
 

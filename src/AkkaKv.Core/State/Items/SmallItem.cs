@@ -226,6 +226,8 @@ internal sealed class SmallItem<TBytes> : SmallItem
 
     public override long MemoryBytes => HeapSize.Slot + HeapSize.SmallItem + Unsafe.SizeOf<TBytes>();
 
+    internal override long SnapshotBytes => SnapshotFormat.ItemHeaderBytes + Unsafe.SizeOf<TBytes>();
+
     internal override bool TryOverwrite(int length, LogIndex version, out Span<byte> value)
     {
         value = MemoryMarshal.AsBytes(new Span<TBytes>(ref _bytes));

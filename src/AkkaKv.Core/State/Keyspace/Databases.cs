@@ -64,6 +64,9 @@ internal sealed class Databases
     /// <summary>The part of <see cref="MemoryBytes"/> that locks occupy.</summary>
     public long LockBytes => Sum(static store => store.Expiries.LockBytes);
 
+    /// <summary>The most bytes that the items of all databases take in a snapshot.</summary>
+    public long SnapshotBytes => Sum(static store => store.Table.SnapshotBytes);
+
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static store => store.Evicted);
 

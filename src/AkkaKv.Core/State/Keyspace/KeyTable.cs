@@ -41,6 +41,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     private int[]? _slotCounts;
     private long _count;
     private long _itemBytes;
+    private long _snapshotBytes;
     private int _used;
 
     /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
@@ -57,7 +58,10 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     /// <summary>The part of <see cref="MemoryBytes"/> that the items occupy.</summary>
     public long ItemBytes => _itemBytes;
 
-    public TableContents Contents => new(_partitions, _count, _itemBytes, _used, _slotCounts);
+    /// <summary>The most bytes that the items take in a snapshot.</summary>
+    public long SnapshotBytes => _snapshotBytes;
+
+    public TableContents Contents => new(_partitions, _count, _itemBytes, _snapshotBytes, _used, _slotCounts);
 
     /// <summary>True if a view may be open. A closed view still counts until the next change to a table.</summary>
     public bool HasViews => _views.Count > 0;
@@ -111,10 +115,10 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
             Volatile.Write(ref _partitions[number], partition);
         }
 
-        _itemBytes += item.MemoryBytes;
+        Account(item, +1);
         if (old is not null)
         {
-            _itemBytes -= old.MemoryBytes;
+            Account(old, -1);
             partition.Replace(old, item);
             return;
         }
@@ -132,7 +136,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         var partition = _partitions[number]!;
         partition.Remove(item);
         _slotCounts![HashSlot.Of(item.Key)]--;
-        _itemBytes -= item.MemoryBytes;
+        Account(item, -1);
         Volatile.Write(ref _count, _count - 1);
         if (partition.Count > 0) return;
         _used--;
@@ -156,12 +160,19 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Volatile.Write(ref _partitions, contents.Partitions);
         Volatile.Write(ref _count, contents.Count);
         _itemBytes = contents.ItemBytes;
+        _snapshotBytes = contents.SnapshotBytes;
         _used = contents.Used;
         _slotCounts = contents.SlotCounts;
         return previous;
     }
 
     private static int NumberOf(ulong hash) => (int)(hash >> (32 - PartitionCountLog2));
+
+    private void Account(Item item, int sign)
+    {
+        _itemBytes += sign * item.MemoryBytes;
+        _snapshotBytes += sign * item.SnapshotBytes;
+    }
 
     private void Preserve(int partition)
     {
@@ -173,10 +184,11 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
 }
 
 /// <summary>The partitions and counters of a <see cref="KeyTable"/>.</summary>
-internal readonly record struct TableContents(KeyPartition?[] Partitions, long Count, long ItemBytes, int Used, int[]? SlotCounts)
+internal readonly record struct TableContents(
+    KeyPartition?[] Partitions, long Count, long ItemBytes, long SnapshotBytes, int Used, int[]? SlotCounts)
 {
     /// <summary>The heap bytes of an empty table.</summary>
     public const int EmptyBytes = KeyTable.PartitionCount * sizeof(long);
 
-    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0, null);
+    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0, 0, null);
 }

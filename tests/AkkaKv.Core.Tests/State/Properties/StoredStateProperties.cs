@@ -28,6 +28,7 @@ public sealed class StoredStateProperties
         {
             history.Run(steps: 100);
             AssertBackupRestores(history.Steady);
+            AssertSnapshotSizeIsKnown(history.Steady);
             if (round == 9) AssertSlotsAndDefinitionsMove(history.Steady);
         }
 
@@ -91,6 +92,17 @@ public sealed class StoredStateProperties
         Assert.Equal($"{source.State.Count}", TestRestore.Of(source.State).RunOn(target));
         Assert.Equal(KeysOf(source.State), KeysOf(target.State));
         AssertSameDefinitions(source.State, target.State);
+    }
+
+    /// <summary>The disk reserve relies on this size (rule R19).</summary>
+    private static void AssertSnapshotSizeIsKnown(TestLog source)
+    {
+        var (full, empty) = (source.Copy(), source.Copy());
+        empty.Do("FLUSHALL");
+        var written = SnapshotTests.Write(full.State.OpenView()).Length - SnapshotTests.Write(empty.State.OpenView()).Length;
+
+        Assert.Equal(full.State.SnapshotBytes, source.State.SnapshotBytes);
+        Assert.InRange(written, long.MinValue, full.State.SnapshotBytes - empty.State.SnapshotBytes + 1_000);
     }
 
     /// <summary>Stages a key as a restore or a slot move does. Returns the offset at which the area continues.</summary>

@@ -14,6 +14,9 @@ internal sealed record StreamMetadata(StreamId Last, StreamId Deleted, long Adde
 
     private const int CounterBytes = (2 * StreamId.Bytes) + sizeof(long);
 
+    /// <summary>The counters with their key and the lengths of both.</summary>
+    private const int CountersElementBytesMax = CounterBytes + 12;
+
     /// <summary>The heap size of this object without its groups.</summary>
     private const int HeapBytes = 80;
 
@@ -31,6 +34,8 @@ internal sealed record StreamMetadata(StreamId Last, StreamId Deleted, long Adde
             return Groups.Find(CountersKey).Put(CountersKey, counters);
         }
     }
+
+    public long AuxiliaryBytes => Groups.Bytes + CountersElementBytesMax;
 
     public long MemoryBytes => HeapBytes + (Groups.IsEmpty ? 0 : HeapSize.OfTree(Groups.Bytes));
 
