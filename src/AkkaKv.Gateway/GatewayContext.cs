@@ -67,7 +67,10 @@ internal sealed class GatewayContext
 
     /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
     public GatewaySettings Settings => _finalSettings
-        ?? (View.State.Level is < FeatureLevel.Current and var level ? _settingsByLevel[level] : _finalSettings = _settingsByLevel[^1]);
+        ?? (View.State.Level is < FeatureLevel.Current and var level ? _settingsByLevel[level] : _finalSettings = NewestSettings);
+
+    /// <summary>The settings, with the size limits of the highest feature level.</summary>
+    public GatewaySettings NewestSettings => _settingsByLevel[^1];
 
     /// <summary>True if the server speaks the Redis Cluster protocol. A shard does so whatever its setting.</summary>
     public bool IsClusterMode => Settings.RedisCluster || View.State.Shard is not null;

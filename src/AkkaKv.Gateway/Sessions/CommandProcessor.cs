@@ -281,8 +281,8 @@ internal sealed class CommandProcessor : IDisposable
                 Replies.Error("ERR " + Requests.Error);
                 Client.Close();
                 return ProcessorStep.Close;
-            case RequestStatus.Complete when Requests.IsRefused:
-                return _writes.IsEmpty ? RejectSkipped() : Submit();
+            case RequestStatus.Complete when Requests.Refusal is { } refusal:
+                return _writes.IsEmpty ? RejectSkipped(refusal) : Submit();
         }
 
         if (Requests.Command is not { } command)
@@ -304,13 +304,13 @@ internal sealed class CommandProcessor : IDisposable
         return null;
     }
 
-    /// <summary>Replies to a request that did not fit into the <see cref="RequestBudget"/>.</summary>
-    private ProcessorStep RejectSkipped()
+    /// <summary>Replies to a request that has a <see cref="RequestCursor.Refusal"/>.</summary>
+    private ProcessorStep RejectSkipped(string error)
     {
         if (Client.IsInTransaction)
             Client.Transaction!.Abort();
         if (!Client.TakeReplySuppression())
-            Replies.Error(_gateway.RequestBudget.Error);
+            Replies.Error(error);
         Requests.Consume();
         return ProcessorStep.Continue;
     }

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
@@ -17,11 +18,19 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
 
+    /// <summary>A request of up to this size exceeds no parser limit that depends on the feature level.</summary>
+    private const int AnyLevelBytesMax = 4 * 1024 * 1024;
+
     private readonly RequestParser _parser = new(RespLimits.BeforeAuthentication);
 
     /// <summary>The settings whose limits the parser has; null while it has those for unauthenticated clients.</summary>
     private GatewaySettings? _limitedBy;
-    private bool _isSkipping;
+
+    /// <summary>The error for a request that began while the level was unknown, if it exceeds <see cref="AnyLevelBytesMax"/>.</summary>
+    private string? _unknownLevelError;
+
+    /// <summary>The error for the request that is being skipped; null if none is.</summary>
+    private string? _skipError;
     private int _bytes;
 
     /// <summary>The buffer that the connection fills.</summary>
@@ -30,8 +39,8 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     /// <summary>The client's share of the memory for long requests.</summary>
     public RequestClaim Claim { get; } = new(gateway.RequestBudget, client);
 
-    /// <summary>True if the current request did not fit into the <see cref="RequestBudget"/>. It has no command or arguments.</summary>
-    public bool IsRefused { get; private set; }
+    /// <summary>The error for a current request that is too long to accept now, and has no command or arguments; otherwise null.</summary>
+    public string? Refusal { get; private set; }
 
     /// <summary>The command of the current request; null between requests, and for an empty request.</summary>
     public CommandSpec? Command { get; private set; }
@@ -60,20 +69,25 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     /// <param name="isAuthenticated">False to accept only the small requests that authentication needs.</param>
     public RequestStatus Read(bool isAuthenticated)
     {
-        if (IsRefused)
+        if (Refusal is not null)
             return RequestStatus.Complete;
-        if (_isSkipping)
-            return Skip();
-        var settings = isAuthenticated ? gateway.Settings : null;
-        if (!ReferenceEquals(settings, _limitedBy))
-        {
-            _limitedBy = settings;
-            _parser.SetLimits(settings?.RespLimits ?? RespLimits.BeforeAuthentication);
-        }
+        if (_skipError is not null)
+            return Skip(_skipError);
+        if (!_parser.HasPartialRequest || !isAuthenticated)
+            ChooseLimits(isAuthenticated);
 
         var status = _parser.Read(Input.Unread, out _bytes);
+        if (_unknownLevelError is not null && status != RequestStatus.Malformed
+            && Math.Max(_bytes, _parser.DeclaredBytes) > AnyLevelBytesMax)
+        {
+            if (status == RequestStatus.NeedMoreData)
+                return Skip(_unknownLevelError);
+            Refusal = _unknownLevelError;
+            return status;
+        }
+
         if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > RequestBudget.FreeBytesMax && !TryReserve())
-            return Skip();
+            return Skip(gateway.RequestBudget.Error);
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
         {
             Command = (client.IsSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
@@ -88,7 +102,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     public void Consume()
     {
         Input.Consume(_bytes);
-        (Command, Rewritten, IsRefused) = (null, null, false);
+        (Command, Rewritten, Refusal) = (null, null, null);
         Position++;
     }
 
@@ -103,6 +117,21 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     {
         Input.Dispose();
         Claim.Set(0);
+    }
+
+    /// <summary>Clients do not retry a protocol error, so the highest limits apply while the feature level is unknown.</summary>
+    private void ChooseLimits(bool isAuthenticated)
+    {
+        var settings = isAuthenticated ? gateway.Settings : null;
+        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings)
+            ? null
+            : StatusErrors.ForUnknownLevel(gateway.View);
+        if (_unknownLevelError is not null)
+            settings = gateway.NewestSettings;
+        if (ReferenceEquals(settings, _limitedBy))
+            return;
+        _limitedBy = settings;
+        _parser.SetLimits(settings?.RespLimits ?? RespLimits.BeforeAuthentication);
     }
 
     /// <summary>
@@ -122,11 +151,11 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
         return true;
     }
 
-    private RequestStatus Skip()
+    private RequestStatus Skip(string error)
     {
         var status = _parser.Skip(Input.Unread, out var skipped);
         Input.Consume(skipped);
-        (_isSkipping, IsRefused) = (status != RequestStatus.Complete, status == RequestStatus.Complete);
+        (_skipError, Refusal) = status == RequestStatus.Complete ? ((string?)null, error) : (error, null);
         return status;
     }
 }

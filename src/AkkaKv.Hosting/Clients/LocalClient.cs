@@ -46,7 +46,13 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
     {
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
         if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
-            throw new KeyValueStoreException(error);
+        {
+            throw StatusErrors.ForUnknownLevel(view) is { } loading
+                && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize) is null
+                ? KeyValueStoreException.FromError(loading)
+                : new KeyValueStoreException(error);
+        }
+
         if (options.AwaitsDeployment && view.State.Shard is null)
             throw KeyValueStoreException.FromError(StatusErrors.ForNoSlots(view));
 

@@ -32,6 +32,33 @@ public sealed class RejectedCommandTests
     }
 
     [Fact]
+    public void Request_that_needs_a_higher_feature_level_gets_LOADING_until_the_server_is_ready()
+    {
+        using var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
+        fixture.Replica.IsReady = false;
+        var client = fixture.Connect();
+        string[] manyElements = ["RPUSH", "list", .. Enumerable.Repeat("e", 40_000)];
+        var longValue = new string('v', Limits.ValueBytesDefault + 1);
+
+        Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do(manyElements), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do("INCREX", "k"), StringComparison.Ordinal);
+        Assert.Equal("-ERR syntax error", client.Do("SET", "k", "v", "EX"));
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+
+        // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
+        client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
+        client.Expect("+PONG\r\n");
+        fixture.Replica.IsReady = true;
+        client.Send($"${longValue.Length}\r\n{longValue}\r\n");
+        Assert.StartsWith("-LOADING ", client.Read().ToString(), StringComparison.Ordinal);
+
+        Assert.StartsWith("-ERR ", client.Do(manyElements), StringComparison.Ordinal);
+        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${longValue.Length}\r\n");
+        Assert.StartsWith("-ERR Protocol error: argument longer", client.Read().ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Full_disks_reject_only_growing_commands_of_a_pipeline()
     {
         using var fixture = new GatewayFixture();
