@@ -62,6 +62,8 @@ public sealed class ScenarioTests
             "I5"),
         ["replicas do not report the primary"] =
             (PrimaryScenarios.LeaderMovesAndPrimaryDies, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a change"),
+        ["a paused leader replaces the primary"] =
+            (PrimaryScenarios.AllServersPause, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a pause"),
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
@@ -86,6 +88,9 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Primary_that_follows_the_leader_is_caught() => AssertCaught("replicas do not report the primary");
+
+    [Fact]
+    public void Primary_that_moves_after_a_pause_of_all_servers_is_caught() => AssertCaught("a paused leader replaces the primary");
 
     [Fact]
     public void Choosing_the_best_log_by_length_is_caught() => AssertCaught("7 best log chosen by length");

@@ -160,6 +160,7 @@ internal static class NoticeLog
         Notice.SnapshotInstalled n => $"Installed another server's snapshot at entry {n.Position.Index}",
         Notice.TakeoverStarted n => $"Requesting promises from all replicas to become the leader (epoch {n.Epoch.Round})",
         Notice.Leading n => $"This server now leads (epoch {n.Epoch.Round}), continuing the log after entry {n.Adopted.Index}",
+        Notice.PrimaryChosen n => $"Server {roster.IdOf(n.Server)} is now the primary, to which Sentinel and proxies send clients",
         Notice.BarrierCommitted n => $"Committed entry {n.Barrier}, the first of epoch {n.Epoch.Round}, and all earlier entries",
         Notice.Deposed n => $"Abandoning epoch {n.Epoch.Round}: it is superseded by epoch {n.By.Round}",
         Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {roster.IdOf(n.Replica)}",

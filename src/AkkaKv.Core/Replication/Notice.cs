@@ -42,6 +42,9 @@ internal abstract record Notice
     /// <summary>The leader has adopted the best log and accepts writes.</summary>
     public sealed record Leading(Epoch Epoch, LogPosition Adopted) : Notice;
 
+    /// <summary>The leader has chosen a primary (rule R33).</summary>
+    public sealed record PrimaryChosen(ReplicaId Server) : Notice;
+
     /// <summary>The leader's first entry is committed, and with it all earlier entries.</summary>
     public sealed record BarrierCommitted(Epoch Epoch, LogIndex Barrier) : Notice;
 

@@ -214,6 +214,9 @@ internal class ProtocolRules
     /// <summary>R10: a readmitted replica keeps the lateness that it has not made up for.</summary>
     public virtual TimeSpan ScoreAfterReadmission(TimeSpan belowLimit) => belowLimit;
 
+    /// <summary>R33: a leader that could not hear the primary waits for it. Otherwise its own pause would move all clients.</summary>
+    public virtual bool WaitsForPrimary(bool couldNotHear) => couldNotHear;
+
     /// <summary>R18: writes are throttled for a replica that is far behind only if that lets it catch up.</summary>
     public virtual bool ThrottlesFor(bool isGaining) => isGaining;
 

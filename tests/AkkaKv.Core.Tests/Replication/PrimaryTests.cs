@@ -26,7 +26,8 @@ public sealed class PrimaryTests
     [InlineData("1000 u-r => b4", "2000 ufr => b4")]
     public void Primary_stays_while_it_serves(params string[] steps)
     {
-        var selector = new PrimarySelector(new ReplicaId(0), default, commandTimeMax: TimeSpan.FromSeconds(5));
+        var settings = new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 42 };
+        var selector = new PrimarySelector(settings, ProtocolRules.Default, new Ready(), termStart: default);
         selector.OnReport(new PrimaryChoice(4, new ReplicaId(1)));
         selector.OnReport(new PrimaryChoice(3, new ReplicaId(2)));
 

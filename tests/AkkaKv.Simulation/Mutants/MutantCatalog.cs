@@ -221,6 +221,7 @@ internal static class MutantCatalog
                 : sent,
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { Upgrades = true },
         },
+        new("a paused leader replaces the primary") { Rules = static (_, _) => new MutantRules { BlamesPrimaryForPause = true } },
         new("replicas do not report the primary")
         {
             Tamper = static () => static sent =>

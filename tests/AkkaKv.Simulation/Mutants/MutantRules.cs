@@ -44,6 +44,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsStalledTransfers { get; init; }
 
+    public bool BlamesPrimaryForPause { get; init; }
+
     public Func<Message.Promised, Message.Promised, bool>? Better { get; init; }
 
     public bool UsesOwnWallClock { get; init; }
@@ -112,6 +114,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
 
     public override bool EndsTransfer(bool hasStalled) => hasStalled && !KeepsStalledTransfers;
+
+    public override bool WaitsForPrimary(bool couldNotHear) => couldNotHear && !BlamesPrimaryForPause;
 
     public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
 

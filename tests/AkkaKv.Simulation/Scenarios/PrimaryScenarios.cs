@@ -24,6 +24,25 @@ internal static class PrimaryScenarios
         driver.Finish();
     }
 
+    /// <summary>All servers pause for longer than a lease, as on one overloaded host. The primary resumes last.</summary>
+    public static void AllServersPause(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        RequirePrimary(driver, 0, "the first leader");
+        driver.Servers[0].StopLeader(cleanly: true);
+        driver.Lead(1);
+        RequirePrimary(driver, 0, "a change of leader");
+
+        foreach (var server in driver.Servers) server.Pause();
+        driver.Run(700);
+        driver.Servers[1].Resume();
+        driver.Servers[2].Resume();
+        driver.Run(80);
+        driver.Servers[0].Resume();
+        RequirePrimary(driver, 0, "a pause of all servers");
+        driver.Finish();
+    }
+
     private static void RequirePrimary(ScenarioDriver driver, int slot, string after)
     {
         driver.Run(1_500);

@@ -69,7 +69,7 @@ internal sealed class LeaderTerm
         _oldLeases.OnReleased(_replicas.WithoutOldLease);
         _leases = new LeaseGranter(settings, rules, ready, _term, _replicas, _oldLeases);
         _health = new HealthMonitor(settings, _term, _replicas, _leases);
-        _primary = new PrimarySelector(settings.Self, clock.Now, settings.CommandTimeMax);
+        _primary = new PrimarySelector(settings, rules, ready, clock.Now);
         _planner = new RosterPlanner(settings, rules, ready, _term, _replicas, _health);
         _clockVotes = new ClockVotes(_time, _replicas);
     }
@@ -361,6 +361,7 @@ internal sealed class LeaderTerm
     private PrimaryChoice? SelectPrimary(ImmutableArray<PeerStatus> peers, bool hasQuorum, Instant now)
     {
         if (_batcher.AgreedLevel < FeatureLevel.V6) return null;
+        _primary.OnHeartbeat(hasQuorum, now);
         if (_byMajority == 0 || !hasQuorum) return PrimaryChoice.Pending;
         var unfit = _replicas.Where(progress => _checksums.IsDiverged(progress.Id) || progress.IsDraining);
         return _primary.Select(peers, _replicas.Roster, unfit, IsBarrierCommitted, now);
