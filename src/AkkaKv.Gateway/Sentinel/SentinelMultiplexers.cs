@@ -98,7 +98,7 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
             foreach (var (client, multiplexer) in connections)
                 Correct(client, multiplexer, view.IsReplica && now < multiplexer?.AtPrimaryUntil, now);
 
-            byte[] ids = [.. _known.Where(pair => pair.Value.ConnectedAt == now).SelectMany(static pair => pair.Key.ToByteArray())];
+            byte[] ids = [.. _known.Where(pair => pair.Value.SendsCommandsAt == now).SelectMany(static pair => pair.Key.ToByteArray())];
             if (view.Primary == view.Self && ids.Length > 0)
                 gateway.Publications.TryAdd(PublicationKind.SentinelMultiplexers, default, ids);
             foreach (var (id, multiplexer) in _known)
@@ -129,8 +129,8 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
                 continue;
             var multiplexer = _known.GetValueOrDefault(id);
             multiplexer?.ConnectedAt = now;
-            if (client.IsReplicaInInfo is { } isReplica)
-                multiplexer?.SeesReplica = isReplica;
+            if (multiplexer is not null && client.IsReplicaInInfo is { } isReplica)
+                (multiplexer.SeesReplica, multiplexer.SendsCommandsAt) = (isReplica, now);
             connections.Add((client, multiplexer));
         }
 
@@ -172,6 +172,12 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
 
         /// <summary>The time of the last check that found it connected to this server.</summary>
         public long ConnectedAt { get; set; }
+
+        /// <summary>
+        /// The time of the last check that found its connection for commands here. Behind a load balancer, the one for subscriptions may be
+        /// at another server.
+        /// </summary>
+        public long SendsCommandsAt { get; set; }
 
         /// <summary>When the last broadcast expires. One that this server has sent does not count.</summary>
         public long AtPrimaryUntil { get; set; }

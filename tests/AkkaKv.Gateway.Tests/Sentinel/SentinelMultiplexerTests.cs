@@ -23,14 +23,18 @@ public sealed class SentinelMultiplexerTests : IDisposable
     public void Dispose() => _fixture.Dispose();
 
     [Fact]
-    public void Primary_broadcasts_the_multiplexers_that_have_verified_its_role()
+    public void Primary_broadcasts_the_multiplexers_that_have_verified_its_role_and_send_it_commands()
     {
+        const string BalancedId = "only-subscribing";
         ChoosePrimary(0);
+        _fixture.Connect().Run("CLIENT SETINFO lib-name SE.Redis => OK", $"ECHO {BalancedId} => {BalancedId}");
+        Multiplexers.OnBroadcast(Encoding.ASCII.GetBytes(BalancedId), EventLoop.Clock);
         Connect(ListId, "master");
         Connect(SentinelId, "master").Do("ROLE");
 
         Assert.True(SpinWait.SpinUntil(() => Broadcasts().Contains(SentinelId, StringComparison.Ordinal), RawClient.Timeout));
         Assert.DoesNotContain(ListId, Broadcasts(), StringComparison.Ordinal);
+        Assert.DoesNotContain(BalancedId, Broadcasts(), StringComparison.Ordinal);
 
         string Broadcasts() => string.Concat(_fixture.Replica.Broadcasts.Select(static batch => Encoding.Latin1.GetString(batch.Span)));
     }
