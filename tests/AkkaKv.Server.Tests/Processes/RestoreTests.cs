@@ -143,6 +143,21 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         Assert.Equal("0", Send(0, "DBSIZE"));
     }
 
+    [Fact]
+    public async Task Backup_that_records_no_time_of_a_script_is_judged_by_its_last_entry()
+    {
+        await StartAsync(servers: 1);
+        using var output = new StringWriter();
+        var soon = DateTimeOffset.UtcNow.AddMilliseconds(500);
+
+        ClockCheck.AwaitTime(scriptTime: 0, soon.ToUnixTimeMilliseconds(), _servers, output);
+        var milliseconds = Send(0, "EVAL", "local t = redis.call('TIME') return t[1] * 1000 + math.floor(t[2] / 1000)", "0");
+        Assert.InRange(long.Parse(milliseconds, CultureInfo.InvariantCulture), soon.ToUnixTimeMilliseconds(), long.MaxValue);
+
+        ClockCheck.AwaitTime(scriptTime: 0, soon.AddHours(1).ToUnixTimeMilliseconds(), _servers, output);
+        Assert.Contains("Fencing tokens may repeat", output.ToString(), StringComparison.Ordinal);
+    }
+
     private string Write(KeyValueState state)
     {
         using var view = state.OpenView();

@@ -14,16 +14,21 @@ internal static class ClockCheck
 
     /// <summary>Returns when the store's time has passed the backup's.</summary>
     /// <exception cref="IOException">The store's time is too far behind.</exception>
-    public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output)
+    public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output) => AwaitTime(
+        backup.Parts.Max(static part => part.ScriptTime), backup.Parts.Max(static part => part.Timestamp), servers, output);
+
+    /// <param name="scriptTime">The last TIME that a script has read, in Unix microseconds; 0 if none is recorded.</param>
+    /// <param name="timestamp">
+    /// The time of the last entry, in Unix milliseconds. It bounds the tokens of which there is no record: those of a lower feature level,
+    /// and those in data that was itself restored. Most stores have none, so it never prevents a restore.
+    /// </param>
+    public static void AwaitTime(long scriptTime, long timestamp, IEnumerable<ServerAddress> servers, TextWriter output)
     {
-        var scriptTime = backup.Parts.Max(static part => part.ScriptTime);
-        if (scriptTime == 0)
+        if (ReadTime(servers, output) is not { } now)
             return;
 
         // Entries have whole milliseconds.
         var needed = DateTimeOffset.FromUnixTimeMilliseconds((scriptTime / 1000) + 1);
-        if (ReadTime(servers, output) is not { } now || now >= needed)
-            return;
         if (needed - now > WaitMax)
         {
             throw new IOException(
@@ -31,8 +36,16 @@ internal static class ClockCheck
                 + $"{StagingClient.Unchanged} Correct the servers' clocks, or add --ignore-clock if the backup's time is the wrong one.");
         }
 
-        output.WriteLine(FormattableString.Invariant(
-            $"Waiting {(needed - now).TotalSeconds:F1} s for the store's time to pass the backup's, so that no fencing token repeats."));
+        var taken = DateTimeOffset.FromUnixTimeMilliseconds(timestamp + 1);
+        if (taken - now > WaitMax)
+            output.WriteLine($"Warning: the store's time is {now:u}, but the backup's is {taken:u}. Fencing tokens may repeat until then.");
+        else if (taken > needed)
+            needed = taken;
+        if (now >= needed)
+            return;
+
+        if ((needed - now).TotalSeconds is >= 1 and var seconds)
+            output.WriteLine($"Waiting {(int)seconds} s for the store's time to pass the backup's, so that no fencing token repeats.");
         while (now < needed)
         {
             Thread.Sleep(needed - now);
