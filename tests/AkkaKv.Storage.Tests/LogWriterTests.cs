@@ -136,6 +136,19 @@ public sealed class LogWriterTests
     }
 
     [Fact]
+    public void Data_that_grows_after_the_last_write_is_noticed()
+    {
+        using var store = Records.Open(_disk);
+        _disk.CapacityBytes = _disk.UsedBytes + 500_000;
+        using var writer = new LogWriter(store, _listener);
+        Assert.True(SpinWait.SpinUntil(() => !store.IsCleanupDue, TimeSpan.FromSeconds(30)));
+
+        writer.SetDataBytes(300_000);
+
+        _listener.WaitForDiskSpace(DiskRoom.Short);
+    }
+
+    [Fact]
     public void Checkpoint_on_a_full_disk_is_retried()
     {
         using var store = Records.Open(_disk);

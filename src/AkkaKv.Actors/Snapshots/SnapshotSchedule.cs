@@ -50,6 +50,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private bool _wasRequested;
     private LogIndex _applied;
     private LogIndex _appliedAtStart;
+    private LogIndex _covered;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private int _failures;
     private Instant _startedAt;
@@ -65,7 +66,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     /// <summary>Writes wait for a snapshot that covers the newest entries, so it does not rest after the last one.</summary>
     private bool IsUrgent => _diskSpace == DiskRoom.None && IsChanged && _failures == 0;
 
-    private bool IsChanged => _applied > _appliedAtStart;
+    private bool IsChanged => _applied > _covered;
 
     private bool IsIntervalReached => _bytes >= IntervalBytes;
 
@@ -117,13 +118,14 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     public void OnTaken(long length)
     {
         _lastLength = length;
+        _covered = _appliedAtStart;
         _failures = 0;
         Finish(backOff: IsShort);
     }
 
     /// <summary>
-    /// Records a failed snapshot. A requested one is retried. Otherwise the next is due after another interval, or after any change on a
-    /// full disk.
+    /// Records a failed snapshot. It is retried if it was requested, or if the disk is full, because space may be freed without a change.
+    /// Otherwise the next is due after another interval.
     /// </summary>
     public void OnFailed()
     {

@@ -95,6 +95,14 @@ internal sealed class LogWriter : IDisposable
         _work.Set();
     }
 
+    /// <summary>Sets <see cref="DurableStore.DataBytes"/>, and has the disk reserve enlarged if the data has grown enough.</summary>
+    public void SetDataBytes(long bytes)
+    {
+        var hasGrown = bytes > _store.DataBytes;
+        _store.DataBytes = bytes;
+        if (hasGrown && _store.IsCleanupDue) RequestCleanup();
+    }
+
     /// <summary>Writes the queued records, unless the disk is full or has failed, and stops the threads.</summary>
     public void Dispose()
     {

@@ -168,6 +168,21 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Failed_snapshot_is_retried_without_a_change_when_the_disk_is_full()
+    {
+        var clock = new SettableClock();
+        var schedule = ForSingleServer(long.MaxValue, clock);
+        schedule.OnDiskSpaceChanged(DiskRoom.Short);
+        Log(schedule, 1);
+        schedule.OnStarted();
+        schedule.OnFailed();
+        Assert.False(schedule.IsDue);
+
+        clock.Now += TimeSpan.FromSeconds(2);
+        Assert.True(schedule.IsDue);
+    }
+
+    [Fact]
     public void Log_that_waits_for_space_gets_a_snapshot_at_once_and_again_after_a_short_backoff()
     {
         var clock = new SettableClock();

@@ -64,6 +64,31 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_transfer_that_is_opened_twice_ends_and_reads_nothing_more()
+    {
+        var sender = Sending();
+        _sent.Effects.Clear();
+
+        sender.OnOpened(AtSender, LaterPosition, 50, _now);
+        sender.Tick(_now + _settings.RetryInterval, Position.Index, isLogBlocked: false);
+
+        Assert.Equal([new Effect.CloseSnapshot(AtSender)], _sent.Effects);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Receiver_soon_discards_a_silent_transfer_only_if_its_log_is_blocked(bool isLogBlocked)
+    {
+        var receiver = new SnapshotReceiver(_settings, ProtocolRules.Default, _received);
+        Arrive(receiver, Sender, Position, offset: 0);
+
+        receiver.Tick(_now + _settings.TakeoverTimeout, isLogBlocked);
+
+        Assert.Equal(isLogBlocked, _received.Effects.Contains(new Effect.DiscardSnapshot()));
+    }
+
+    [Fact]
     public void Receiver_has_time_to_read_a_large_snapshot_back()
     {
         const long Length = 100L * Limits.SlowestBytesPerSecond;

@@ -169,6 +169,7 @@ internal sealed partial class SimulatedServer
     private void ConsiderSnapshot(Replica replica)
     {
         if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _store!.DataBytes = replica.State.SnapshotBytes;
+        if (_store!.IsCleanupDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.

@@ -19,8 +19,9 @@ internal sealed class SnapshotExchange(
 
     public void Tick(DiskRoom room)
     {
-        Sender.Tick(clock.Now, Latest, isLogBlocked: room == DiskRoom.None);
-        Receiver.Tick(clock.Now);
+        var isLogBlocked = room == DiskRoom.None;
+        Sender.Tick(clock.Now, Latest, isLogBlocked);
+        Receiver.Tick(clock.Now, isLogBlocked);
     }
 
     public void OnTaken(LogPosition position) => Latest = LogIndex.Max(Latest, position.Index);

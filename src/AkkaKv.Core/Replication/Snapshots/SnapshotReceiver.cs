@@ -76,9 +76,11 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
         return true;
     }
 
-    public void Tick(Instant now)
+    /// <summary>Abandons a stalled transfer, and sooner if the log waits for the space that its file takes.</summary>
+    public void Tick(Instant now, bool isLogBlocked)
     {
-        if (rules.EndsTransfer(StallsAt <= now)) Finish(_transfer, done: false);
+        var patience = isLogBlocked ? settings.TakeoverTimeout : settings.TransferTimeout;
+        if (StallsAt != Instant.Never && rules.EndsTransfer(_lastProgressAt + patience <= now)) Finish(_transfer, done: false);
     }
 
     /// <summary>

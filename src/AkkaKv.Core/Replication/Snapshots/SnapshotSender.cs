@@ -44,9 +44,16 @@ internal sealed class SnapshotSender(ReplicationSettings settings, ProtocolRules
 
     public void OnOpened(SnapshotTransfer transfer, LogPosition position, long length, Instant now)
     {
-        if (Find(transfer) is not { Length: 0 } outgoing)
+        if (Find(transfer) is not { } outgoing)
         {
             ready.Effects.Add(new Effect.CloseSnapshot(transfer)); // The transfer was cancelled.
+            return;
+        }
+
+        // It was cancelled and ordered again before the first result arrived, so the open file may not be the one that is being sent.
+        if (outgoing.Length > 0)
+        {
+            Close(outgoing);
             return;
         }
 
