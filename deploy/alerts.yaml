@@ -23,13 +23,13 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: AkkaKv cluster {{ $labels.job }} holds differing data, and no majority agrees
-          description: Take a backup from each server, then start any server that is down. See "Diverged data" in docs/operations.md.
+          description: Take a backup from each server, then start any server that is down. See "Diverged data" in docs/troubleshoot.md.
       - alert: AkkaKvUnreadableSnapshot
         expr: akkakv_snapshot_unreadable == 1
         labels: { severity: critical }
         annotations:
           summary: AkkaKv at {{ $labels.instance }} wrote a snapshot that did not read back, so its log is growing
-          description: No data is lost. See "Unreadable snapshots" in docs/operations.md.
+          description: No data is lost. See "Unreadable snapshots" in docs/troubleshoot.md.
       - alert: AkkaKvOutOfMemory
         expr: max by (job) (akkakv_out_of_memory) == 1
         for: 2m
@@ -126,7 +126,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: AkkaKv at {{ $labels.instance }} holds or held data that differs from the majority's
-          description: Test the machine's memory. See "Diverged data" in docs/operations.md.
+          description: Test the machine's memory. See "Diverged data" in docs/troubleshoot.md.
       - alert: AkkaKvDiskFull
         expr: akkakv_disk_full == 1
         for: 1m

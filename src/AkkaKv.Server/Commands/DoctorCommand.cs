@@ -88,7 +88,7 @@ internal static class DoctorCommand
                 { IsDiverged: true } => new(Severity.Problem, $"{report.Server}: its data differs from the majority's", DivergedAdvice),
                 { IsChecksumDisputed: true } => new(
                     Severity.Problem, $"{report.Server}: the servers' data differs, and no majority agrees",
-                    "Take a backup from each server, then start any server that is down. See docs/operations.md."),
+                    "Take a backup from each server, then start any server that is down. See docs/troubleshoot.md."),
                 { OperatorReason: { } reason } => new(Severity.Problem, $"{report.Server} waits for an operator", reason),
                 _ when diagnosis is not null => report.IsReady ? diagnosis : diagnosis with { Severity = Severity.Problem },
                 { IsReady: false } => new(

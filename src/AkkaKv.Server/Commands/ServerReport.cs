@@ -25,7 +25,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     /// <summary>The problem that the server's last snapshot did not read back; null if it did.</summary>
     public Finding? UnreadableSnapshot => Text("rdb_last_bgsave_status") != "err" ? null : new(
         Severity.Problem, $"{Server}: its last snapshot did not read back, so its log is growing",
-        "No data is lost. Its log has the reason. See \"Unreadable snapshots\" in docs/operations.md.");
+        "No data is lost. Its log has the reason. See \"Unreadable snapshots\" in docs/troubleshoot.md.");
 
     /// <summary>The cluster's servers are no longer those with which it was configured.</summary>
     public bool HasRosterChanged => Number("roster_version") > 0;
