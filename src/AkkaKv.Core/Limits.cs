@@ -185,13 +185,6 @@ internal static class Limits
     /// </summary>
     public const int ExpiriesPerRound = 4096;
 
-    /// <summary>Returns the longest value that a log of a feature level may contain.</summary>
-    public static int ValueBytesMaxAt(int level) => level >= FeatureLevel.V3 ? UploadedValueBytesMax : ValueBytesMax;
-
-    /// <summary>Returns the longest script that a log of a feature level may contain.</summary>
-    public static int ScriptBytesMaxAt(int level) =>
-        level >= FeatureLevel.V4 ? CommandMemoryBytesMax / MemoryPerToken : OrdinaryScriptBytesMax;
-
     /// <summary>Returns the value size limit below feature level 3: the configured one if it fits into an entry, or the default.</summary>
     public static int ValueBytesWithoutUploads(int configured) => configured <= ValueBytesMax ? configured : ValueBytesDefault;
 }

@@ -45,7 +45,7 @@ internal sealed class GatewayContext
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         (View, KeyValue) = (view, keyValue);
-        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(settings.AtLevel)];
+        _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
         ClientMemory = new ClientMemory(this);
         _outputLimits = settings.OutputLimits;

@@ -86,7 +86,7 @@ internal sealed class GatewayFixture : IDisposable
     public void AssertLogIsValidAt(int level)
     {
         lock (Replica.Entries)
-            Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), level)));
+            Assert.All(Replica.Entries.Skip(1), entry => Assert.True(RequestCodec.Validate(entry.Payload.Span, new(), Rules.At(level))));
     }
 
     /// <summary>Returns the number of blocked clients that INFO reports.</summary>

@@ -49,7 +49,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
         {
             var command = Draw();
             if (Find(command) is { } operation && operation.Validate(
-                ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax) is null)
+                ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current) is null)
             {
                 return command;
             }

@@ -17,39 +17,39 @@ internal static class UserArgument
     private delegate string? TextReader(string text, out UserList users);
 
     /// <summary>Encodes the argument for <see cref="Decode"/>, as text wherever that is exact.</summary>
-    /// <param name="level">That of the receiving store. Below 6, key patterns that grant nothing more are left out.</param>
-    public static byte[] Encode(UserList users, int level) => Encode(users, level, UserList.Read);
+    /// <param name="rules">The receiving store's. Without structured users, redundant key patterns are left out.</param>
+    public static byte[] Encode(UserList users, Rules rules) => Encode(users, rules, UserList.Read);
 
-    /// <summary>Like <see cref="Encode(UserList, int)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
-    public static byte[] EncodeUntrimmed(UserList users, int level) => Encode(users, level, UserList.ReadUntrimmed);
+    /// <summary>Like <see cref="Encode(UserList, Rules)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
+    public static byte[] EncodeUntrimmed(UserList users, Rules rules) => Encode(users, rules, UserList.ReadUntrimmed);
 
     /// <summary>Decodes an argument whose text is read by <see cref="UserList.Read"/>. Returns an error message, or null.</summary>
-    public static string? Decode(ReadOnlySpan<byte> argument, int level, out UserList users) =>
-        IsStructured(argument, level)
+    public static string? Decode(ReadOnlySpan<byte> argument, Rules rules, out UserList users) =>
+        IsStructured(argument, rules)
             ? DecodeStructured(argument, out users)
             : UserList.Read(Encoding.Latin1.GetString(argument), out users);
 
     /// <summary>
     /// Decodes an argument of SHARD, whose text is read by <see cref="UserList.ReadUntrimmed"/>. Returns null if it is invalid.
     /// </summary>
-    public static UserList? DecodeUntrimmed(ReadOnlySpan<byte> argument, int level)
+    public static UserList? DecodeUntrimmed(ReadOnlySpan<byte> argument, Rules rules)
     {
         UserList users;
-        var problem = IsStructured(argument, level)
+        var problem = IsStructured(argument, rules)
             ? DecodeStructured(argument, out users)
             : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), out users);
         return problem is null ? users : null;
     }
 
-    private static byte[] Encode(UserList users, int level, TextReader reader)
+    private static byte[] Encode(UserList users, Rules rules, TextReader reader)
     {
-        if (level < FeatureLevel.V6) users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
+        if (!rules.HasStructuredUsers) users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
         var text = users.ToString();
         var isExact = reader(text, out var read) is null && read.IsSameAs(users);
         return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
     }
 
-    private static bool IsStructured(ReadOnlySpan<byte> argument, int level) => level >= FeatureLevel.V6 && argument is [Marker, ..];
+    private static bool IsStructured(ReadOnlySpan<byte> argument, Rules rules) => rules.HasStructuredUsers && argument is [Marker, ..];
 
     private static string? DecodeStructured(ReadOnlySpan<byte> argument, out UserList users)
     {

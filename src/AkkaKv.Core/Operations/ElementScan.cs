@@ -18,15 +18,13 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
     /// <summary>The cost of visiting one element twice and replying with it, in elements.</summary>
     private const int WorkOfElement = 4;
 
-    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal sealed override string? CheckAt(int level, RequestArguments arguments) =>
-        ScanOptions.Read(arguments, 2, extraOption, level).Error;
+    internal sealed override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        ScanOptions.Read(arguments, 2, extraOption, rules).Error;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<T>(x[1], out var collection)) return;
-        var options = ScanOptions.Read(x.Arguments, 2, extraOption);
+        var options = ScanOptions.Read(x.Arguments, 2, extraOption, Rules.Current);
         var isSmall = collection.Elements.Count <= SingleCallMax;
         if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
         var names = new NameTree(collection.Elements);

@@ -87,7 +87,7 @@ internal ref partial struct Execution
         context.Apply = _apply;
         context.Read = _read.ForScriptCalls();
         (context.Now, context.Time) = (Now, null);
-        context.Level = Level;
+        context.ClusterRules = ClusterRules;
         context.Random = new DeterministicRandom(RandomSeed);
         context.Database = Database;
         context.ValueBytesMax = ValueBytesMax;

@@ -73,14 +73,11 @@ internal ref partial struct Execution
 
     public readonly ReplyWriter Reply { get; }
 
-    /// <summary>The cluster's feature level (rule R22). It is 0 in a read of named keys.</summary>
-    public readonly int Level => _apply?.Level ?? _read.State?.Level ?? 0;
+    /// <summary>The rules by which the command behaves. A read outside the log is not replicated, so it uses the newest.</summary>
+    public readonly Rules Rules => _apply?.Rules ?? Rules.Current;
 
-    /// <summary>The level whose command behaviour applies. A read outside the log is not replicated, so it uses the newest.</summary>
-    public readonly int RulesLevel => IsInLog ? Level : FeatureLevel.Current;
-
-    /// <summary>True if the command must behave as it was released, see <c>Operations/Legacy</c>.</summary>
-    public readonly bool IsLegacy => RulesLevel < FeatureLevel.V3;
+    /// <summary>The rules of the cluster's level, which limit a script also outside the log. Not for a read of named keys.</summary>
+    public readonly Rules ClusterRules => _apply?.Rules ?? _read.State!.Rules;
 
     /// <summary>The settings that CONFIG SET replicates.</summary>
     public readonly ClusterSettings Settings =>
@@ -337,7 +334,7 @@ internal ref partial struct Execution
     /// </summary>
     public bool TryAdmit(long elements, long memoryBytes)
     {
-        if (IsLegacy) return true;
+        if (!Rules.HasLargeCommands) return true;
         if (memoryBytes > MemoryLeft) RefuseForMemory();
         else if (elements > Scaled(Limits.CommandElementsMax)) RefuseAsTooLarge();
         return !IsRefused;
@@ -348,7 +345,7 @@ internal ref partial struct Execution
 
     /// <summary>The memory that the command may still allocate, for its result or temporarily.</summary>
     public readonly long MemoryLeft =>
-        IsLegacy ? long.MaxValue
+        !Rules.HasLargeCommands ? long.MaxValue
         : _apply?.LargeBudget is { } large ? Math.Max(0, large.MemoryLeft - Reply.Length)
         : LargeLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
 
@@ -369,8 +366,8 @@ internal ref partial struct Execution
     /// <param name="error">The reply below level 3.</param>
     public void RefuseAsTooLarge(string error = Errors.TooMuchWork)
     {
-        if (IsLegacy) Reply.Error(error);
-        else IsRefused = true;
+        if (Rules.HasLargeCommands) IsRefused = true;
+        else Reply.Error(error);
     }
 
     /// <summary>Like <see cref="RefuseAsTooLarge"/>, for a command that needs more than <see cref="MemoryLeft"/>.</summary>

@@ -66,20 +66,19 @@ internal abstract class Operation : CommandSpec
     /// <param name="arguments">The arguments; the name is ignored.</param>
     /// <param name="keyBytesMax">The key size limit.</param>
     /// <param name="valueBytesMax">The size limit of other arguments.</param>
-    /// <param name="level">The feature level whose rules apply.</param>
-    public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level = FeatureLevel.Current) =>
-        ValidateShape(arguments, keyBytesMax, valueBytesMax, level) ?? CheckAt(level, arguments);
+    public string? Validate(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Rules rules) =>
+        ValidateShape(arguments, keyBytesMax, valueBytesMax, rules) ?? CheckAt(rules, arguments);
 
     /// <summary>
     /// Validates arity and sizes. These errors abort a transaction while it is queued; the other errors of <see cref="Validate"/> become
     /// replies of EXEC.
     /// </summary>
-    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax, int level)
+    public string? ValidateShape(RequestArguments arguments, int keyBytesMax, int valueBytesMax, Rules rules)
     {
         if (!Accepts(arguments.Count)) return Errors.WrongNumberOfArguments(Name);
 
-        var isLegacy = level < FeatureLevel.V3;
-        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || (level < FeatureLevel.V4 && Is(CommandFlags.Blocking))))
+        var isLegacy = !rules.HasLargeCommands;
+        if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || (!rules.HasConfigurableLimits && Is(CommandFlags.Blocking))))
             return TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);
@@ -196,7 +195,10 @@ internal abstract class Operation : CommandSpec
         return false;
     }
 
-    /// <summary>Validates what does not depend on the data, such as options, numbers and times. Returns the error, or null.</summary>
+    /// <summary>
+    /// Validates what does not depend on the data, such as options, numbers and times. Returns the error, or null. Other code calls
+    /// <see cref="CheckAt"/>, which a command overrides instead if its syntax depends on the feature level.
+    /// </summary>
     /// <param name="arguments">At least as many as the arity requires.</param>
     public virtual string? Check(RequestArguments arguments) => null;
 
@@ -206,15 +208,15 @@ internal abstract class Operation : CommandSpec
     internal abstract void Run(ref Execution x);
 
     /// <summary>Runs <see cref="Check"/> by the rules of a feature level.</summary>
-    internal virtual string? CheckAt(int level, RequestArguments arguments) =>
-        LegacySpelling.Check(this, level, arguments)
-        ?? (_legacy is not null && level < FeatureLevel.V3 ? _legacy.Check(this, arguments) : Check(arguments));
+    internal virtual string? CheckAt(Rules rules, RequestArguments arguments) =>
+        LegacySpelling.Check(this, rules, arguments)
+        ?? (_legacy is not null && !rules.HasCorrectedCommands ? _legacy.Check(this, arguments) : Check(arguments));
 
     /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
-    internal void RunAt(int level, ref Execution x)
+    internal void RunAt(Rules rules, ref Execution x)
     {
-        if (_legacy is not null && level < FeatureLevel.V3) _legacy.Run(this, ref x);
-        else if (x.Count > Limits.DeliveriesMax && level >= FeatureLevel.V3 && HasTooManyArguments(x)) x.RefuseAsTooLarge();
+        if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
+        else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.RefuseAsTooLarge();
         else Run(ref x);
     }
 
@@ -228,10 +230,12 @@ internal abstract class Operation : CommandSpec
     /// </summary>
     internal void Apply(ref Execution x)
     {
-        if (_legacy is { MayAcceptMore: true } && !x.IsLegacy && CheckAt(Math.Max(x.RulesLevel, FeatureLevel.V5), x.Arguments) is { } error)
-            x.Reply.Error(error);
-        else
-            RunAt(x.RulesLevel, ref x);
+        var rules = x.Rules;
+        var error = _legacy is { MayAcceptMore: true } && rules.HasCorrectedCommands
+            ? CheckAt(Rules.At(Math.Max(rules.Level, FeatureLevel.V5)), x.Arguments)
+            : null;
+        if (error is null) RunAt(rules, ref x);
+        else x.Reply.Error(error);
     }
 
     private bool WritesElements =>

@@ -265,7 +265,7 @@ internal sealed class Replica : IReplicaView
     public void ChangeMembers(ChangeMembers request)
     {
         var problem = !_status.Ready ? "this server is not ready"
-            : State.Level < FeatureLevel.V4 ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
+            : !State.Rules.HasRosters ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
             : request.Change.FindProblem(_rosters.Committed, _leader.Working);
         if (problem is null) ToLeader(new Message.ChangeRoster(_acceptor.Promised, request.Change));
         request.Done(problem);

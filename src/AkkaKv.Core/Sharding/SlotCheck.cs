@@ -39,7 +39,7 @@ internal static class SlotCheck
         for (var queued = Transaction.CommandsOf(arguments); slot is null && reader.TryRead(ref queued, out var command);)
         {
             // A transaction may contain a malformed envelope, which fails when it is executed.
-            if (command.Operation is not ScriptEnvelope || command.Operation.Check(command.Arguments) is null)
+            if (command.Operation is not ScriptEnvelope || command.Operation.CheckAt(Rules.Current, command.Arguments) is null)
                 slot = shard.FindUnserved(command.Operation, command.Arguments);
         }
 

@@ -22,10 +22,10 @@ internal sealed class ItemLoader(Databases databases)
         if (ItemValidator.FindSizeProblem(header.Key.Length, valueBytes: 0) is { } tooLong) return Describe(header, tooLong);
 
         // Releases without a change stream could store a key of its name.
-        if (x.Level < FeatureLevel.V6 && header.Key.AsSpan().SequenceEqual(ChangeLog.Name))
+        if (!x.Rules.LoadsAnyItem && header.Key.AsSpan().SequenceEqual(ChangeLog.Name))
             return Describe(header, "is reserved for the change stream");
         if (!ItemValidator.IsShape(header.Type, header.Elements, header.Auxiliary)) return Malformed(header);
-        if (header.Database == Databases.ScriptDatabase && !StagedScripts.IsScriptCache(header, x.Level)) return Malformed(header);
+        if (header.Database == Databases.ScriptDatabase && !StagedScripts.IsScriptCache(header, x.Rules)) return Malformed(header);
 
         var store = databases.Open(header.Database);
         var target = store.LookupForWrite(header.Key, timestamp: 0);
@@ -60,8 +60,8 @@ internal sealed class ItemLoader(Databases databases)
             (ItemType.List, _) => TryAddToList(fragment, ref elements, store.WriterFor(target)),
             (ItemType.SortedSet, _) => TryAddScores(fragment, count, ref elements, ref index, store.WriterFor(target)),
             (ItemType.Hash, true) => TryAddFieldExpiries(fragment, count, elements, ref index),
-            (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, x.Level, ref index),
-            _ => TryAddElements(header, fragment, count, x.Level, ref elements),
+            (ItemType.Stream, true) => StagedStream.TryAddMetadata(fragment, count, isLast, x.Rules, ref index),
+            _ => TryAddElements(header, fragment, count, x.Rules, ref elements),
         };
         if (!isValid) return Malformed(header);
 
@@ -97,13 +97,13 @@ internal sealed class ItemLoader(Databases databases)
     }
 
     /// <summary>Adds fields of a hash, members of a set or entries of a stream.</summary>
-    private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, int level, ref Tree elements)
+    private static bool TryAddElements(ItemHeader header, ReadOnlySpan<byte> fragment, int count, Rules rules, ref Tree elements)
     {
         using var edit = new TreeEdit(count);
         while (Page.TryTake(ref fragment, out var key, out var value))
         {
             if (!ItemValidator.IsElement(header.Type, key, value)) return false;
-            if (header.Database == Databases.ScriptDatabase && !ItemValidator.IsScriptField(header.Key, key, value, level)) return false;
+            if (header.Database == Databases.ScriptDatabase && !ItemValidator.IsScriptField(header.Key, key, value, rules)) return false;
             edit.Put(key, value);
         }
 

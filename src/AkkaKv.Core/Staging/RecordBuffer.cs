@@ -20,14 +20,14 @@ internal sealed class RecordBuffer
     /// <summary>Consumes the bytes of the next record from the front of a chunk, or the whole chunk if the record continues.</summary>
     /// <param name="record">The kind and body of the record; empty if it is not complete.</param>
     /// <returns>The reason why the record is invalid; otherwise null.</returns>
-    public string? Take(scoped ref ReadOnlySpan<byte> chunk, int level, out ReadOnlySpan<byte> record)
+    public string? Take(scoped ref ReadOnlySpan<byte> chunk, Rules rules, out ReadOnlySpan<byte> record)
     {
         record = default;
         Span<byte> prefix = stackalloc byte[RecordFormat.LengthBytes];
         if (CopyTo(prefix, chunk) < prefix.Length) return Hold(ref chunk);
 
         var length = BinaryPrimitives.ReadUInt32LittleEndian(prefix);
-        if (length == 0 || length > RecordFormat.RecordBytesMaxAt(level)) return $"a record of {length} bytes is empty or too long";
+        if (length == 0 || length > RecordFormat.RecordBytesMaxAt(rules)) return $"a record of {length} bytes is empty or too long";
         var missing = prefix.Length + (int)length - _length;
         if (missing > chunk.Length) return Hold(ref chunk);
 

@@ -34,8 +34,8 @@ internal static class RecordFormat
     /// Returns the maximum record length. Below level 6 it fits any element that one command could carry, and from then on any that a
     /// script could build.
     /// </summary>
-    public static int RecordBytesMaxAt(int level) =>
-        (level >= FeatureLevel.V6 ? Limits.CommandMemoryBytesMax : Limits.UploadBytesMax) + Limits.EntryBytesTarget;
+    public static int RecordBytesMaxAt(Rules rules) =>
+        (rules.LoadsAnyItem ? Limits.CommandMemoryBytesMax : Limits.UploadBytesMax) + Limits.EntryBytesTarget;
 
     /// <summary>Reads a varint that is not negative and at most <paramref name="max"/>.</summary>
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out long value, long max = long.MaxValue)

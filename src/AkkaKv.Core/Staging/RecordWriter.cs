@@ -28,8 +28,8 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <param name="work">An estimate of what the record costs to apply, in the units of <see cref="EntryBudget"/>.</param>
     public delegate void Sink(ReadOnlySpan<byte> record, long work);
 
-    /// <summary>A feature level that the receiving store has reached.</summary>
-    public int Level { get; init; } = FeatureLevel.Current;
+    /// <summary>The rules of a feature level that the receiving store has reached.</summary>
+    public Rules Rules { get; init; } = Rules.Current;
 
     /// <summary>True until <see cref="WriteFragment"/> has written all of the collection or patch that was begun last.</summary>
     public bool HasFragments => _open.Next.IsFound || _open.Auxiliary.Count > 0 || _patch is not null;

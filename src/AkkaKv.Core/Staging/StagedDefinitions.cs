@@ -36,7 +36,7 @@ internal static class StagedDefinitions
         if (!RequireMergeable(ref x, area)) return false;
         if (MergesCode(x, area)) MergeCode(ref x, area);
         List<byte[]> names = x.Shard?.Id switch { null => [], 0 => [[.. DefinitionTables.Configured]], _ => [.. Copies] };
-        if (x.Level >= FeatureLevel.V6)
+        if (x.Rules.MergesCodeAtCommit)
         {
             if (area.Mode != StagingMode.Replace) names.AddRange(Code);
             if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptStore.LongLimit]);
@@ -45,7 +45,7 @@ internal static class StagedDefinitions
 
         var kept = new HashValue[names.Count];
         for (var i = 0; i < names.Count; i++) kept[i] = x.GetScriptTable(names[i]);
-        x.Log.Staging.Commit(holdsExpiry, x.Now, x.Level);
+        x.Log.Staging.Commit(holdsExpiry, x.Now, x.Rules);
         for (var i = 0; i < names.Count; i++) x.SetScriptTable(names[i], kept[i]);
         if (users is not null && x.Shard is not { Id: > 0 }) x.Log.Users = users;
         x.RaiseDefinitionVersion();
@@ -78,7 +78,7 @@ internal static class StagedDefinitions
     }
 
     private static bool MergesCode(in Execution x, StagingArea area) =>
-        x.Level >= FeatureLevel.V6 && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
+        x.Rules.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };
 
     /// <summary>Adds the staged scripts and libraries to the store's. A staged library replaces one of the same name.</summary>
     private static void MergeCode(ref Execution x, StagingArea area)

@@ -44,7 +44,7 @@ internal static class StagedScripts
         if (!item.Key.SequenceEqual(Libraries.All)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
-            if (writer.Level >= FeatureLevel.V6)
+            if (writer.Rules.MergesCodeAtCommit)
             {
                 writer.WriteLibrary(NameTree.At(library), library.Value);
                 continue;
@@ -82,7 +82,7 @@ internal static class StagedScripts
     }
 
     /// <summary>Returns true for the only items that may be staged in the script database.</summary>
-    public static bool IsScriptCache(ItemHeader header, int level) =>
+    public static bool IsScriptCache(ItemHeader header, Rules rules) =>
         ScriptStore.HoldsSources(header.Key) && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
-        && (header.Elements <= Limits.ScriptsMax || (level >= FeatureLevel.V4 && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
+        && (header.Elements <= Limits.ScriptsMax || (rules.HasConfigurableLimits && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
 }

@@ -10,10 +10,10 @@ internal static class StagedStream
     public static readonly StreamMetadata Placeholder = new(StreamId.Zero, StreamId.Zero, -1, default);
 
     /// <summary>Adds a fragment. An element may refer only to earlier ones.</summary>
-    public static bool TryAddMetadata(ReadOnlySpan<byte> fragment, int count, bool isLast, int level, ref ICollectionIndex? index)
+    public static bool TryAddMetadata(ReadOnlySpan<byte> fragment, int count, bool isLast, Rules rules, ref ICollectionIndex? index)
     {
         // The count of added entries turns negative when it overflows. Below level 6 that is taken for the placeholder, and refused.
-        var acceptsAnyCount = level >= FeatureLevel.V6;
+        var acceptsAnyCount = rules.LoadsAnyItem;
         var record = index as StreamMetadata ?? Placeholder;
         var rest = fragment;
         Page.TryTake(ref rest, out var firstKey, out var counters);

@@ -58,7 +58,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         {
             var untaken = rest;
             var held = Pending.IsEmpty ? [] : Pending.ToArray();
-            if (Pending.Take(ref rest, x.Level, out var record) is { } problem) return problem;
+            if (Pending.Take(ref rest, x.Rules, out var record) is { } problem) return problem;
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
             if (x.IsRefused)
             {
@@ -87,8 +87,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             RecordKind.Item => _items.Begin(ref x, body),
             RecordKind.Elements => _items.Continue(ref x, body),
             RecordKind.Command => Execute(ref x, body),
-            RecordKind.Library when x.Level >= FeatureLevel.V6 => AddLibrary(ref x, body),
-            RecordKind.Patch when x.Level >= FeatureLevel.V6 => ItemPatcher.Apply(ref x, databases, body),
+            RecordKind.Library when x.Rules.MergesCodeAtCommit => AddLibrary(ref x, body),
+            RecordKind.Patch when x.Rules.HasPatches => ItemPatcher.Apply(ref x, databases, body),
             _ => $"record kind {record[0]} is unknown",
         };
     }
@@ -107,22 +107,22 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         const CommandFlags Forbidden = CommandFlags.ReadOnly | CommandFlags.Internal | CommandFlags.Composed | CommandFlags.Staging;
 
         // A command of a later level gets the same error on servers that know it and on servers that do not.
-        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty || !command.IsDecodableAt(x.Level)
-            || command.Operation.Level > x.Level || command.Operation.Is(Forbidden))
+        if (!new OperationReader().TryRead(ref body, out var command) || !body.IsEmpty || !command.IsDecodableAt(x.Rules)
+            || command.Operation.Level > x.Rules.Level || command.Operation.Is(Forbidden))
         {
             return "a record holds no write command";
         }
 
-        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.UploadedValueBytesMax, x.Level);
+        var error = command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.UploadedValueBytesMax, x.Rules);
         if (error is null)
         {
             using var reply = RecordedReplies.NewSingleReplyWriter();
             var context = x.Log.ForStaged(databases);
-            if (x.Level >= FeatureLevel.V6 && x.Log.LargeLimits is { } limits)
+            if (x.Rules.StagesLargeCommands && x.Log.LargeLimits is { } limits)
                 context.LargeBudget = new LargeCommandBudget(limits, databases.First.UndoLog);
             scoped var hidden = new Execution(context, reply) { MayWriteAnyKey = true };
             hidden.Enter(command);
-            command.Operation.RunAt(x.Level, ref hidden);
+            command.Operation.RunAt(x.Rules, ref hidden);
             x.ChargeBytes(hidden.Work);
             if (context.LargeBudget is { } large && hidden.IsOverBudget)
             {
@@ -131,7 +131,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             }
             else if (hidden.IsRefused)
             {
-                if (x.Level >= FeatureLevel.V6) x.RefuseAsTooLarge();
+                if (x.Rules.StagesLargeCommands) x.RefuseAsTooLarge();
                 else reply.Error("ERR it is too large for one log entry");
             }
 

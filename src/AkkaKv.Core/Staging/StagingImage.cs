@@ -11,12 +11,12 @@ namespace AkkaKv.Core.Staging;
 internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
 {
     /// <summary>Returns null if the bytes are malformed.</summary>
-    public static StagingImage? Read(ReadOnlySpan<byte> source, int level)
+    public static StagingImage? Read(ReadOnlySpan<byte> source, Rules rules)
     {
         var tags = 0L;
         if (!RecordFormat.TryRead(ref source, out var committed) || !RecordFormat.TryRead(ref source, out var keys)
             || !RecordFormat.TryRead(ref source, out var hold)
-            || (level >= FeatureLevel.V6 && !RecordFormat.TryRead(ref source, out tags, max: 1)))
+            || (rules.AnnouncesRestores && !RecordFormat.TryRead(ref source, out tags, max: 1)))
         {
             return null;
         }
@@ -38,11 +38,11 @@ internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
             : null;
     }
 
-    public void WriteTo(IBufferWriter<byte> output, int level)
+    public void WriteTo(IBufferWriter<byte> output, Rules rules)
     {
         foreach (var number in (ReadOnlySpan<long>)[LastCommit.Id, LastCommit.Keys, LastCommit.HoldsExpiryUntil ?? 0])
             output.WriteVarint(number);
-        if (level >= FeatureLevel.V6) output.WriteVarint(LastCommit.TagsChangeIds ? 1 : 0);
+        if (rules.AnnouncesRestores) output.WriteVarint(LastCommit.TagsChangeIds ? 1 : 0);
         if (Area is null) return;
         foreach (var number in (ReadOnlySpan<long>)[Area.Id, (long)Area.Mode, Area.Deadline, Area.Offset, Area.Checksum])
             output.WriteVarint(number);

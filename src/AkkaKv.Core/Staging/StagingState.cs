@@ -51,11 +51,11 @@ internal sealed class StagingState(Databases live)
     }
 
     /// <summary>Opens an area, and drops the one that was open.</summary>
-    public void Begin(long id, StagingMode mode, LogIndex index, long now, int level)
+    public void Begin(long id, StagingMode mode, LogIndex index, long now, Rules rules)
     {
         if (id == Area?.Id || id == LastCommit.Id) return;
         var area = new StagingArea(id, mode, live.CreateHidden()) { Deadline = now + TimeoutMilliseconds };
-        StagedScripts.Inherit(live, area.Databases, includesCode: mode != StagingMode.Replace && level < FeatureLevel.V6, index);
+        StagedScripts.Inherit(live, area.Databases, includesCode: mode != StagingMode.Replace && !rules.MergesCodeAtCommit, index);
         Area = area;
     }
 
@@ -87,12 +87,12 @@ internal sealed class StagingState(Databases live)
     }
 
     /// <summary>Replaces the contents of all databases with those of the open area, in constant time.</summary>
-    public void Commit(bool holdsExpiry, long now, int level)
+    public void Commit(bool holdsExpiry, long now, Rules rules)
     {
         var area = Area!;
-        live.ReplaceWith(area.Databases, level);
+        live.ReplaceWith(area.Databases, rules);
         Area = null;
-        LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: level >= FeatureLevel.V6);
+        LastCommit = new StagingCommit(area.Id, live.Count, null, TagsChangeIds: rules.AnnouncesRestores);
         SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
     }
 

@@ -44,7 +44,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     {
         (context.Index, context.Timestamp) = (entry.Index, entry.Timestamp);
         _isFirst = true;
-        _databases.Removals.Begin(entry.Index, context.Level);
+        _databases.Removals.Begin(entry.Index, context.Rules);
         _work = _lookedAhead = 0;
         _budget = entry.Kind == EntryKind.UnboundedRequests ? EntryBudget.Legacy : _databases.Budget;
         var payload = KeyValueState.RequestsOf(entry).Span;
@@ -57,7 +57,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             _isPaused = false;
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
-            if (context.Level >= FeatureLevel.V3) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
+            if (context.Rules.HasChecksum) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
             if (_isPaused && results.IsEmpty) outcome = RequestOutcome.SlotPaused;
             if (_databases.Notifier.PublishedCount != published)
                 sink.OriginOf(request.SessionId, request.Sequence)?.OnPublished(entry.Index);
@@ -154,7 +154,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         return bytes.Length == upload.Length && Crc32C.Compute(bytes) == upload.Checksum
             && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty
             && command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
-            && RequestCodec.IsLoggable(command, isInternal: false, context.Level)
+            && RequestCodec.IsLoggable(command, isInternal: false, context.Rules)
             && upload.Commands == 1 + UploadCommit.NestedIn(command);
     }
 

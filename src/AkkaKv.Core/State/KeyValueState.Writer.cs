@@ -66,10 +66,12 @@ public sealed partial class KeyValueState
     /// <summary>
     /// The feature level that the applied log has reached. Neither the log nor the state holds anything of a higher level (rule R22).
     /// </summary>
-    public int Level => _executor.Context.Level;
+    public int Level => Rules.Level;
+
+    internal Rules Rules => _executor.Context.Rules;
 
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
-    internal StateChecksum? Checksum => Level >= FeatureLevel.V3 ? _executor.Checksum : null;
+    internal StateChecksum? Checksum => Rules.HasChecksum ? _executor.Checksum : null;
 
     /// <inheritdoc cref="ApplyContext.ScriptTime"/>
     internal long ScriptTime
@@ -182,7 +184,7 @@ public sealed partial class KeyValueState
         else _executor.Execute(entry, sink);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
-        if (Level >= FeatureLevel.V3) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
+        if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }
 
     /// <summary>The second half of <see cref="Apply"/>: makes an executed entry visible to readers and notifies listeners.</summary>
@@ -355,7 +357,7 @@ public sealed partial class KeyValueState
     internal void RestoreLevel(int level)
     {
         RequireLevel(level);
-        _executor.Context.Level = level;
+        _executor.Context.Rules = Rules.At(level);
     }
 
     internal void Restore(UserList users) => _users = _executor.Context.Users = users;

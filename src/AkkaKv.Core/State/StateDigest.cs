@@ -41,7 +41,7 @@ internal sealed class StateDigest
     {
         var (epoch, index) = view.Position;
         Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Slot, (long)epoch.Nonce, view.Timestamp);
-        Add("feature level", [], view.Level, view.Level >= FeatureLevel.V3 ? (long)view.Checksum.Value : 0);
+        Add("feature level", [], view.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
         Add("time of scripts", [], view.ScriptTime);
         Add("servers", view.Stores.Encode());
         Add("settings", Encoding.ASCII.GetBytes(view.Settings.ToString()));
@@ -49,7 +49,7 @@ internal sealed class StateDigest
         Add("command outcomes", Encode((view.Outcomes ?? OutcomesImage.After(view.Position)).WriteTo));
         if (view.Users is { } users) Add("users", UserCodec.Encode(users));
         if (view.Shard is { } shard) Add("shard state", ShardEncoder.Encode(shard));
-        if (view.Staging is { } staging) Add("staging state", Encode(output => staging.WriteTo(output, FeatureLevel.Current)));
+        if (view.Staging is { } staging) Add("staging state", Encode(output => staging.WriteTo(output, Rules.Current)));
         foreach (var bytes in view.Staging?.Area?.Pending ?? []) AddStagedBytes(bytes);
         foreach (var (slot, session, id, buffer, received, deadline) in view.Uploads)
             AddUpload(slot, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));

@@ -58,7 +58,7 @@ internal static class AccessCommands
     private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Gateway.Settings.Users);
 
     private static string ArgumentOf(CommandContext context, UserList users) =>
-        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Level));
+        Encoding.Latin1.GetString(UserArgument.Encode(users, context.Gateway.View.State.Rules));
 
     private static string[] From(RequestArguments arguments, int index)
     {

@@ -91,16 +91,16 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     }
 
     /// <summary>Adds a command, or its error reply if it is invalid.</summary>
-    /// <param name="level">The committed feature level. Syntax of a later level must not enter the log.</param>
+    /// <param name="rules">The rules of the committed feature level. Syntax of a later level must not enter the log.</param>
     /// <param name="rejection">The error for commands that need memory; null if they are allowed.</param>
     /// <param name="database">The command's database.</param>
     /// <param name="isSuppressed">True if CLIENT REPLY suppresses the reply.</param>
     /// <param name="user">The client's user, whose permissions limit a script.</param>
     public void Add(
-        Operation operation, RequestArguments arguments, int level, string? rejection, int database, bool isSuppressed, User user)
+        Operation operation, RequestArguments arguments, Rules rules, string? rejection, int database, bool isSuppressed, User user)
     {
         var settings = gateway.Settings;
-        var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, level);
+        var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, rules);
         if (operation.Is(CommandFlags.DenyOutOfMemory))
             error ??= rejection;
         if (error is not null)

@@ -88,7 +88,7 @@ internal sealed class Receipts(GatewayContext gateway)
     private long Survey(long wanted, long now)
     {
         var (status, end, isAnyBehind) = (gateway.View.Status, gateway.Publications.Position, false);
-        if (gateway.View.State.Level < FeatureLevel.V6)
+        if (!gateway.View.State.Rules.OrdersAllMessages)
             return end; // Earlier releases send no receipts.
 
         var arrived = end;

@@ -30,7 +30,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     {
         var state = gateway.View.State;
         var name = user.IsUnrestricted ? null : user.Name;
-        if (state.Level >= FeatureLevel.V3)
+        if (state.Rules.HasScriptContext)
         {
             var permissions = name is not null && state.Users is null ? _configuredPermissions.GetValueOrDefault(name) : null;
             var subscribers = script.Operation.Is(CommandFlags.ReadOnly) ? default : CountSubscribers(script.Arguments);

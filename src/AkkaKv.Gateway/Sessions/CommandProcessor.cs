@@ -507,7 +507,7 @@ internal sealed class CommandProcessor : IDisposable
         if (!blocking.IsBlocked)
         {
             var settings = _gateway.Settings;
-            var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, _gateway.View.State.Level);
+            var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, _gateway.View.State.Rules);
             if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(Requests)) is { } refusal)
                 return Fail(refusal);
             if (error is not null)

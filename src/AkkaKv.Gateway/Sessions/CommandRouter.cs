@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Streams;
@@ -72,7 +73,8 @@ internal static class CommandRouter
     private static Route ForOperation(Operation operation, RequestArguments arguments, RoutingFlags client, Rung rung)
     {
         if (operation is IBlockingCommand blocking && !client.HasAny(RoutingFlags.Attempt)
-            && (client.HasAny(RoutingFlags.Blocked) || (operation.Check(arguments) is null && blocking.TimeoutIn(arguments) is not null)))
+            && (client.HasAny(RoutingFlags.Blocked)
+                || (operation.CheckAt(Rules.Current, arguments) is null && blocking.TimeoutIn(arguments) is not null)))
         {
             return new(RouteKind.Blocking);
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Sharding;
@@ -51,8 +52,8 @@ internal static class CommandValidator
     {
         var (current, newest) = (gateway.Settings, gateway.NewestSettings);
         return command is Operation operation
-            && operation.Validate(arguments, current.KeyBytesMax, current.ValueBytesMax, gateway.View.State.Level) is not null
-            && operation.Validate(arguments, newest.KeyBytesMax, newest.ValueBytesMax) is null;
+            && operation.Validate(arguments, current.KeyBytesMax, current.ValueBytesMax, gateway.View.State.Rules) is not null
+            && operation.Validate(arguments, newest.KeyBytesMax, newest.ValueBytesMax, Rules.Current) is null;
     }
 
     private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard)

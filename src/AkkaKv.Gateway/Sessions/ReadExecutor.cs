@@ -210,7 +210,7 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         var operation = Operation;
-        if (operation.Check(_requests.Arguments) is { } error)
+        if (operation.CheckAt(Rules.Current, _requests.Arguments) is { } error)
         {
             _context.Replies.Error(error);
             return ReadOutcome.Done;

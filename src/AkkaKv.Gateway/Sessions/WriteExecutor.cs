@@ -92,7 +92,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         if (_batch.IsEmpty)
             _growthError = StatusErrors.ForGrowth(_gateway.View.Status);
         _batch.Add(
-            operation, arguments, _gateway.View.State.Level, _growthError, _client.Database, _client.TakeReplySuppression(), _client.User!);
+            operation, arguments, _gateway.View.State.Rules, _growthError, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
 
@@ -101,7 +101,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         if (operation.Is(CommandFlags.DenyOutOfMemory) && StatusErrors.ForGrowth(_gateway.View.Status) is { } rejection)
             return rejection;
-        _batch.Add(operation, arguments, _gateway.View.State.Level, null, _client.Database, isSuppressed: false, _client.User!);
+        _batch.Add(operation, arguments, _gateway.View.State.Rules, null, _client.Database, isSuppressed: false, _client.User!);
         return null;
     }
 

@@ -14,7 +14,7 @@ internal sealed class ForwardedChange(CommandContext context)
     public string? Validate(Operation operation, RequestArguments arguments)
     {
         var gateway = context.Gateway;
-        return operation.Validate(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, gateway.View.State.Level)
+        return operation.Validate(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, gateway.View.State.Rules)
             ?? (operation is ScriptLoad ? null : gateway.Definitions.Refusal);
     }
 

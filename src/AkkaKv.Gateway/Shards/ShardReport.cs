@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -20,6 +21,8 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
 
     /// <summary>The store's feature level.</summary>
     public int Level { get; init; }
+
+    public Rules Rules => Rules.At(Level);
 
     /// <summary>The keys of all databases, without those of released slots.</summary>
     public long Keys { get; init; }

@@ -27,18 +27,18 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     /// <returns>False if the read must go to the replica. The caller then truncates the list.</returns>
     public bool TryAdd(ReadOnlySpan<byte> name, int database, KeyValueState? state)
     {
-        var level = view.State.Level;
+        var rules = view.State.Rules;
         var key = new WatchedKey(name.ToArray(), database) { LastWrite = view.State.LastWriteTo(name) };
         _keys.Add(key);
         Bytes += name.Length + OverheadBytes;
-        if (!TryRead(key, level, state))
+        if (!TryRead(key, rules, state))
             return false;
-        if (key.Seen.Version != Transaction.Absent || level < FeatureLevel.V3)
+        if (key.Seen.Version != Transaction.Absent || !rules.HasRemovalHistory)
             return true;
 
         // The key may have been created before it was registered, so it is read again.
         absentKeys.Add(key);
-        if (!TryRead(key, level, state))
+        if (!TryRead(key, rules, state))
             return false;
         if (key.Seen.Version != Transaction.Absent)
             absentKeys.Remove(key);
@@ -64,11 +64,11 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
             Transaction.Watch(writer, key.Key, ConditionOf(key), key.Database);
     }
 
-    private bool TryRead(WatchedKey key, int level, KeyValueState? state)
+    private bool TryRead(WatchedKey key, Rules rules, KeyValueState? state)
     {
         if (state is null)
-            return view.Reads.TryGet(key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, level), key.Database);
-        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database), state.AppliedIndex, level);
+            return view.Reads.TryGet(key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, rules), key.Database);
+        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database), state.AppliedIndex, rules);
         return true;
     }
 

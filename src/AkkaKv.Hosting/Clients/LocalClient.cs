@@ -20,7 +20,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
     private static readonly TimeSpan SlotPollInterval = TimeSpan.FromMilliseconds(5);
 
     private int ValueBytesMax =>
-        view.State.Level >= FeatureLevel.V3 ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+        view.State.Rules.HasLargeCommands ? options.MaxValueSize : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
 
     /// <summary>
     /// Waits for the replica's reply. A running replica replies within the request timeout, unless large commands delay it (rule R27).
@@ -45,10 +45,10 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
-        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Level) is { } error)
+        if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Rules) is { } error)
         {
             throw StatusErrors.ForUnknownLevel(view) is { } loading
-                && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize) is null
+                && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, Rules.Current) is null
                 ? KeyValueStoreException.FromError(loading)
                 : new KeyValueStoreException(error);
         }

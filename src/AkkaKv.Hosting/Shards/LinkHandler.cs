@@ -21,7 +21,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     /// <inheritdoc/>
     public async Task<LinkFrame> SubmitAsync(ReadOnlyMemory<byte> command)
     {
-        if (FindProblem(command.Span, view.State.Level) is { } problem) return Error(problem);
+        if (FindProblem(command.Span, view.State.Rules) is { } problem) return Error(problem);
         while (true)
         {
             var reply = await SendToReplicaAsync(command).ConfigureAwait(false);
@@ -63,14 +63,15 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     public Task DeliverAsync(ReadOnlyMemory<byte> messages) =>
         gateway.Gateway?.CrossShardMessages.DeliverAsync(messages) ?? Task.CompletedTask;
 
-    private static string? FindProblem(ReadOnlySpan<byte> bytes, int level)
+    private static string? FindProblem(ReadOnlySpan<byte> bytes, Rules rules)
     {
         if (!new OperationReader().TryRead(ref bytes, out var command) || !bytes.IsEmpty || command.Database != 0)
             return "ERR the command from another shard is unknown or malformed";
         var operation = command.Operation;
         if (!IsAllowed(operation)) return $"ERR '{operation.Name}' cannot be sent to another shard";
-        if (operation.Level > level) return $"ERR '{operation.Name}' needs feature level {operation.Level}, but the shard has {level}";
-        return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, level);
+        if (operation.Level > rules.Level)
+            return $"ERR '{operation.Name}' needs feature level {operation.Level}, but the shard has {rules.Level}";
+        return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules);
     }
 
     /// <summary>Returns true for a data command that names a key, and that cannot block.</summary>

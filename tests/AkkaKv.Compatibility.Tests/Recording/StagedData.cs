@@ -33,12 +33,12 @@ internal sealed class StagedData
             _records.Write(record);
         })
         {
-            Level = Fixture.Load(backup).Level,
+            Rules = Fixture.Load(backup).Rules,
         };
         var reader = new SnapshotReader(loadsItems: false, (database, item) =>
         {
             writer.Write(database, item);
-            if (writer.Level >= FeatureLevel.V6 && database < Limits.DatabasesMax) PatchAndRevert(writer, database, item);
+            if (writer.Rules.HasPatches && database < Limits.DatabasesMax) PatchAndRevert(writer, database, item);
         });
         reader.Append(File.ReadAllBytes(backup));
         reader.Complete();

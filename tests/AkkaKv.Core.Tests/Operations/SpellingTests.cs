@@ -90,7 +90,7 @@ public sealed class SpellingTests
         var request = new OwnedRequest("set", [.. "k v NX NX GET".Split(' ').Select(TestLog.Bytes)]);
         var set = OperationTable.Named("set");
 
-        Assert.Equal(KeyRights.Write, set.PermissionsIn(LegacySpelling.ToAuthorize(set, FeatureLevel.V5, request.Arguments)));
-        Assert.Equal(KeyRights.Both, set.PermissionsIn(LegacySpelling.ToAuthorize(set, FeatureLevel.V6, request.Arguments)));
+        Assert.Equal(KeyRights.Write, set.PermissionsIn(LegacySpelling.ToAuthorize(set, Rules.V5, request.Arguments)));
+        Assert.Equal(KeyRights.Both, set.PermissionsIn(LegacySpelling.ToAuthorize(set, Rules.V6, request.Arguments)));
     }
 }

@@ -149,7 +149,8 @@ public sealed class TransactionTests
         AkkaKv.Core.Operations.Transactions.Transaction.Begin(writer, queue, 0);
         var rest = writer.Written;
         Assert.True(new OperationReader().TryRead(ref rest, out var frame));
-        Assert.Equal("ERR malformed transaction", frame.Operation.Validate(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax));
+        var error = frame.Operation.Validate(frame.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current);
+        Assert.Equal("ERR malformed transaction", error);
     }
 
     private static string Describe(KeyValueState state)

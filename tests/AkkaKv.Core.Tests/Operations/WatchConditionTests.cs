@@ -75,7 +75,7 @@ public sealed class WatchConditionTests
         log.Do("DEL", "k");
         Assert.True(log.State.Removals.Encode().IsEmpty);
         var request = log.RequestBytes(log.Session, 9, 9, writer => Write(writer, "k", Watch("k")));
-        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), FeatureLevel.V2));
+        Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Rules.V2));
     }
 
     [Theory]
@@ -95,7 +95,7 @@ public sealed class WatchConditionTests
         }
     }
 
-    private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, FeatureLevel.V3);
+    private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, Rules.V3);
 
     private static string Exec(TestLog log, string key, WatchCondition condition) =>
         log.Request(log.OpenSession(slot: 1, incarnation: 1), 1, 1, writer => Write(writer, key, condition)).Results;

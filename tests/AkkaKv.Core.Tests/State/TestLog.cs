@@ -131,7 +131,7 @@ internal sealed class TestLog : IResultSink
         var output = new ArrayBufferWriter<byte>();
         var count = _writer.Count;
         RequestCodec.Write(output, session, sequence, low, count, _writer.Take().Span);
-        Assert.True(RequestCodec.Validate(output.WrittenSpan, _reader));
+        Assert.True(RequestCodec.Validate(output.WrittenSpan, _reader, Rules.Current));
         return output.WrittenMemory;
     }
 

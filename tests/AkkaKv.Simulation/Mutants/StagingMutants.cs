@@ -39,7 +39,7 @@ internal static class StagingMutants
     public static void PublishEarly(SimulatedServer server)
     {
         if (server.Id.Slot == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
-            state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Level);
+            state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Rules);
     }
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_pending")]

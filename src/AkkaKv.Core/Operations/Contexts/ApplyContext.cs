@@ -30,8 +30,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The last TIME that a script has read, in Unix microseconds; 0 if none has since feature level 6.</summary>
     public long ScriptTime { get; set; }
 
-    /// <summary>The cluster's feature level (rule R22).</summary>
-    public int Level { get; set; } = FeatureLevel.Initial;
+    /// <summary>The rules of the cluster's feature level (rule R22).</summary>
+    public Rules Rules { get; set; } = Rules.V1;
 
     /// <summary>The users and their permissions; null until a command has changed them.</summary>
     public UserList? Users { get; set; }
@@ -61,7 +61,7 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <param name="replyBytes">The length of the request's earlier replies, which stands for the position below level 3.</param>
     public long RandomSeed(int replyBytes)
     {
-        var position = Level >= FeatureLevel.V3 ? databases.Outcomes.Next : replyBytes;
+        var position = Rules.SeedsByCommandNumber ? databases.Outcomes.Next : replyBytes;
         var bits = unchecked(((ulong)Index.Value << 32) + (ulong)position + 0x9E3779B97F4A7C15);
         bits = unchecked((bits ^ (bits >> 30)) * 0xBF58476D1CE4E5B9);
         bits = unchecked((bits ^ (bits >> 27)) * 0x94D049BB133111EB);
@@ -72,8 +72,8 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// Returns the TIME of a script, in Unix microseconds. From level 6 it is later than that of every earlier script, also within one
     /// entry, which fencing tokens rely on (rule R32). A script takes over a microsecond, so this stays close to the timestamp.
     /// </summary>
-    public long NextScriptTime() => Level >= FeatureLevel.V6 ? ScriptTime = Math.Max(Timestamp * 1000, ScriptTime + 1) : Timestamp * 1000;
+    public long NextScriptTime() => Rules.HasUniqueScriptTime ? ScriptTime = Math.Max(Timestamp * 1000, ScriptTime + 1) : Timestamp * 1000;
 
     /// <summary>Creates the context for a command that runs in the hidden databases of a staging area.</summary>
-    public ApplyContext ForStaged(Databases staged) => new(staged, sessions, null) { Index = Index, Timestamp = Timestamp, Level = Level };
+    public ApplyContext ForStaged(Databases staged) => new(staged, sessions, null) { Index = Index, Timestamp = Timestamp, Rules = Rules };
 }

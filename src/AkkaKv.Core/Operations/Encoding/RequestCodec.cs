@@ -82,8 +82,8 @@ internal static class RequestCodec
     /// </summary>
     /// <param name="payload">The encoded requests.</param>
     /// <param name="reader">A reader for the commands that this server supports.</param>
-    /// <param name="level">The highest feature level that all servers support (rule R22).</param>
-    public static bool Validate(ReadOnlySpan<byte> payload, OperationReader reader, int level = int.MaxValue)
+    /// <param name="rules">The rules of the highest feature level that all servers support (rule R22).</param>
+    public static bool Validate(ReadOnlySpan<byte> payload, OperationReader reader, Rules rules)
     {
         if (payload.IsEmpty) return false;
         while (!payload.IsEmpty)
@@ -93,7 +93,7 @@ internal static class RequestCodec
             for (var i = 0; i < request.Count; i++)
             {
                 if (!reader.TryRead(ref commands, out var command)) return false;
-                if (!IsLoggable(command, isInternal: request.SessionId == 0, level)) return false;
+                if (!IsLoggable(command, isInternal: request.SessionId == 0, rules)) return false;
             }
 
             if (!commands.IsEmpty) return false;
@@ -103,23 +103,23 @@ internal static class RequestCodec
     }
 
     /// <summary>Returns true if a command can be applied. Reads of the whole store are refused: one server answers them.</summary>
-    internal static bool IsLoggable(in OperationFrame command, bool isInternal, int level)
+    internal static bool IsLoggable(in OperationFrame command, bool isInternal, Rules rules)
     {
         var operation = command.Operation;
         return operation.IsInternal == isInternal
-            && operation.Level <= level
-            && command.IsDecodableAt(level)
-            && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
+            && operation.Level <= rules.Level
+            && command.IsDecodableAt(rules)
+            && command.ValueBytesMax <= rules.ValueBytesMax
             && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
-            && (IsValidAt(level, command) || (level >= FeatureLevel.V3 && IsValidAt(FeatureLevel.V2, command)))
-            && (operation is not Transaction || Transaction.LevelOf(command.Arguments) <= level);
+            && (IsValidAt(rules, command) || (rules.HasCorrectedCommands && IsValidAt(Rules.V2, command)))
+            && (operation is not Transaction || Transaction.LevelOf(command.Arguments) <= rules.Level);
     }
 
     /// <summary>
     /// The origin may have validated a command before it saw the level rise. Such a command is logged, and <see cref="Operation.Apply"/>
     /// replies with the error of the new level.
     /// </summary>
-    private static bool IsValidAt(int level, in OperationFrame command) =>
-        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level) is null;
+    private static bool IsValidAt(Rules rules, in OperationFrame command) =>
+        command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules) is null;
 }

@@ -107,7 +107,7 @@ internal static class GeoReplies
         x.Reply.Array(2);
         foreach (var degrees in (ReadOnlySpan<double>)[coordinates.Longitude, coordinates.Latitude])
         {
-            if (x.IsLegacy) LegacyGeo.WriteDegrees(x.Reply, degrees);
+            if (!x.Rules.HasCorrectedCommands) LegacyGeo.WriteDegrees(x.Reply, degrees);
             else x.Reply.Double(degrees);
         }
     }

@@ -22,10 +22,8 @@ internal sealed class Restore() : Operation(
     "Creates a key from a DUMP payload.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Dangerous | CommandFlags.GrowsValue, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) =>
-        level < FeatureLevel.V3 ? base.CheckAt(level, arguments) : CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], level);
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        rules.HasCorrectedCommands ? CheckOptions(arguments) ?? DumpFormat.Check(arguments[3], rules) : base.CheckAt(rules, arguments);
 
     internal static string? CheckOptions(RequestArguments arguments) => RestoreOptions.Read(arguments).Error;
 

@@ -9,9 +9,7 @@ internal sealed class AllKeys() : Operation(
     51, "generic", "KEYS pattern", "Returns all keys that match a pattern, from a point-in-time view.",
     CommandFlags.ReadOnly | CommandFlags.Dangerous | CommandFlags.IteratesKeys, KeySpec.WholeStore)
 {
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1], level);
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) => ScanOptions.CheckPattern(arguments[1], rules);
 
     internal override void Run(ref Execution x)
     {
@@ -39,13 +37,11 @@ internal sealed class Scan() : Operation(
     /// <summary>The memory for one key in two lists that double.</summary>
     private const int BytesPerKey = 32;
 
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE", level).Error;
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE", rules).Error;
 
     internal override void Run(ref Execution x)
     {
-        var options = ScanOptions.Read(x.Arguments, 1, "TYPE");
+        var options = ScanOptions.Read(x.Arguments, 1, "TYPE", Rules.Current);
         var count = options.CountIn(x);
         var visited = Math.Min(count, x.KeyCount);
         if (!x.TryAdmit(ElementReplies.WorkOfLookup * visited, BytesPerKey * visited)) return;

@@ -43,7 +43,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         if (!TryOpen(ref x, out var type, out var elements)) return;
         var options = Read(x.Arguments);
-        if (x.RulesLevel >= FeatureLevel.V6) options = options.WithNoSortRules(type == ItemType.Set && (options.Store > 0 || x.IsInScript));
+        if (x.Rules.OrdersUnsortedSets) options = options.WithNoSortRules(type == ItemType.Set && (options.Store > 0 || x.IsInScript));
         var (start, end) = options.Limit((int)elements.Count);
         var work = !options.Sorts ? end - start : WorkOfSorting * elements.Count;
         if (options.Sorts && options.By > 0) work += elements.Count * SortPattern.WorkOf(x[options.By]);
@@ -97,7 +97,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             element.Weight = element.Text;
             element.HasWeight = options.By == 0 || SortPattern.TryResolve(ref x, x[options.By], element.Text, out element.Weight);
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
-            if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.RulesLevel, out element.Number)) continue;
+            if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Rules, out element.Number)) continue;
             x.Reply.Error("ERR One or more scores can't be converted into double");
             return false;
         }
@@ -105,8 +105,8 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         return x.TryChargeElements(WorkOfSorting * comparisonWork);
     }
 
-    private static bool TryParse(ReadOnlySpan<byte> weight, int level, out double number) =>
-        level >= FeatureLevel.V6 ? FloatText.TryParse(weight, out number) : FloatText.TryParseDecimal(weight, out number);
+    private static bool TryParse(ReadOnlySpan<byte> weight, Rules rules, out double number) =>
+        rules.AcceptsAllSpellings ? FloatText.TryParse(weight, out number) : FloatText.TryParseDecimal(weight, out number);
 
     private static SortedElement[] Sorted(SortedElement[] elements, in SortOptions options)
     {
@@ -120,7 +120,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         var gets = Math.Max(1, options.Gets.Count);
         var (begin, bytes) = (x.Reply.Length, 0L);
-        var bytesMax = x.IsLegacy ? Limits.OrdinaryMemoryBytesMax : x.MemoryLeft;
+        var bytesMax = x.Rules.HasLargeCommands ? x.MemoryLeft : Limits.OrdinaryMemoryBytesMax;
         var list = options.Store > 0 ? new TreeBuilder() : null;
         if (list is null) x.Reply.Array(elements.Length * gets);
         for (var i = 0; i < elements.Length * gets && !x.IsOverBudget; i++)

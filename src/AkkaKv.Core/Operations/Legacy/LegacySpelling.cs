@@ -12,9 +12,9 @@ namespace AkkaKv.Core.Operations.Legacy;
 internal static class LegacySpelling
 {
     /// <summary>Returns the error for a request with such a spelling. If it returns null, the command's own check decides.</summary>
-    public static string? Check(Operation operation, int level, RequestArguments arguments)
+    public static string? Check(Operation operation, Rules rules, RequestArguments arguments)
     {
-        if (level >= FeatureLevel.V6) return null;
+        if (rules.AcceptsAllSpellings) return null;
         return operation switch
         {
             SetOperation when FirstRepeatOfSet(arguments) > 0 => Errors.Syntax,
@@ -22,15 +22,15 @@ internal static class LegacySpelling
                 && SetOptions.Read(arguments, 2 + (2 * (int)pairs), operation.Name, isSingleKey: false).FirstRepeat > 0 => Errors.Syntax,
             GetEx when arguments.Count > (arguments.Count > 2 && arguments.Is(2, "PERSIST"u8) ? 3 : 4) =>
                 operation.Check(arguments.Slice(0, 4)) ?? Errors.Syntax,
-            { Group: "sorted-set" or "geo" } => CheckNumbers(operation, level, arguments, IsNewFloat),
-            { Group: "stream" } => CheckNumbers(operation, level, arguments, IsNewId),
+            { Group: "sorted-set" or "geo" } => CheckNumbers(operation, rules, arguments, IsNewFloat),
+            { Group: "stream" } => CheckNumbers(operation, rules, arguments, IsNewId),
             _ => null,
         };
     }
 
     /// <summary>Returns the arguments that decide a request's permissions. The released parser of SET stops at a repeated option.</summary>
-    public static RequestArguments ToAuthorize(CommandSpec command, int level, RequestArguments arguments) =>
-        level < FeatureLevel.V6 && command is SetOperation && FirstRepeatOfSet(arguments) is > 0 and var end
+    public static RequestArguments ToAuthorize(CommandSpec command, Rules rules, RequestArguments arguments) =>
+        !rules.AcceptsAllSpellings && command is SetOperation && FirstRepeatOfSet(arguments) is > 0 and var end
             ? arguments.Slice(0, end)
             : arguments;
 
@@ -40,7 +40,7 @@ internal static class LegacySpelling
     /// Checks a copy in which every new spelling is made invalid. That needs no knowledge of the command's syntax: a key or a member stays
     /// valid with another character at its end, and a number gets the error that it always had.
     /// </summary>
-    private static string? CheckNumbers(Operation operation, int level, RequestArguments arguments, Func<ReadOnlySpan<byte>, bool> isNew)
+    private static string? CheckNumbers(Operation operation, Rules rules, RequestArguments arguments, Func<ReadOnlySpan<byte>, bool> isNew)
     {
         var first = 1;
         while (first < arguments.Count && !isNew(arguments[first])) first++;
@@ -48,7 +48,7 @@ internal static class LegacySpelling
 
         var copy = new OwnedArguments();
         for (var i = 0; i < arguments.Count; i++) copy.Add(i >= first && isNew(arguments[i]) ? [.. arguments[i], (byte)'?'] : arguments[i]);
-        var error = operation.CheckAt(level, copy.Arguments);
+        var error = operation.CheckAt(rules, copy.Arguments);
 
         // XCLAIM quotes the first argument that is neither an id nor an option.
         for (var i = first; i < arguments.Count && error?.EndsWith("?'", StringComparison.Ordinal) == true; i++)

@@ -25,39 +25,39 @@ internal readonly record struct DecodedCollection(string? Error, long Work = 0, 
     /// <param name="type">The kind of collection that <paramref name="encoding"/> stands for.</param>
     /// <param name="content">The value, without type byte and footer.</param>
     /// <param name="now">Hash fields that expire at this Unix time in milliseconds, or earlier, are left out.</param>
-    public static DecodedCollection Decode(DumpType encoding, ItemType type, ReadOnlySpan<byte> content, DumpRules rules, long now)
+    public static DecodedCollection Decode(DumpType encoding, ItemType type, ReadOnlySpan<byte> content, DumpLimits limits, long now)
     {
         if (type != ItemType.Stream)
         {
-            var elements = new DumpedElements(encoding, type, content, rules);
-            return type == ItemType.List ? DecodeList(elements, rules) : DecodeNames(elements, type, rules, now);
+            var elements = new DumpedElements(encoding, type, content, limits);
+            return type == ItemType.List ? DecodeList(elements, limits) : DecodeNames(elements, type, limits, now);
         }
 
-        var dumped = new DumpedStream(encoding, content, rules);
+        var dumped = new DumpedStream(encoding, content, limits);
         var error = dumped.Read(out var stream);
         return new DecodedCollection(error, dumped.Work, stream.Elements, stream.Index) { DroppedProducers = dumped.HasProducers };
     }
 
-    private static DecodedCollection DecodeList(DumpedElements elements, DumpRules rules)
+    private static DecodedCollection DecodeList(DumpedElements elements, DumpLimits limits)
     {
         var list = new TreeBuilder();
         while (elements.MoveNext())
         {
-            if (elements.Name.Length > rules.ValueBytesMax) return new(Errors.TooLarge);
+            if (elements.Name.Length > limits.ValueBytesMax) return new(Errors.TooLarge);
             list.TryAdd([], elements.Name, isOrdered: false);
         }
 
         return new(elements.Error, Work: 0, list.Complete());
     }
 
-    private static DecodedCollection DecodeNames(DumpedElements elements, ItemType type, DumpRules rules, long now)
+    private static DecodedCollection DecodeNames(DumpedElements elements, ItemType type, DumpLimits limits, long now)
     {
         var (names, times, bytes) = (new NameTreeBuilder(), new NameTreeBuilder(), 0L);
         Span<byte> time = stackalloc byte[sizeof(long)];
         while (elements.MoveNext())
         {
             bytes += elements.Name.Length + elements.Value.Length + NameOverheadBytes;
-            if (Math.Max(elements.Name.Length, elements.Value.Length) > rules.ValueBytesMax || bytes > NamesBytesMax)
+            if (Math.Max(elements.Name.Length, elements.Value.Length) > limits.ValueBytesMax || bytes > NamesBytesMax)
                 return new(Errors.TooLarge);
             if (elements.ExpireAt <= now) continue;
             names.Add(elements.Name, elements.Value);

@@ -47,19 +47,19 @@ internal static class DumpFormat
     /// Validates a payload sent by a client, and returns the error reply or null. From level 3, a collection is validated only as far as
     /// an ordinary command may decode it; <see cref="Restore"/> reports errors in the rest.
     /// </summary>
-    public static string? Check(ReadOnlySpan<byte> dump, int level)
+    public static string? Check(ReadOnlySpan<byte> dump, Rules rules)
     {
         if (dump.Length < 1 + FooterBytes || !HasValidChecksum(dump))
             return "ERR DUMP payload version or checksum are wrong";
         if (TypeOf(dump) is { } type)
         {
-            var valueBytesMax = level >= FeatureLevel.V6 ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
-            var error = CheckCollection(dump, type, DumpRules.Restore(level, valueBytesMax));
-            return error == Errors.TooMuchWork && level >= FeatureLevel.V3 ? null : error;
+            var valueBytesMax = rules.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
+            var error = CheckCollection(dump, type, DumpLimits.Restore(rules, valueBytesMax));
+            return error == Errors.TooMuchWork && rules.HasLargeCommands ? null : error;
         }
 
         var content = ContentOf(dump);
-        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text, level) && content.IsEmpty
+        return dump[0] == (byte)DumpType.String && DumpedString.TryRead(ref content, out var text, rules) && content.IsEmpty
             && text.IsValid()
             ? null
             : DumpedElements.BadFormat;
@@ -71,19 +71,19 @@ internal static class DumpFormat
         if (TypeOf(dump) is not { } type)
         {
             var content = ContentOf(dump);
-            if (!DumpedString.TryRead(ref content, out var text, x.RulesLevel) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
-            if (x.RulesLevel >= FeatureLevel.V6 && text.IsCompressed && !x.TryAdmit(elements: 0, text.Length)) return null;
+            if (!DumpedString.TryRead(ref content, out var text, x.Rules) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
+            if (x.Rules.LoadsAnyItem && text.IsCompressed && !x.TryAdmit(elements: 0, text.Length)) return null;
             Invariant.Holds(text.TryOpen(out var value));
             x.Write(target, value, expireAt);
             return null;
         }
 
-        var rules = DumpRules.Restore(x);
-        var decoded = DecodedCollection.Decode((DumpType)dump[0], type, ContentOf(dump), rules, x.ExpiryTime);
+        var limits = DumpLimits.Restore(x);
+        var decoded = DecodedCollection.Decode((DumpType)dump[0], type, ContentOf(dump), limits, x.ExpiryTime);
         x.ChargeElements(decoded.Work);
-        if (decoded.Error == Errors.TooMuchWork && !x.IsLegacy)
+        if (decoded.Error == Errors.TooMuchWork && x.Rules.HasLargeCommands)
         {
-            if (rules.WorkMax < x.Scaled(Limits.RestoredElementsMax)) x.RefuseForMemory();
+            if (limits.WorkMax < x.Scaled(Limits.RestoredElementsMax)) x.RefuseForMemory();
             else x.RefuseAsTooLarge();
             return null;
         }
@@ -106,10 +106,10 @@ internal static class DumpFormat
 
     public static ushort VersionOf(ReadOnlySpan<byte> dump) => BinaryPrimitives.ReadUInt16LittleEndian(dump[^FooterBytes..]);
 
-    private static string? CheckCollection(ReadOnlySpan<byte> dump, ItemType type, DumpRules rules)
+    private static string? CheckCollection(ReadOnlySpan<byte> dump, ItemType type, DumpLimits limits)
     {
-        if (type == ItemType.Stream) return new DumpedStream((DumpType)dump[0], ContentOf(dump), rules).Read(out _);
-        var elements = new DumpedElements((DumpType)dump[0], type, ContentOf(dump), rules);
+        if (type == ItemType.Stream) return new DumpedStream((DumpType)dump[0], ContentOf(dump), limits).Read(out _);
+        var elements = new DumpedElements((DumpType)dump[0], type, ContentOf(dump), limits);
         while (elements.MoveNext())
         {
         }

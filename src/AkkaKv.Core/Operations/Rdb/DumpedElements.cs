@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
 /// Enumerates the elements of a collection in any supported RDB encoding. The input is untrusted: malformed bytes never throw, and the
-/// decompressed size is limited by <see cref="DumpRules"/>.
+/// decompressed size is limited by <see cref="DumpLimits"/>.
 /// </summary>
 internal ref struct DumpedElements
 {
@@ -21,7 +21,7 @@ internal ref struct DumpedElements
     private readonly DumpType _type;
     private readonly Packing? _packing;
     private readonly ItemType _collection;
-    private readonly DumpRules _rules;
+    private readonly DumpLimits _limits;
 
     /// <summary>Buffer for a member's score in the encoding that sorted sets store.</summary>
     private readonly byte[] _number = new byte[sizeof(ulong)];
@@ -38,9 +38,9 @@ internal ref struct DumpedElements
     /// <param name="type">The RDB type.</param>
     /// <param name="collection">The collection type that it encodes.</param>
     /// <param name="content">The value, without type byte and footer.</param>
-    public DumpedElements(DumpType type, ItemType collection, ReadOnlySpan<byte> content, DumpRules rules)
+    public DumpedElements(DumpType type, ItemType collection, ReadOnlySpan<byte> content, DumpLimits limits)
     {
-        (_rules, _unpackedLeft) = (rules, rules.UnpackedBytesMax);
+        (_limits, _unpackedLeft) = (limits, limits.UnpackedBytesMax);
         _type = type;
         _packing = type.PackingOf();
         _collection = collection;
@@ -75,7 +75,7 @@ internal ref struct DumpedElements
         if (!TryReadElement()) Error ??= BadFormat;
         var hasNumber = _collection == ItemType.SortedSet || ExpireAt < Item.NoExpiry;
         Work += _collection == ItemType.List ? 1 : hasNumber ? 2 * WorkOfName : WorkOfName;
-        if (Work > _rules.WorkMax) Error = Errors.TooMuchWork;
+        if (Work > _limits.WorkMax) Error = Errors.TooMuchWork;
         return Error is null;
     }
 
@@ -104,7 +104,7 @@ internal ref struct DumpedElements
             if (container == 1) packing = Packing.None;
         }
 
-        return TryReadString(out var bytes) && PackedElements.TryOpen(packing, bytes, _rules.Level, out _packed);
+        return TryReadString(out var bytes) && PackedElements.TryOpen(packing, bytes, _limits.Rules, out _packed);
     }
 
     private bool TryReadElement()
@@ -129,7 +129,7 @@ internal ref struct DumpedElements
     private bool TryReadString(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped, _rules.Level)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Rules)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) Error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);

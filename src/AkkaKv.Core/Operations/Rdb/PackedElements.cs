@@ -47,10 +47,10 @@ internal ref struct PackedElements
     public bool HasMore { get; private set; }
 
     /// <summary>The feature level whose rules apply.</summary>
-    private int Level { get; init; }
+    private bool ReadsNewEncodings { get; init; }
 
     /// <summary>Reads the header. Returns false if it is invalid.</summary>
-    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, int level, out PackedElements packed)
+    public static bool TryOpen(Packing packing, ReadOnlySpan<byte> bytes, Rules rules, out PackedElements packed)
     {
         packed = default;
         var headerBytes = packing switch { Packing.ListPack => 6, Packing.ZipList => 10, Packing.IntSet => 8, _ => 0 };
@@ -62,7 +62,10 @@ internal ref struct PackedElements
             return size is 2 or 4 or 8 && (ulong)size * count == (ulong)(bytes.Length - headerBytes);
         }
 
-        packed = new PackedElements(packing, packing == Packing.None ? bytes : bytes[headerBytes..^1]) { Level = level };
+        packed = new PackedElements(packing, packing == Packing.None ? bytes : bytes[headerBytes..^1])
+        {
+            ReadsNewEncodings = rules.ReadsNewDumpEncodings,
+        };
         return packing == Packing.None || (BinaryPrimitives.ReadUInt32LittleEndian(bytes) == bytes.Length && bytes[^1] == 0xFF);
     }
 
@@ -110,7 +113,7 @@ internal ref struct PackedElements
     /// For a length that just fills its 7-bit groups, Redis 7 writes an extra leading zero byte, and Redis 8.8 and Valkey 9 do not.
     /// </summary>
     private readonly bool HasShortBackLength(int length) =>
-        length is 0x3FFF or 0x1F_FFFF or 0xFFF_FFFF && Level >= FeatureLevel.V3 && ByteAt(length) != 0;
+        length is 0x3FFF or 0x1F_FFFF or 0xFFF_FFFF && ReadsNewEncodings && ByteAt(length) != 0;
 
     private readonly PackedEntry ReadListPack()
     {

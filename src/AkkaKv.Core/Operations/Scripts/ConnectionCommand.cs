@@ -40,11 +40,11 @@ internal sealed class ConnectionCommand : CommandSpec
     private delegate void Handler(RequestArguments arguments, ScriptContext context, ReplyWriter reply);
 
     /// <summary>Returns the command that a request names, or null.</summary>
-    public static ConnectionCommand? Find(RequestArguments arguments, int level)
+    public static ConnectionCommand? Find(RequestArguments arguments, Rules rules)
     {
         foreach (var command in All)
             if (Ascii.EqualsIgnoreCase(arguments[0], command.Name)) return command;
-        return level >= FeatureLevel.V4 && arguments.Is(0, "MEMBER"u8) ? Member : null;
+        return rules.HasRosters && arguments.Is(0, "MEMBER"u8) ? Member : null;
     }
 
     /// <summary>Returns the error for an invalid request with a valid arity; otherwise null.</summary>

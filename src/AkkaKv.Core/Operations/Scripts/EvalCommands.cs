@@ -16,7 +16,8 @@ internal sealed class EvalShaRo() : EvalHash(
 internal abstract class EvalSource(int code, string name, string summary, CommandFlags flags) : ScriptOperation(
     code, name + " script numkeys [key ...] [arg ...]", summary, flags)
 {
-    private protected sealed override string? CheckScript(ReadOnlySpan<byte> script, int level) => CheckSourceLength(script.Length, level);
+    private protected sealed override string? CheckScript(ReadOnlySpan<byte> script, Rules rules) =>
+        CheckSourceLength(script.Length, rules);
 
     private protected sealed override void Run(ref Execution x, ScriptEngine engine)
     {
@@ -71,9 +72,9 @@ internal abstract class ScriptOperation : Operation
         FirstKey + (RespNumber.TryParse(arguments[2], out var keys) ? (int)keys : 0);
 
     /// <summary>Returns the error for a source that is too long under any settings; otherwise null.</summary>
-    public static string? CheckSourceLength(long bytes, int level) =>
-        bytes <= Limits.ScriptBytesMaxAt(level) ? null
-        : level >= FeatureLevel.V4 ? LargeCommandBudget.MemoryError
+    public static string? CheckSourceLength(long bytes, Rules rules) =>
+        bytes <= rules.ScriptBytesMax ? null
+        : rules.HasConfigurableLimits ? LargeCommandBudget.MemoryError
         : string.Create(CultureInfo.InvariantCulture, $"ERR a script cannot have more than {Limits.OrdinaryScriptBytesMax} bytes");
 
     /// <summary>
@@ -102,16 +103,14 @@ internal abstract class ScriptOperation : Operation
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
 
-    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal sealed override string? CheckAt(int level, RequestArguments arguments) =>
+    internal sealed override string? CheckAt(Rules rules, RequestArguments arguments) =>
         CheckKeyCount(arguments)
-        ?? (level < FeatureLevel.V3 && LengthOf(arguments) > Limits.TransactionWorkBytesMax
+        ?? (!rules.HasLargeCommands && LengthOf(arguments) > Limits.TransactionWorkBytesMax
             ? Errors.TooMuchWork
-            : CheckScript(arguments[1], level));
+            : CheckScript(arguments[1], rules));
 
     /// <summary>Validates the argument that contains or names the script.</summary>
-    private protected virtual string? CheckScript(ReadOnlySpan<byte> script, int level) => null;
+    private protected virtual string? CheckScript(ReadOnlySpan<byte> script, Rules rules) => null;
 
     private string? CheckKeyCount(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var keys) ? InvalidKeyCount

@@ -99,7 +99,7 @@ internal sealed class ScriptCalls
             if (operation.Is(CommandFlags.ReadOnly)) Context.Observer?.OnRead(operation, arguments);
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
             var x = new Execution(Context, operation, arguments, _reply);
-            operation.RunAt(Context.RulesLevel, ref x);
+            operation.RunAt(Context.Rules, ref x);
             work = x.Work;
             if (x.IsRefused) Abort(ref call);
         }
@@ -134,12 +134,12 @@ internal sealed class ScriptCalls
 
     /// <summary>Finds a command. One above the cluster's feature level is unknown on every server (rule R22).</summary>
     private CommandSpec? Find(RequestArguments arguments) =>
-        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.Level
+        OperationTable.Find(arguments) is { } operation && operation.Level <= Context.ClusterRules.Level
             ? operation
-            : ConnectionCommand.Find(arguments, Context.Level);
+            : ConnectionCommand.Find(arguments, Context.ClusterRules);
 
     private string? FindDenial(User caller, CommandSpec command, RequestArguments arguments) =>
-        caller.Authorize(command, LegacySpelling.ToAuthorize(command, Context.RulesLevel, arguments))?.ToError(caller.Name);
+        caller.Authorize(command, LegacySpelling.ToAuthorize(command, Context.Rules, arguments))?.ToError(caller.Name);
 
     private string? Validate(CommandSpec? command, RequestArguments arguments)
     {
@@ -156,7 +156,7 @@ internal sealed class ScriptCalls
         var mayGrow = Context.ValueBytesMax > 0;
         if (!mayGrow && operation.Is(CommandFlags.DenyOutOfMemory)) return "OOM command not allowed when used memory > 'maxmemory'.";
         return operation.Validate(
-            arguments, Limits.KeyBytesMax, mayGrow ? Context.ValueBytesMax : Limits.ValueBytesMax, Context.RulesLevel);
+            arguments, Limits.KeyBytesMax, mayGrow ? Context.ValueBytesMax : Limits.ValueBytesMax, Context.Rules);
     }
 
     /// <summary>Returns true if a command accesses only keys that the script declares.</summary>
@@ -195,7 +195,7 @@ internal sealed class ScriptCalls
             if (_data.Length - length < size) Array.Resize(ref _data, checked(length + Math.Max(size, _data.Length)));
             if (isText) text!.Span.CopyTo(_data.AsSpan(length));
             else if (value.TryGetNumber(out var number) && !double.IsNaN(number))
-                size = DoubleText.Format(number, Context.RulesLevel, _data.AsSpan(length)).Length;
+                size = DoubleText.Format(number, Context.Rules, _data.AsSpan(length)).Length;
             else if (value.Type == LuaType.Number) size = Write("nan"u8, length);
             else return false;
             _ranges[i] = new ArgumentRange(length, size);

@@ -10,10 +10,8 @@ internal sealed class ScriptLoad() : Operation(
     356, "scripting", "SCRIPT|LOAD script", "Stores a script on all servers and returns its SHA-1.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) =>
-        ScriptOperation.CheckSourceLength(arguments[2].Length, level);
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        ScriptOperation.CheckSourceLength(arguments[2].Length, rules);
 
     internal override void Run(ref Execution x)
     {
@@ -73,9 +71,7 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.Level < FeatureLevel.V2 || !x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? LuaPrices.Flat
-        : x.Level < FeatureLevel.V6 ? LuaPrices.ByTime
-        : LuaPrices.ByTimeWithPatterns;
+        x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? x.ClusterRules.ScriptPrices : LuaPrices.Flat;
 
     public static void Set(ref Execution x, bool isLong) =>
         x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);
@@ -87,7 +83,7 @@ internal sealed class ScriptLimit() : Operation(
     {
         if (x.Count == 3 && !x.TryBeginDefinitionChange()) return;
         if (x.Count == 3) Set(ref x, x.Arguments.Is(2, "LONG"u8));
-        if (x.Count == 3 && x.Log.IsStaged && x.Level >= FeatureLevel.V6)
+        if (x.Count == 3 && x.Log.IsStaged && x.Rules.MergesCodeAtCommit)
             x.SetScriptTable(StagedScripts.LimitIsSet, default(HashValue).Put([], []));
         x.Reply.Bulk(PricesIn(x) == LuaPrices.Flat ? "long"u8 : "short"u8);
     }

@@ -17,11 +17,11 @@ internal sealed class ScriptContext
     /// <summary>The script's TIME in Unix microseconds, which stands still while it runs; null until it has been read.</summary>
     public long? Time { get; set; }
 
-    /// <summary>See <see cref="Execution.Level"/>.</summary>
-    public int Level { get; set; }
+    /// <inheritdoc cref="Execution.ClusterRules"/>
+    public Rules ClusterRules { get; set; } = Rules.Current;
 
-    /// <summary>See <see cref="Execution.RulesLevel"/>.</summary>
-    public int RulesLevel => Apply is null ? FeatureLevel.Current : Level;
+    /// <inheritdoc cref="Execution.Rules"/>
+    public Rules Rules => Apply?.Rules ?? Rules.Current;
 
     /// <summary>Each command draws its seed from this generator.</summary>
     public DeterministicRandom Random;

@@ -22,14 +22,12 @@ internal abstract class ScriptEnvelope : Operation
         return command;
     }
 
-    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments)
+    internal override string? CheckAt(Rules rules, RequestArguments arguments)
     {
         var script = arguments[1];
         return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            && command.IsDecodableAt(level) && command.ValueBytesMax <= Limits.ValueBytesMaxAt(level)
-            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level)
+            && command.IsDecodableAt(rules) && command.ValueBytesMax <= rules.ValueBytesMax
+            ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules)
             : Malformed;
     }
 

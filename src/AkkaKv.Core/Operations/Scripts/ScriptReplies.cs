@@ -108,7 +108,7 @@ internal static class ScriptReplies
         }
         else if (table[DoubleField].TryGetNumber(out var number))
         {
-            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Context.RulesLevel);
+            DoubleText.Write(reply, number, ((ScriptCalls)call.Host!).Context.Rules);
         }
         else if (table[BigNumberField].TryGetString(out var large))
         {

@@ -17,11 +17,11 @@ internal sealed class RaiseLevel() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var level = (int)x.Integer(1);
+        var raised = Rules.At(Math.Max(x.Rules.Level, (int)x.Integer(1)));
 
         // An older area holds copies of the store's code, which level 6 would take for staged code, and so undo later changes to it.
-        if (x.Level < FeatureLevel.V6 && level >= FeatureLevel.V6) x.Log.Staging.DropRestore();
-        x.Log.Level = Math.Max(x.Level, level);
-        x.Reply.Integer(x.Level);
+        if (raised.MergesCodeAtCommit && !x.Rules.MergesCodeAtCommit) x.Log.Staging.DropRestore();
+        x.Log.Rules = raised;
+        x.Reply.Integer(raised.Level);
     }
 }

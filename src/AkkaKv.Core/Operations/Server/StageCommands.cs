@@ -15,12 +15,12 @@ internal sealed class StageBegin() : StageOperation(
     /// <summary>A chunk of this size travels like any short request (<see cref="Limits.ShortRequestBytesMax"/>).</summary>
     private const int ChunkBytes = 240 * 1024;
 
-    internal override string? CheckAt(int level, RequestArguments arguments) =>
-        ModeOf(arguments, level) is null ? Errors.Syntax : base.CheckAt(level, arguments);
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        ModeOf(arguments, rules) is null ? Errors.Syntax : base.CheckAt(rules, arguments);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
-        var mode = ModeOf(x.Arguments, x.Level)!.Value;
+        var mode = ModeOf(x.Arguments, x.Rules)!.Value;
         if (x.Shard?.IsMoving == true)
         {
             x.Reply.Error("ERR slots are moving to or from this shard; wait until 'shard list' shows no move");
@@ -29,15 +29,15 @@ internal sealed class StageBegin() : StageOperation(
 
         if (mode == StagingMode.IntoEmpty && id != staging.LastCommit.Id && RefuseIfNotEmpty(ref x)) return;
         if (id == staging.Area?.Id && !StagedDefinitions.RequireMergeable(ref x, staging.Area)) return;
-        staging.Begin(id, mode, x.Index, x.Now, x.Level);
+        staging.Begin(id, mode, x.Index, x.Now, x.Rules);
         x.Reply.Integer(Math.Min(ChunkBytes, x.ValueBytesMax));
     }
 
-    private static StagingMode? ModeOf(RequestArguments arguments, int level) => arguments.Count switch
+    private static StagingMode? ModeOf(RequestArguments arguments, Rules rules) => arguments.Count switch
     {
         3 => StagingMode.IntoEmpty,
         4 when arguments.Is(3, "REPLACE"u8) => StagingMode.Replace,
-        4 when arguments.Is(3, "REPLACEKEYS"u8) && level >= FeatureLevel.V6 => StagingMode.ReplaceKeys,
+        4 when arguments.Is(3, "REPLACEKEYS"u8) && rules.MergesCodeAtCommit => StagingMode.ReplaceKeys,
         _ => null,
     };
 }
@@ -49,7 +49,8 @@ internal sealed class StageBegin() : StageOperation(
 internal sealed class StageAppend() : StageOperation(
     441, "APPEND id offset chunk", "Adds the next bytes to a staging area.", CommandFlags.DenyOutOfMemory)
 {
-    internal override string? CheckAt(int level, RequestArguments arguments) => base.CheckAt(level, arguments) ?? CheckNumber(arguments[3]);
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        base.CheckAt(rules, arguments) ?? CheckNumber(arguments[3]);
 
     private protected override void Run(ref Execution x, StagingState staging, long id)
     {
@@ -80,11 +81,11 @@ internal sealed class StageCommit() : StageOperation(
     442, "COMMIT id length checksum [USERS rules|HOLD]", "Atomically replaces all data with that of a staging area.",
     CommandFlags.ChangesUsers, KeySpec.WholeStore)
 {
-    internal override string? CheckAt(int level, RequestArguments arguments)
+    internal override string? CheckAt(Rules rules, RequestArguments arguments)
     {
         if (arguments.Count > 5 && !HoldsExpiry(arguments) && !ReplacesUsers(arguments)) return Errors.Syntax;
-        if (ReplacesUsers(arguments) && UserArgument.Decode(arguments[6], level, out _) is { } problem) return "ERR " + problem;
-        return base.CheckAt(level, arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
+        if (ReplacesUsers(arguments) && UserArgument.Decode(arguments[6], rules, out _) is { } problem) return "ERR " + problem;
+        return base.CheckAt(rules, arguments) ?? CheckNumber(arguments[3]) ?? CheckNumber(arguments[4]);
     }
 
     public override CommandSpec? ImpliedCommand(RequestArguments arguments) =>
@@ -107,7 +108,7 @@ internal sealed class StageCommit() : StageOperation(
                 return;
             }
 
-            var users = ReplacesUsers(x.Arguments) && UserArgument.Decode(x[6], x.Level, out var read) is null ? read : null;
+            var users = ReplacesUsers(x.Arguments) && UserArgument.Decode(x[6], x.Rules, out var read) is null ? read : null;
             if (!StagedDefinitions.TryCommit(ref x, area, HoldsExpiry(x.Arguments), users)) return;
         }
 
@@ -164,9 +165,7 @@ internal abstract class StageOperation : Operation
 
     public sealed override int Level => FeatureLevel.V3;
 
-    public sealed override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) =>
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out var id) && id > 0 ? null : "ERR the id of a staging area must be a positive integer";
 
     internal sealed override void Run(ref Execution x) => Run(ref x, x.Log.Staging, x.Integer(2));

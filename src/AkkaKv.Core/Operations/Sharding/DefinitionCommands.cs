@@ -38,7 +38,7 @@ internal sealed class ShardOffer() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         var (version, held) = (x.Integer(2), shard.Definitions);
-        if (shard is { Id: 0, HasDefinitions: true } || DefinitionPart.Decode(x[3], x.Level) is not { } parts) return Invalid;
+        if (shard is { Id: 0, HasDefinitions: true } || DefinitionPart.Decode(x[3], x.Rules) is not { } parts) return Invalid;
         if (version <= held.Version) return null;
         if (version < held.Offered) return ShardDefine.Superseded;
 
@@ -124,7 +124,7 @@ internal sealed class ShardDefine() : ShardOperation(
                 Libraries.Add(ref x, name, part.Value.Span);
                 break;
             case DefinitionKind.Users:
-                x.Log.Users = part.Value.IsEmpty ? null : UserArgument.DecodeUntrimmed(part.Value.Span, x.Level);
+                x.Log.Users = part.Value.IsEmpty ? null : UserArgument.DecodeUntrimmed(part.Value.Span, x.Rules);
                 break;
             case DefinitionKind.ScriptLimit:
                 ScriptLimit.Set(ref x, isLong: !part.Value.IsEmpty);
@@ -144,7 +144,7 @@ internal sealed class ShardShare() : ShardOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Level) : null;
+        var parts = shard.Id == 0 ? DefinitionPart.Decode(x[3], x.Rules) : null;
         if (parts is null || parts.Exists(static part => part.Kind != DefinitionKind.Script)) return "ERR invalid scripts";
         if (x.Integer(2) != shard.Definitions.FlushedAt) return null;
         foreach (var part in parts) x.TryLoad(ScriptId.FromBytes(part.Name.Span), part.Value.Span);
@@ -158,7 +158,7 @@ internal sealed class ShardConfigure() : ShardOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard)
     {
-        if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Level) is null) return "ERR invalid users";
+        if (shard.Id != 0 || UserArgument.DecodeUntrimmed(x[2], x.Rules) is null) return "ERR invalid users";
         x.SetScriptTable(DefinitionTables.Configured, x[2].IsEmpty ? default : default(HashValue).Put([], x[2]));
         x.RaiseDefinitionVersion();
         return null;

@@ -42,9 +42,9 @@ internal sealed class ShardAppend() : ImportOperation(
 {
     private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
     {
-        if (x[5].IsEmpty && x.Level >= FeatureLevel.V6)
+        if (x[5].IsEmpty && x.Rules.HasPatches)
         {
-            x.Reply.Integer(x.Level);
+            x.Reply.Integer(x.Rules.Level);
             return null;
         }
 

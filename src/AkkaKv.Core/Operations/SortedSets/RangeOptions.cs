@@ -51,9 +51,9 @@ internal struct RangeOptions
         return options;
     }
 
-    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments, int level)
+    public readonly RankRange Find(SortedSetValue set, RequestArguments arguments, Rules rules)
     {
-        var range = set.Find(Kind, arguments[_min], arguments[_max], level, IsReversed);
+        var range = set.Find(Kind, arguments[_min], arguments[_max], rules, IsReversed);
         return Kind == RangeKind.Rank ? range : range.Limit(_offset, _count, IsReversed);
     }
 

@@ -38,14 +38,14 @@ internal abstract class SortedSetRangeOperation(int code, string syntax, string 
     {
         if (collection.Type != ItemType.SortedSet) return 0;
         var set = SortedSetValue.Of(collection.Elements, collection.Index, timestamp: 0);
-        return RangeOptions.Read(arguments, 2, kind, isReversed).Find(set, arguments, FeatureLevel.Current).Count;
+        return RangeOptions.Read(arguments, 2, kind, isReversed).Find(set, arguments, Rules.Current).Count;
     }
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         var options = RangeOptions.Read(x.Arguments, 2, kind, isReversed);
-        x.WriteMembers(set, options.Find(set, x.Arguments, x.RulesLevel), options.IsReversed, options.HasScores);
+        x.WriteMembers(set, options.Find(set, x.Arguments, x.Rules), options.IsReversed, options.HasScores);
     }
 }
 
@@ -59,7 +59,7 @@ internal sealed class ZRangeStore() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
-        var range = Read(x.Arguments).Find(set, x.Arguments, x.RulesLevel);
+        var range = Read(x.Arguments).Find(set, x.Arguments, x.Rules);
         if (!x.TryChargeElements(range.SplitCost(set.Count))) return;
         x.Replace(x.LookupForWrite(x[1]), set.Slice(range));
         x.Reply.Integer(range.Count);
@@ -80,7 +80,7 @@ internal abstract class RangeCountOperation(int code, string name, string summar
 
     internal sealed override void Run(ref Execution x)
     {
-        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Reply.Integer(set.Find(kind, x[2], x[3], x.RulesLevel).Count);
+        if (x.TryFind<SortedSetValue>(x[1], out var set)) x.Reply.Integer(set.Find(kind, x[2], x[3], x.Rules).Count);
     }
 }
 
@@ -102,7 +102,7 @@ internal abstract class RangeRemoveOperation(int code, string syntax, string sum
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
-        var range = set.Find(kind, x[2], x[3], x.RulesLevel);
+        var range = set.Find(kind, x[2], x[3], x.Rules);
         if (!x.TryRemove(target, set, range)) return;
         x.Reply.Integer(range.Count);
     }

@@ -37,9 +37,9 @@ internal struct DeliveryBudget
         var memory = x.MemoryLeft / 2;
         _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Scaled(Limits.DeliveriesMax));
         _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Scaled(ScansMax));
-        _bytes = x.IsLegacy ? Limits.EntryWorkBytesMax : Math.Max(1, memory / 2);
-        _mayStopEarly = x.IsLegacy || x.IsLarge;
-        _isBulk = isBatched && x.IsLarge && x.Level >= FeatureLevel.V4;
+        _bytes = x.Rules.HasLargeCommands ? Math.Max(1, memory / 2) : Limits.EntryWorkBytesMax;
+        _mayStopEarly = !x.Rules.HasLargeCommands || x.IsLarge;
+        _isBulk = isBatched && x.IsLarge && x.Rules.HasConfigurableLimits;
 
         // An entry costs up to 2.5 times its memory in work. The rest of both budgets is for scans and for the last entry's overdraft.
         if (_isBulk) (_entries, _bytes) = (long.MaxValue, Math.Max(1, Math.Min(x.MemoryLeft / 4 * 3, x.WorkLeft / 3)));

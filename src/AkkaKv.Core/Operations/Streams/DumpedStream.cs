@@ -20,11 +20,11 @@ internal enum DumpedEntryFlags
 
 /// <summary>
 /// Decodes a stream written by Redis, Valkey or <see cref="StreamDump"/>. The input is untrusted: malformed bytes never throw, and the
-/// decompressed size is limited by <see cref="DumpRules"/>.
+/// decompressed size is limited by <see cref="DumpLimits"/>.
 /// </summary>
 /// <param name="type">The RDB type.</param>
 /// <param name="content">The value, without type byte and footer.</param>
-internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, DumpRules rules)
+internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, DumpLimits limits)
 {
     /// <summary>The cost of restoring a consumer or group, in list elements.</summary>
     private const int WorkOfName = 64;
@@ -43,7 +43,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private PackedElements _packed;
     private long _nameCount;
     private StreamId _last;
-    private long _unpackedLeft = rules.UnpackedBytesMax;
+    private long _unpackedLeft = limits.UnpackedBytesMax;
     private string? _error;
 
     /// <summary>The cost of restoring the stream, in list elements.</summary>
@@ -56,7 +56,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     public string? Read(out StreamValue stream)
     {
         stream = default;
-        if (type >= DumpType.StreamWithProducers && rules.Level < FeatureLevel.V3) return DumpedElements.BadFormat;
+        if (type >= DumpType.StreamWithProducers && !limits.Rules.ReadsNewDumpEncodings) return DumpedElements.BadFormat;
         var isValid = TryReadCount(out var nodes);
         for (; isValid && nodes > 0; nodes--) isValid = TryReadNode();
         isValid = isValid && TryReadRecord(out stream) && TryReadCount(out var groups) && TryReadGroups(groups, ref stream);
@@ -68,7 +68,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     {
         if (!TryReadText(out var key) || key.Length != StreamId.Bytes) return false;
         var first = StreamId.Read(key);
-        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, rules.Level, out _packed)) return false;
+        if (!TryReadText(out var pack) || !PackedElements.TryOpen(Packing.ListPack, pack, limits.Rules, out _packed)) return false;
         if (!_packed.TryTake(out long count) || !_packed.TryTake(out long deleted) || !_packed.TryTake(out _nameCount)) return false;
         _names.ResetWrittenCount();
         for (var i = 0L; i < _nameCount; i++)
@@ -112,8 +112,8 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         if (((DumpedEntryFlags)flags & DumpedEntryFlags.IsDeleted) != 0) return true;
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
-        if (_fields.WrittenCount > rules.ValueBytesMax) _error = Errors.TooLarge;
-        if (Work > rules.WorkMax || _unpackedLeft < 0) _error = Errors.TooMuchWork;
+        if (_fields.WrittenCount > limits.ValueBytesMax) _error = Errors.TooLarge;
+        if (Work > limits.WorkMax || _unpackedLeft < 0) _error = Errors.TooMuchWork;
         if (_error is not null) return false;
 
         _last = new StreamId(unchecked(first.Time + (ulong)time), unchecked(first.Number + (ulong)number));
@@ -220,10 +220,10 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         HasProducers = producers > 0;
         for (; producers > 0; producers--)
         {
-            if (!DumpedString.TryRead(ref _remaining, out _, rules.Level) || !TryReadCount(out var records) || !TryCharge(1)) return false;
+            if (!DumpedString.TryRead(ref _remaining, out _, limits.Rules) || !TryReadCount(out var records) || !TryCharge(1)) return false;
             for (; records > 0; records--)
             {
-                if (!DumpedString.TryRead(ref _remaining, out _, rules.Level) || !TryReadId(out _) || !TryCharge(1)) return false;
+                if (!DumpedString.TryRead(ref _remaining, out _, limits.Rules) || !TryReadId(out _) || !TryCharge(1)) return false;
             }
         }
 
@@ -234,14 +234,14 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryCharge(int work)
     {
         Work += work;
-        if (Work > rules.WorkMax) _error = Errors.TooMuchWork;
+        if (Work > limits.WorkMax) _error = Errors.TooMuchWork;
         return _error is null;
     }
 
     private bool TryReadText(out ReadOnlySpan<byte> text)
     {
         text = default;
-        if (!DumpedString.TryRead(ref _remaining, out var dumped, rules.Level)) return false;
+        if (!DumpedString.TryRead(ref _remaining, out var dumped, limits.Rules)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
         if (_unpackedLeft < 0) _error = Errors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
@@ -267,7 +267,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryReadCount(out long count) => TryReadNumber(out count) && count >= 0;
 
     /// <summary>Commands can make the counters of added, read and delivered entries overflow, as in Redis.</summary>
-    private readonly bool AcceptsAnyCounter => rules.Level >= FeatureLevel.V6;
+    private readonly bool AcceptsAnyCounter => limits.Rules.LoadsAnyItem;
 
     private bool TryReadCounter(out long counter) => TryReadNumber(out counter) && (counter >= 0 || AcceptsAnyCounter);
 

@@ -43,7 +43,7 @@ internal sealed class XClaim() : ClaimOperation(
         }
 
         // The reply has no cursor from which the client could continue, so a large command must not stop early either.
-        if (budget.IsExhausted && !x.IsLegacy)
+        if (budget.IsExhausted && x.Rules.HasLargeCommands)
         {
             if (claimed.Count < x.Scaled(Limits.DeliveriesMax)) x.RefuseForMemory();
             else x.RefuseAsTooLarge();

@@ -73,16 +73,21 @@ internal struct TrimOptions
         if (removed == 0) return true;
         if (_references == ReferencePolicy.Acked)
         {
-            removed = x.IsLegacy
-                ? LegacyStreams.RemoveUnreferenced(ref x, ref stream, removed, scansMax: _first is null ? stream.Count : removed)
-                : RemoveUnreferenced(ref x, ref stream, removed);
+            removed = x.Rules.HasCorrectedCommands
+                ? RemoveUnreferenced(ref x, ref stream, removed)
+                : LegacyStreams.RemoveUnreferenced(ref x, ref stream, removed, scansMax: _first is null ? stream.Count : removed);
             return !x.IsRefused;
         }
 
         if (_references == ReferencePolicy.Delete && !x.TryChargeElements(ElementReplies.WorkOfLookup * stream.ConsumerCount)) return false;
         x.ChargeElements(removed / EntriesPerElement);
         if (_references == ReferencePolicy.Delete)
-            stream = x.IsLegacy ? LegacyStreams.RemoveReferences(stream, removed) : RemoveReferences(ref x, stream, removed);
+        {
+            stream = x.Rules.HasCorrectedCommands
+                ? RemoveReferences(ref x, stream, removed)
+                : LegacyStreams.RemoveReferences(stream, removed);
+        }
+
         stream = stream.Trim(removed);
         return !x.IsRefused;
     }

@@ -20,12 +20,10 @@ internal sealed class XRead() : Operation(
 
     public bool WakesAllClients => true;
 
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments) =>
-        LegacySpelling.Check(this, level, arguments) is { } refusal ? refusal
+    internal override string? CheckAt(Rules rules, RequestArguments arguments) =>
+        LegacySpelling.Check(this, rules, arguments) is { } refusal ? refusal
         : StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
-        : level < FeatureLevel.V4 && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
+        : !rules.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
             ? TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 

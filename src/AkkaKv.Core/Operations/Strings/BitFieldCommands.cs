@@ -48,7 +48,7 @@ internal sealed class BitField() : Operation(
         var length = Math.Max(old.Length, (int)((bits + 7) / 8));
         x.Reply.Array(subcommands);
         subcommand = default;
-        if (x.RulesLevel >= FeatureLevel.V3 && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
+        if (x.Rules.HasCorrectedCommands && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
         {
             // As in Redis, this does not count as a write for WATCH or notifications.
             for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommand.WriteReply(old, x.Reply);

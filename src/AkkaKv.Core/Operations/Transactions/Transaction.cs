@@ -60,20 +60,18 @@ internal sealed class Transaction() : Operation(
     }
 
     /// <summary>Returns the most commands of a transaction. From level 3 only its size and its budget limit them.</summary>
-    public static int CommandsMaxAt(int level) => level < FeatureLevel.V3 ? Limits.CommandsPerRequestMax : int.MaxValue;
+    public static int CommandsMaxAt(Rules rules) => rules.HasLargeCommands ? int.MaxValue : Limits.CommandsPerRequestMax;
 
-    public override string? Check(RequestArguments arguments) => CheckAt(FeatureLevel.Current, arguments);
-
-    internal override string? CheckAt(int level, RequestArguments arguments)
+    internal override string? CheckAt(Rules rules, RequestArguments arguments)
     {
-        if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(level)) return Malformed;
+        if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(rules)) return Malformed;
         var reader = new OperationReader();
         var commands = CommandsOf(arguments);
         for (; count > 0; count--)
         {
-            if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(level)) return Malformed;
+            if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(rules)) return Malformed;
             if (command.Operation.Is(CommandFlags.Internal | CommandFlags.Staging) || command.Operation is Transaction) return Malformed;
-            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMaxAt(level), level) is not null)
+            if (command.Operation.ValidateShape(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules) is not null)
                 return Malformed;
         }
 
@@ -108,8 +106,8 @@ internal sealed class Transaction() : Operation(
             Invariant.Holds(reader.TryRead(ref commands, out var command));
             x.EnterNext(command);
             if (x.IsInLog && command.Operation.Is(CommandFlags.ReadOnly)) x.Observer?.OnRead(command.Operation, command.Arguments);
-            if (command.Operation.CheckAt(x.RulesLevel, command.Arguments) is { } error) x.Reply.Error(error);
-            else command.Operation.RunAt(x.RulesLevel, ref x);
+            if (command.Operation.CheckAt(x.Rules, command.Arguments) is { } error) x.Reply.Error(error);
+            else command.Operation.RunAt(x.Rules, ref x);
         }
 
         x.MayWriteAnyKey = false;

@@ -81,7 +81,7 @@ internal sealed class RequestAdmission(
 
     private void Forward(ClientRequest request)
     {
-        if (State.Level >= FeatureLevel.V3 && forwarder.LargeCommands.NeedsUpload(request)) forwarder.AddUpload(request);
+        if (State.Rules.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request)) forwarder.AddUpload(request);
         else forwarder.Add(request, ServiceTime);
     }
 }

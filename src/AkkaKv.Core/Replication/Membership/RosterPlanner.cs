@@ -23,7 +23,7 @@ internal sealed class RosterPlanner(
         _committedAt ??= now;
         var (requested, working) = (_requested, health.Working(now));
         _requested = null;
-        if (requested is not null && level >= FeatureLevel.V4 && requested.FindProblem(_roster, working, settings.Slots) is null)
+        if (requested is not null && Rules.At(level).HasRosters && requested.FindProblem(_roster, working, settings.Slots) is null)
             return requested.Begin(_roster, settings.Slots);
         if (_roster.IsJoint) return LeaveJoint(working, now);
         if (!_roster.Dismissed.IsEmpty) return HaveDismissedLeft(now) ? _roster.DropDismissed() : null;

@@ -42,7 +42,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             yield return Fail($"the clocks of shards {_source} and {target} differ by {skew} ms");
 
         yield return Call(target, Request<ShardAppend>(_source, _number, 0, Array.Empty<byte>()));
-        var acceptsPatches = _result >= FeatureLevel.V6;
+        var acceptsPatches = Rules.At((int)_result).HasPatches;
 
         yield return Scan();
         var copy = new SlotCopy(index, slots, acceptsPatches ? limits.PatchedBytesMin : null);

@@ -61,6 +61,6 @@ internal static class DefinitionChanges
     /// <summary>Returns the users of <see cref="DefinitionTables.Configured"/>; null if there are none.</summary>
     public static UserList? FindConfiguredUsers(this in Execution x) =>
         x.Log.Shard is not null && x.GetScriptTable(DefinitionTables.Configured).Find([]) is { IsFound: true } cursor
-            ? UserArgument.DecodeUntrimmed(cursor.Value, x.Level)
+            ? UserArgument.DecodeUntrimmed(cursor.Value, x.Rules)
             : null;
 }

@@ -34,11 +34,11 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
 {
     public byte[] Key => [(byte)Kind, .. Name.Span];
 
-    private bool IsValidAt(int level) => Kind switch
+    private bool IsValidAt(Rules rules) => Kind switch
     {
-        DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, level),
+        DefinitionKind.Script => ItemValidator.IsScript(Name.Span, Value.Span, rules),
         DefinitionKind.Library => ItemValidator.IsLibrary(Name.Span, Value.Span),
-        DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, level) is not null,
+        DefinitionKind.Users => UserArgument.DecodeUntrimmed(Value.Span, rules) is not null,
         _ => Enum.IsDefined(Kind),
     };
 
@@ -66,7 +66,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
     }
 
     /// <summary>Returns the parts of a chunk; null if any of them is malformed.</summary>
-    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk, int level)
+    public static List<DefinitionPart>? Decode(ReadOnlySpan<byte> chunk, Rules rules)
     {
         var parts = new List<DefinitionPart>();
         while (!chunk.IsEmpty)
@@ -75,7 +75,7 @@ internal readonly record struct DefinitionPart(DefinitionKind Kind, ReadOnlyMemo
             parts.Add(Of(key.ToArray(), value.ToArray()));
         }
 
-        return parts.TrueForAll(part => part.IsValidAt(level)) ? parts : null;
+        return parts.TrueForAll(part => part.IsValidAt(rules)) ? parts : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> chunk, ReadOnlySpan<byte> bytes)

@@ -23,7 +23,7 @@ internal sealed class RemovalHistory
     private LogIndex _entry;
 
     /// <summary>Starts an entry. Below level 3 nothing is recorded, because older snapshots do not contain the history.</summary>
-    public void Begin(LogIndex entry, int level) => _entry = level >= FeatureLevel.V3 ? entry : LogIndex.Zero;
+    public void Begin(LogIndex entry, Rules rules) => _entry = rules.HasRemovalHistory ? entry : LogIndex.Zero;
 
     public void RecordRemoval(int database, Item item)
     {

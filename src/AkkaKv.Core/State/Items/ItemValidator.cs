@@ -49,8 +49,8 @@ internal static class ItemValidator
         time.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(time) is > 0 and < Item.NoExpiry;
 
     /// <summary>Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.</summary>
-    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, int level) =>
-        name.Length == ScriptId.Length && source.Length <= Limits.ScriptBytesMaxAt(level)
+    public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, Rules rules) =>
+        name.Length == ScriptId.Length && source.Length <= rules.ScriptBytesMax
         && ScriptId.Of(source) == ScriptId.FromBytes(name);
 
     /// <summary>Returns true for the name of a library and its <see cref="LibraryRecord"/>.</summary>
@@ -58,8 +58,8 @@ internal static class ItemValidator
         System.Text.Ascii.IsValid(name) && LibraryRecord.IsValid(record);
 
     /// <summary>Applies the additional rules for a field of one of the hashes in the script database.</summary>
-    public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, int level) =>
-        ScriptStore.HoldsSources(table) ? IsScript(NameTree.In(key), value, level)
+    public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
+        ScriptStore.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
         : !table.SequenceEqual(Libraries.All) || IsLibrary(NameTree.In(key), value);
 
     /// <summary>Returns an error message that names an item and its problem.</summary>

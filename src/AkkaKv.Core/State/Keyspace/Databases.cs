@@ -147,7 +147,7 @@ internal sealed class Databases
     public Databases CreateHidden() => new(_cluster, _views, Writer) { IsExpiryHeld = true, Budget = Budget };
 
     /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
-    public void ReplaceWith(Databases staged, int level)
+    public void ReplaceWith(Databases staged, Rules rules)
     {
         for (var number = 0; number < _stores.Length; number++)
         {
@@ -155,7 +155,7 @@ internal sealed class Databases
             else Find(number)?.Clear();
 
             // Below level 6 an empty database counts as replaced only if the area has created it, which a snapshot does not show.
-            if (level >= FeatureLevel.V6) Removals.RecordReplacement(number);
+            if (rules.AnnouncesRestores) Removals.RecordReplacement(number);
         }
 
         NotifyAll();

@@ -63,6 +63,8 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.Level"/>.</summary>
     public int Level { get; }
 
+    internal Rules Rules => Rules.At(Level);
+
     /// <summary>See <see cref="KeyValueState.Users"/>.</summary>
     public UserList? Users { get; }
 

@@ -47,7 +47,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
-        if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Level >= FeatureLevel.V3))
+        if (kind == SnapshotBlock.Checksum != (_blocks == 2 && State.Rules.HasChecksum))
             throw Damaged("the state checksum is missing or out of order");
         if (kind is SnapshotBlock.Items or SnapshotBlock.Database or SnapshotBlock.Footer) RestoreSessions();
         switch (kind)
@@ -113,40 +113,40 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     private void ReadRemovals(ReadOnlySpan<byte> payload)
     {
-        if (_blocks != 3 || State.Level < FeatureLevel.V3 || !State.Removals.TryRestore(payload, _position.Index))
+        if (_blocks != 3 || !State.Rules.HasRemovalHistory || !State.Removals.TryRestore(payload, _position.Index))
             throw Damaged("the removal history is malformed or out of order");
     }
 
     private void ReadUsers(ReadOnlySpan<byte> payload)
     {
         if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
-        var users = State.Level >= FeatureLevel.V6 ? UserCodec.Decode(payload) : LegacyUserText.Decode(Encoding.Latin1.GetString(payload));
+        var users = State.Rules.HasStructuredUsers ? UserCodec.Decode(payload) : LegacyUserText.Decode(Encoding.Latin1.GetString(payload));
         State.Restore(users ?? throw Damaged("the users are malformed"));
     }
 
     private void ReadSettings(ReadOnlySpan<byte> payload)
     {
-        if (State.Settings != ClusterSettings.Default || _sessionsRestored || State.Level < FeatureLevel.V3)
+        if (State.Settings != ClusterSettings.Default || _sessionsRestored || !State.Rules.HasClusterSettings)
             throw Damaged("the cluster settings are out of order");
         State.Restore(ClusterSettings.Parse(Encoding.ASCII.GetString(payload)) ?? throw Damaged("the cluster settings are malformed"));
     }
 
     private void ReadScriptTime(ReadOnlySpan<byte> payload)
     {
-        if (_sessionsRestored || State.Level < FeatureLevel.V6 || payload.Length != sizeof(long))
+        if (_sessionsRestored || !State.Rules.HasUniqueScriptTime || payload.Length != sizeof(long))
             throw Damaged("the time of scripts is malformed or out of order");
         State.ScriptTime = payload.TakeInt64();
     }
 
     private void ReadStaging(ReadOnlySpan<byte> payload)
     {
-        if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("the staging state is out of order");
-        State.Staging.Restore(StagingImage.Read(payload, State.Level) ?? throw Damaged("the staging state is malformed"));
+        if (_sessionsRestored || !State.Rules.HasStaging) throw Damaged("the staging state is out of order");
+        State.Staging.Restore(StagingImage.Read(payload, State.Rules) ?? throw Damaged("the staging state is malformed"));
     }
 
     private void ReadShard(ReadOnlySpan<byte> payload)
     {
-        if (State.Shard is not null || _sessionsRestored || State.Level < FeatureLevel.V5) throw Damaged("the shard state is out of order");
+        if (State.Shard is not null || _sessionsRestored || !State.Rules.HasShards) throw Damaged("the shard state is out of order");
         var shard = ShardDecoder.DecodeState(payload);
         if (shard is null || (shard.Incoming is not null && State.Staging.Area is null)) throw Damaged("the shard state is malformed");
         State.Restore(shard);
@@ -161,7 +161,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     private void ReadUpload(ReadOnlySpan<byte> payload)
     {
-        if (_sessionsRestored || State.Level < FeatureLevel.V3) throw Damaged("an upload is out of order");
+        if (_sessionsRestored || !State.Rules.HasLargeCommands) throw Damaged("an upload is out of order");
         if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
         var slot = payload.TakeByte();
         var (session, id, deadline) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt64());

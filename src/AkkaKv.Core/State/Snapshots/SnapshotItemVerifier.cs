@@ -43,7 +43,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         var isValid = isAuxiliary
             ? _header.Type == ItemType.Stream || (ItemValidator.IsExpiryTime(value) && _fields?.TryGet(key, out _) != false)
             : ItemValidator.IsElement(_header.Type, key, value)
-                && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, FeatureLevel.Current));
+                && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, Rules.Current));
         if (!isValid || (_header.Type != ItemType.List && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
             return Describe(ItemValidator.IsMalformed);
 

@@ -82,7 +82,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                     WriteBlock(output, SnapshotBlock.Level);
                 }
 
-                if (view.Level >= FeatureLevel.V3)
+                if (view.Rules.HasChecksum)
                 {
                     PutInt64((long)view.Checksum.Value);
                     WriteBlock(output, SnapshotBlock.Checksum);
@@ -96,7 +96,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 if (view.Users is { } users)
                 {
-                    _block.Write(view.Level >= FeatureLevel.V6 ? UserCodec.Encode(users) : Encoding.Latin1.GetBytes(users.ToString()));
+                    _block.Write(view.Rules.HasStructuredUsers ? UserCodec.Encode(users) : Encoding.Latin1.GetBytes(users.ToString()));
                     WriteBlock(output, SnapshotBlock.Users);
                 }
 
@@ -114,7 +114,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 if (view.Staging is { } staging)
                 {
-                    staging.WriteTo(_block, view.Level);
+                    staging.WriteTo(_block, view.Rules);
                     WriteBlock(output, SnapshotBlock.Staging);
                 }
 

@@ -40,7 +40,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
 
         if (type == ItemType.String)
         {
-            if (!DumpedString.TryRead(ref content, out var text, FeatureLevel.Current) || !text.TryOpen(out var value))
+            if (!DumpedString.TryRead(ref content, out var text, Rules.Current) || !text.TryOpen(out var value))
                 return false;
             if (value.Length > Limits.UploadedValueBytesMax)
                 RejectTooLarge(key, type);
@@ -52,7 +52,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
         // Old versions of Redis could save an empty collection, and skip it when they load.
         if (content is [0])
             return true;
-        var decoded = DecodedCollection.Decode(encoding, type, content, DumpRules.Import, now);
+        var decoded = DecodedCollection.Decode(encoding, type, content, DumpLimits.Import, now);
         if (decoded.DroppedProducers)
             warnings.AddDroppedProducers(key.Name.Span);
         if (decoded.Error == Errors.TooLarge)

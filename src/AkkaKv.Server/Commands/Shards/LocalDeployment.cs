@@ -68,7 +68,7 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
         {
             var report = client.Read();
             var isLate = Stopwatch.GetElapsedTime(started) > LevelTimeout;
-            if (isLate || report is { IsReady: true, Listing: not null, Level: >= FeatureLevel.V5 })
+            if (isLate || report is { IsReady: true, Listing: not null, Rules.HasShards: true })
                 return report;
         }
     }

@@ -35,7 +35,9 @@ internal sealed class StagingClient : IDisposable
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
     private readonly int _chunkBytes;
-    private readonly int? _level;
+
+    /// <summary>Null if the store does not report its feature level.</summary>
+    private readonly Rules? _rules;
     private readonly ManualResetEventSlim _stop = new();
     private volatile string? _lost;
     private long _chunkWork;
@@ -52,8 +54,8 @@ internal sealed class StagingClient : IDisposable
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = _connection.Send(ShortTimeout, "SHARD", "STATE");
-        _level = report.IsError ? null : ShardReport.Parse(report).Level;
-        _records = new RecordWriter(Append) { Level = _level ?? FeatureLevel.V3 };
+        _rules = report.IsError ? null : ShardReport.Parse(report).Rules;
+        _records = new RecordWriter(Append) { Rules = _rules ?? Rules.V3 };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
 
@@ -131,8 +133,8 @@ internal sealed class StagingClient : IDisposable
     /// <summary>Returns users as the commit sends them. Throws if the servers are known to refuse them.</summary>
     public byte[] EncodeUsers(UserList users)
     {
-        var encoded = UserArgument.Encode(users, _level ?? FeatureLevel.V5);
-        return _level is not { } level || UserArgument.Decode(encoded, level, out _) is null ? encoded : throw new IOException(
+        var encoded = UserArgument.Encode(users, _rules ?? Rules.V5);
+        return _rules is null || UserArgument.Decode(encoded, _rules, out _) is null ? encoded : throw new IOException(
             $"A server runs an earlier release, which would misread one of the backup's users. {Unchanged} Upgrade all servers first.");
     }
 

@@ -1,24 +1,23 @@
 namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>Which encodings the decoder accepts, and what decoding one collection may cost.</summary>
-/// <param name="Level">The feature level. Level 3 adds the encodings of Redis 8.6 to 8.8 and Valkey 9.</param>
 /// <param name="WorkMax">Total work, in list elements.</param>
 /// <param name="UnpackedBytesMax">Total bytes after decompression.</param>
 /// <param name="ValueBytesMax">The longest element, field, value or stream entry.</param>
-internal readonly record struct DumpRules(int Level, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
+internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
 {
     /// <summary>The memory that decoding takes for each unit of work, if elements are short.</summary>
     private const int BytesPerWork = 16;
 
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
-    public static DumpRules Import => new(FeatureLevel.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
+    public static DumpLimits Import => new(Rules.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
 
     /// <summary>The limits of an ordinary RESTORE, which also bound the validation of a payload before it is logged.</summary>
-    public static DumpRules Restore(int level, int valueBytesMax) =>
-        new(level, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
+    public static DumpLimits Restore(Rules rules, int valueBytesMax) =>
+        new(rules, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
 
     /// <summary>The limits of the RESTORE that is being applied.</summary>
-    public static DumpRules Restore(in Execution x) => !x.IsLarge
-        ? Restore(x.RulesLevel, x.ValueBytesMax)
-        : new(x.RulesLevel, Math.Min(x.Scaled(Limits.RestoredElementsMax), x.MemoryLeft / BytesPerWork), x.MemoryLeft / 2, x.ValueBytesMax);
+    public static DumpLimits Restore(in Execution x) => !x.IsLarge
+        ? Restore(x.Rules, x.ValueBytesMax)
+        : new(x.Rules, Math.Min(x.Scaled(Limits.RestoredElementsMax), x.MemoryLeft / BytesPerWork), x.MemoryLeft / 2, x.ValueBytesMax);
 }
