@@ -149,7 +149,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
         var dump = new DumpWriter();
         dump.WriteType(DumpType.Library);
         dump.WriteString(Encoding.ASCII.GetBytes(library));
-        return Encoding.Latin1.GetString(dump.Complete(DumpFormat.VersionOfLibraries));
+        return Encoding.Latin1.GetString(dump.Complete(RdbVersion.Libraries));
     }
 
     private IEnumerable<string> Repeat(Func<string> draw) => [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => draw())];

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -116,24 +117,15 @@ internal abstract class CommandSpec
         return categories | group switch
         {
             "generic" => Categories.Keyspace,
-            "string" => Categories.String,
-            "bitmap" => Categories.Bitmap,
-            "hyperloglog" => Categories.HyperLogLog,
-            "list" => Categories.List,
-            "set" => Categories.Set,
-            "hash" => Categories.Hash,
-            "sorted-set" => Categories.SortedSet,
-            "geo" => Categories.Geo,
-            "stream" => Categories.Stream,
             "connection" => Categories.Connection,
             "transactions" => Categories.Transaction,
             "scripting" => Categories.Scripting,
-            _ => keys.IsWholeStore ? Categories.Keyspace : Categories.None,
+            _ => DataTypeTable.FindGroup(group)?.Category ?? (keys.IsWholeStore ? Categories.Keyspace : Categories.None),
         };
     }
 
     /// <summary>Returns the tokens of a syntax line that are not in brackets, including the subcommand.</summary>
-    private protected static List<string> RequiredTokensOf(string line)
+    internal static List<string> RequiredTokensOf(string line)
     {
         var all = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var (tokens, depth) = (new List<string>(all[0].Split('|')), 0);

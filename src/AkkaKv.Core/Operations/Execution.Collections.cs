@@ -35,7 +35,7 @@ internal ref partial struct Execution
     /// <summary>Stores a changed collection and keeps the key's expiry. An empty collection removes the key.</summary>
     /// <param name="target">The key.</param>
     /// <param name="value">
-    /// A value derived from the key's own collection. One that may share a tree with another key needs <see cref="Replace"/>.
+    /// A value derived from the key's own collection. One that may share a tree with another key needs <see cref="Replace{T}"/>.
     /// </param>
     /// <param name="elements">The number of elements that were written or removed; 0 changes nothing.</param>
     public void Write<T>(scoped in WriteTarget target, T value, long elements)
@@ -53,19 +53,22 @@ internal ref partial struct Execution
 
     /// <summary>Replaces the value of a key with a collection. An empty collection, or an expiry in the past, removes the key.</summary>
     public void Replace<T>(scoped in WriteTarget target, T value, long expireAt = Item.NoExpiry)
-        where T : struct, ICollectionValue<T>
+        where T : struct, ICollectionValue<T> => Replace(target, T.Type, value.Elements, value.Index, value.IsEmpty, expireAt);
+
+    /// <inheritdoc cref="Replace{T}"/>
+    public void Replace(scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, bool isEmpty, long expireAt)
     {
-        _charged += value.Elements.Bytes;
-        if (value.IsEmpty || expireAt <= ExpiryTime)
+        _charged += elements.Bytes;
+        if (isEmpty || expireAt <= ExpiryTime)
         {
             Remove(target.Item);
             return;
         }
 
-        _store!.Write(target, T.Type, value.Elements, value.Index, Index, expireAt, isChange: false);
+        _store!.Write(target, type, elements, index, Index, expireAt, isChange: false);
         if (_events is null) return;
-        NotifyOverwritten(target, T.Type);
-        Notify(target, T.Type);
+        NotifyOverwritten(target, type);
+        Notify(target, type);
     }
 
     private readonly bool TryRead<T>(Item? item, out T value)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Streams;
@@ -17,6 +18,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>The index of the first field or member in a request without options; 0 if there is none.</summary>
     private readonly int _elementIndex;
 
+    /// <summary>The data type of the command's group; null for a command that works on any key, or on none.</summary>
+    private readonly DataType? _type;
+
     /// <summary>The behaviour of this command below level 3; null if it is the same at every level.</summary>
     private readonly LegacyCommand? _legacy;
 
@@ -25,6 +29,7 @@ internal abstract class Operation : CommandSpec
         : base(group, line, summary, flags, keys)
     {
         Code = checked((ushort)code);
+        _type = DataTypeTable.FindGroup(group)?.Type;
         _legacy = LegacyCommand.For(Name);
         _elementIndex = Math.Max(0, RequiredTokensOf(line).FindIndex(static token => token is "field" or "member"));
     }
@@ -35,7 +40,7 @@ internal abstract class Operation : CommandSpec
     /// The feature level that introduced the command. The command is refused until all servers support that level, because an older server
     /// could not apply it (rule R22).
     /// </summary>
-    public virtual int Level => FeatureLevel.Initial;
+    public virtual int Level => _type?.Level ?? FeatureLevel.Initial;
 
     /// <summary>The default keyspace event of the command's writes. <see cref="Execution.Event"/> overrides it.</summary>
     internal KeyEvent Event => new(EventName, EventKind);
@@ -48,16 +53,7 @@ internal abstract class Operation : CommandSpec
     /// <summary>The class of the event, if it is not <see cref="EventsOfGroup"/>.</summary>
     private protected virtual KeyEvents EventKind => EventsOfGroup;
 
-    internal KeyEvents EventsOfGroup => Group switch
-    {
-        "string" or "bitmap" or "hyperloglog" => KeyEvents.String,
-        "list" => KeyEvents.List,
-        "set" => KeyEvents.Set,
-        "hash" => KeyEvents.Hash,
-        "sorted-set" or "geo" => KeyEvents.SortedSet,
-        "stream" => KeyEvents.Stream,
-        _ => KeyEvents.Generic,
-    };
+    internal KeyEvents EventsOfGroup => _type?.Events ?? KeyEvents.Generic;
 
     /// <summary>
     /// Returns the error for an invalid request; otherwise null. A valid request can be applied to any state. The origin validates before
@@ -238,8 +234,7 @@ internal abstract class Operation : CommandSpec
         else x.Reply.Error(error);
     }
 
-    private bool WritesElements =>
-        Is(CommandFlags.Write) && Group is ("hash" or "list" or "set" or "sorted-set" or "geo" or "stream");
+    private bool WritesElements => Is(CommandFlags.Write) && _type is CollectionType;
 
     private protected static string TooManyArguments(int max) =>
         string.Create(CultureInfo.InvariantCulture, $"ERR more than the {max} arguments allowed here: others would have to wait");

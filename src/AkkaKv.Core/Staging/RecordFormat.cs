@@ -1,4 +1,5 @@
 using System.Buffers;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
@@ -59,21 +60,21 @@ internal enum RecordKind : byte
 /// <summary>Describes a staged key. Its encoding is one varint for each number, then the length and the bytes of the key.</summary>
 /// <param name="Elements">The number of elements that are still to come; 0 for a string.</param>
 /// <param name="Auxiliary">The number of auxiliary elements that are still to come after them.</param>
-internal sealed record ItemHeader(int Database, ItemType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
+internal sealed record ItemHeader(int Database, DataType Type, long ExpireAt, long Elements, long Auxiliary, byte[] Key)
 {
-    public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source) =>
+    public static ItemHeader? Read(scoped ref ReadOnlySpan<byte> source, Rules rules) =>
         RecordFormat.TryRead(ref source, out var database, Databases.ScriptDatabase)
-        && RecordFormat.TryRead(ref source, out var type, (long)ItemType.Stream)
+        && RecordFormat.TryRead(ref source, out var code, byte.MaxValue) && DataTypeTable.Find((ItemType)code, rules) is { } type
         && RecordFormat.TryRead(ref source, out var expireAt) && expireAt > 0
         && RecordFormat.TryRead(ref source, out var elements, int.MaxValue)
         && RecordFormat.TryRead(ref source, out var auxiliary, int.MaxValue)
         && Varint.TryReadBytes(ref source, out var key)
-            ? new ItemHeader((int)database, (ItemType)type, expireAt, elements, auxiliary, key.ToArray())
+            ? new ItemHeader((int)database, type, expireAt, elements, auxiliary, key.ToArray())
             : null;
 
     public void WriteTo(IBufferWriter<byte> output)
     {
-        foreach (var number in (ReadOnlySpan<long>)[Database, (long)Type, ExpireAt, Elements, Auxiliary, Key.Length])
+        foreach (var number in (ReadOnlySpan<long>)[Database, (long)Type.Code, ExpireAt, Elements, Auxiliary, Key.Length])
             output.WriteVarint(number);
         output.Write(Key);
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -48,7 +49,7 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         var collection = item as CollectionItem;
         var (elements, auxiliary) = (collection?.Elements ?? default, collection?.Index?.AuxiliaryElements ?? default);
         Begin(RecordKind.Item);
-        new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), elements.Count, auxiliary.Count, item.Key.ToArray())
+        new ItemHeader(database, DataTypeTable.Of(item), Math.Max(1, item.ExpireAt), elements.Count, auxiliary.Count, item.Key.ToArray())
             .WriteTo(_record);
         if (collection is not null)
         {
@@ -63,7 +64,8 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
     /// <summary>Begins a patch that turns a staged key into this item, see <see cref="ItemDiff"/>. It needs feature level 6.</summary>
     public void BeginPatch(int database, Item item, IEnumerable<PatchEdit> edits)
     {
-        _patch = (new ItemHeader(database, item.Type, Math.Max(1, item.ExpireAt), 0, 0, item.Key.ToArray()), edits.GetEnumerator());
+        var header = new ItemHeader(database, DataTypeTable.Of(item), Math.Max(1, item.ExpireAt), 0, 0, item.Key.ToArray());
+        _patch = (header, edits.GetEnumerator());
         Invariant.Holds(_patch.Value.Edits.MoveNext());
     }
 

@@ -83,6 +83,6 @@ internal static class StagedScripts
 
     /// <summary>Returns true for the only items that may be staged in the script database.</summary>
     public static bool IsScriptCache(ItemHeader header, Rules rules) =>
-        ScriptStore.HoldsSources(header.Key) && header is { Type: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
+        ScriptStore.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
         && (header.Elements <= Limits.ScriptsMax || (rules.HasConfigurableLimits && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
 }

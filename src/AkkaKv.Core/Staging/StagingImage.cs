@@ -32,7 +32,7 @@ internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
         }
 
         var hasOpenItem = !source.IsEmpty;
-        var openItem = hasOpenItem ? ItemHeader.Read(ref source) : null;
+        var openItem = hasOpenItem ? ItemHeader.Read(ref source, Rules.Current) : null;
         return source.IsEmpty && hasOpenItem == openItem is not null
             ? new StagingImage(commit, new AreaImage(id, (StagingMode)mode, deadline, offset, (uint)checksum, openItem))
             : null;

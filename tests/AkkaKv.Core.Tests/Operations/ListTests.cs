@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Lists;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.State;
@@ -231,7 +232,7 @@ public sealed class ListTests
     private void Restore(TreeBuilder elements)
     {
         var header = new CollectionHeader(
-            [.. "l"u8], ItemType.List, new LogIndex(1), Item.NoExpiry, (int)elements.Count, AuxiliaryCount: 0);
+            [.. "l"u8], new ListType(), new LogIndex(1), Item.NoExpiry, (int)elements.Count, AuxiliaryCount: 0);
         Assert.True(_log.State.OpenForRestore(0).TryRestore(header, elements.Complete(), index: null));
     }
 

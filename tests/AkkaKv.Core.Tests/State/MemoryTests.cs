@@ -1,4 +1,8 @@
 using System.Runtime.CompilerServices;
+using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations.Hashes;
+using AkkaKv.Core.Operations.SortedSets;
+using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -122,7 +126,7 @@ public sealed class MemoryTests
         {
             var hash = default(HashValue);
             for (var field = 0; field < fields; field++) hash = hash.Put(TestLog.Bytes($"field{field}"), value);
-            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.Hash, new LogIndex(key), Item.NoExpiry, fields, 0);
+            var header = new CollectionHeader(BitConverter.GetBytes(key), new HashType(), new LogIndex(key), Item.NoExpiry, fields, 0);
             state.OpenForRestore(0).TryRestore(header, hash.Elements, null);
         }
 
@@ -136,7 +140,8 @@ public sealed class MemoryTests
         {
             var set = default(SortedSetValue);
             for (var member = 0; member < members; member++) set = set.Put(TestLog.Bytes($"member{member}"), member * 7919 % 1000);
-            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.SortedSet, new LogIndex(key), Item.NoExpiry, members, 0);
+            var header = new CollectionHeader(
+                BitConverter.GetBytes(key), new SortedSetType(), new LogIndex(key), Item.NoExpiry, members, 0);
             state.OpenForRestore(0).TryRestore(header, set.Elements, set.Index);
         }
 
@@ -170,7 +175,8 @@ public sealed class MemoryTests
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);
         foreach (var item in items.Cast<CollectionItem>())
         {
-            var header = new CollectionHeader(item.KeyArray, item.Type, item.Version, item.ExpireAt, (int)item.ElementCount, 0);
+            var header = new CollectionHeader(
+                item.KeyArray, DataTypeTable.Of(item), item.Version, item.ExpireAt, (int)item.ElementCount, 0);
             state.OpenForRestore(0).TryRestore(header, item.Elements, item.Index);
         }
 
@@ -193,7 +199,7 @@ public sealed class MemoryTests
             }
 
             stream = stream.WithGroups(group.Saved);
-            var header = new CollectionHeader(BitConverter.GetBytes(key), ItemType.Stream, new LogIndex(key), Item.NoExpiry, entries, 0);
+            var header = new CollectionHeader(BitConverter.GetBytes(key), new StreamType(), new LogIndex(key), Item.NoExpiry, entries, 0);
             state.OpenForRestore(0).TryRestore(header, stream.Elements, stream.Index);
         }
 

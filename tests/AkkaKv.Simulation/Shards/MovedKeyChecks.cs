@@ -31,7 +31,7 @@ internal sealed class MovedKeyChecks
     public void OnCall(KeyValueState? data, OwnedRequest request)
     {
         if (OperationTable.Find(request.Arguments) is not ShardAppend || !RespNumber.TryParse(request[4].Span, out var offset)) return;
-        Patches.AddRange(PatchReader.PatchesIn(data?.Staging.Area, offset, request[5].Span).Select(static patch => patch.Type));
+        Patches.AddRange(PatchReader.PatchesIn(data?.Staging.Area, offset, request[5].Span).Select(static patch => patch.Type.Code));
     }
 
     /// <summary>Called in the middle of an entry, just after the request that changed the state of the shard.</summary>

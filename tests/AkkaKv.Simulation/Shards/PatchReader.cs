@@ -14,7 +14,7 @@ internal static class PatchReader
         foreach (var part in area.Pending.ToArray()) pending.Add(part);
         while (!chunk.IsEmpty && pending.Take(ref chunk, Rules.Current, out var record) is null)
         {
-            if (record is [(byte)RecordKind.Patch, .. var body]) headers.Add(ItemHeader.Read(ref body)!);
+            if (record is [(byte)RecordKind.Patch, .. var body]) headers.Add(ItemHeader.Read(ref body, Rules.Current)!);
         }
 
         return headers;

@@ -1,3 +1,4 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -26,7 +27,7 @@ internal sealed class KeyType() : Operation(
     45, "generic", "TYPE key", "Returns the type of a key, or none.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ReturnsSize, KeySpec.One)
 {
-    internal override void Run(ref Execution x) => x.Reply.SimpleString(x.Find(x[1]) is { } item ? item.Type.Name() : "none"u8);
+    internal override void Run(ref Execution x) => x.Reply.SimpleString(x.Find(x[1]) is { } item ? DataTypeTable.Of(item).Name : "none"u8);
 }
 
 /// <summary>OBJECT, which tools use to inspect keys. The encoding and reference count are emulated.</summary>
@@ -72,7 +73,7 @@ internal sealed class ObjectDetails() : Operation(
 
     private static void WriteEncoding(ref Execution x, Item item)
     {
-        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, RedisEncoding.InspectedMax));
-        x.Reply.Bulk(RedisEncoding.Of(item, x.Settings));
+        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, NamesType.InspectedMax));
+        x.Reply.Bulk(DataTypeTable.Of(item).EncodingOf(item, x.Settings));
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -50,7 +51,7 @@ internal sealed class Scan() : Operation(
         var matching = new List<Item>();
         foreach (var item in items)
         {
-            var isOfType = options.Type == 0 || x.Arguments.Is(options.Type, item.Type.Name());
+            var isOfType = options.Type == 0 || x.Arguments.Is(options.Type, DataTypeTable.Of(item).Name);
             if (isOfType && options.Matches(ref x, item.Key)) matching.Add(item);
         }
 

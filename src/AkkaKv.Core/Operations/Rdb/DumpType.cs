@@ -1,5 +1,3 @@
-using AkkaKv.Core.State;
-
 namespace AkkaKv.Core.Operations.Rdb;
 
 /// <summary>
@@ -15,6 +13,9 @@ internal enum DumpType : byte
     SortedSetOfTexts = 3,
     Hash = 4,
     SortedSet = 5,
+
+    /// <summary>A value of a Redis module: the id of its type, then tagged fields.</summary>
+    Module = 7,
     ListInZipList = 10,
     SetInIntSet = 11,
     SortedSetInZipList = 12,
@@ -49,27 +50,9 @@ internal enum DumpType : byte
     Library = 245,
 }
 
-/// <summary>Maps RDB types to data types and encodings.</summary>
+/// <summary>Maps RDB types to the packing of their elements.</summary>
 internal static class DumpTypes
 {
-    /// <summary>The first RDB version of Valkey's own format. Redis assigns other meanings to some of its type numbers.</summary>
-    internal const ushort FirstOfValkey = 80;
-
-    /// <summary>Returns the collection type, or null if the RDB type is unknown or not a collection.</summary>
-    public static ItemType? CollectionOf(this DumpType type, ushort version) => type switch
-    {
-        DumpType.List or DumpType.ListInZipList or DumpType.ListInZipLists or DumpType.ListInListPacks => ItemType.List,
-        DumpType.Set or DumpType.SetInIntSet or DumpType.SetInListPack => ItemType.Set,
-        DumpType.SortedSet or DumpType.SortedSetOfTexts => ItemType.SortedSet,
-        DumpType.SortedSetInZipList or DumpType.SortedSetInListPack => ItemType.SortedSet,
-        DumpType.Hash or DumpType.HashInZipList or DumpType.HashInListPack => ItemType.Hash,
-        DumpType.UncountedStream or DumpType.Stream or DumpType.StreamWithActivity => ItemType.Stream,
-        DumpType.StreamWithProducers or DumpType.StreamWithReleased when version < FirstOfValkey => ItemType.Stream,
-        DumpType.HashAndTimes when version >= FirstOfValkey => ItemType.Hash,
-        DumpType.TimesAndHash or DumpType.TimesAndHashInListPack when version < FirstOfValkey => ItemType.Hash,
-        _ => null,
-    };
-
     /// <summary>Returns how the elements are packed, or null if each is a separate string.</summary>
     public static Packing? PackingOf(this DumpType type) => type switch
     {

@@ -79,6 +79,16 @@ internal ref struct DumpedElements
         return Error is null;
     }
 
+    /// <summary>Reads all elements, and returns the error reply or null.</summary>
+    public string? Check()
+    {
+        while (MoveNext())
+        {
+        }
+
+        return Error;
+    }
+
     private bool HasMore()
     {
         while (_packing is not null && !_packed.HasMore && _left > 0 && Error is null)

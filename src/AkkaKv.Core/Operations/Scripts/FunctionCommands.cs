@@ -161,7 +161,7 @@ internal sealed class FunctionDump() : Operation(
             dump.WriteString(LibraryRecord.Read(cursor.Value).Source);
         }
 
-        x.Reply.Bulk(dump.Complete(DumpFormat.VersionOfLibraries));
+        x.Reply.Bulk(dump.Complete(RdbVersion.Libraries));
     }
 }
 

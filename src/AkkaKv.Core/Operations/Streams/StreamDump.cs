@@ -14,7 +14,7 @@ internal static class StreamDump
     private const int NodeEntriesMax = 100;
     private const int NodeBytesMax = 4096;
 
-    public static DumpWriter Write(ref Execution x, StreamValue stream)
+    public static void Write(ref Execution x, StreamValue stream, DumpWriter writer)
     {
         var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
         for (var cursor = stream.Elements.First; cursor.IsFound && !x.WouldExceedBudget(nodes.Length); count++)
@@ -24,7 +24,6 @@ internal static class StreamDump
             nodes.WriteString(pack.Complete());
         }
 
-        var writer = new DumpWriter();
         writer.WriteType(DumpType.Stream);
         writer.WriteNumber(count);
         writer.WriteBytes(nodes.Written);
@@ -39,8 +38,6 @@ internal static class StreamDump
             if (x.WouldExceedBudget(writer.Length)) break;
             WriteGroup(ref x, writer, group);
         }
-
-        return writer;
     }
 
     /// <summary>Packs one node starting at the cursor, and advances the cursor past it.</summary>

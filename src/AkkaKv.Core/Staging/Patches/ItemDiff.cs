@@ -1,3 +1,4 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -42,25 +43,23 @@ internal static class ItemDiff
         return (retained.Count <= RetainedEditsMax ? retained : edits, bytes);
     }
 
+    /// <summary>Returns the edits between two trees whose elements have keys.</summary>
+    public static IEnumerable<PatchEdit> OfTree(Tree old, Tree current, EditKind put, EditKind remove) =>
+        TreeDiff.FindChanges(old, current)
+            .Select(change => new PatchEdit(change.IsRemoved ? remove : put, Key: change.Key, Value: change.Value));
+
     private static Tree AuxiliaryOf(CollectionItem item) => item.Index?.AuxiliaryElements ?? default;
 
     private static IEnumerable<PatchEdit> OfCollection(CollectionItem old, CollectionItem current)
     {
-        var (elements, auxiliary) = (current.Elements, AuxiliaryOf(current));
-        var edits = current.Type == ItemType.List
+        var (type, elements, auxiliary) = (DataTypeTable.Of(current), current.Elements, AuxiliaryOf(current));
+        var edits = type.IsPositional
             ? ListDiff.Between(old.Elements, elements)
             : OfTree(old.Elements, elements, EditKind.Put, EditKind.Remove);
-        var auxiliaryEdits = current.Type == ItemType.Stream
-            ? StreamMetadataPatch.Between(AuxiliaryOf(old), auxiliary)
-            : OfTree(AuxiliaryOf(old), auxiliary, EditKind.PutAuxiliary, EditKind.RemoveAuxiliary);
-        return edits.Concat(auxiliaryEdits)
+        return edits.Concat(type.Auxiliary?.EditsBetween(AuxiliaryOf(old), auxiliary) ?? [])
             .Append(new PatchEdit(EditKind.Verify, elements.Bytes, elements.Count))
             .Append(new PatchEdit(EditKind.VerifyAuxiliary, auxiliary.Bytes, auxiliary.Count));
     }
-
-    private static IEnumerable<PatchEdit> OfTree(Tree old, Tree current, EditKind put, EditKind remove) =>
-        TreeDiff.FindChanges(old, current)
-            .Select(change => new PatchEdit(change.IsRemoved ? remove : put, Key: change.Key, Value: change.Value));
 
     private static IEnumerable<PatchEdit> OfString(ReadOnlyMemory<byte> old, ReadOnlyMemory<byte> current)
     {

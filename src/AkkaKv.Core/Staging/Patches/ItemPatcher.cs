@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -17,7 +17,7 @@ internal static class ItemPatcher
     /// <summary>Returns the reason why the record is invalid, after which the staging area must be dropped; otherwise null.</summary>
     public static string? Apply(ref Execution x, Databases databases, scoped ReadOnlySpan<byte> body)
     {
-        if (ItemHeader.Read(ref body) is not { Database: < Limits.DatabasesMax, Elements: 0, Auxiliary: 0 } header
+        if (ItemHeader.Read(ref body, x.Rules) is not { Database: < Limits.DatabasesMax, Elements: 0, Auxiliary: 0 } header
             || CostOf(body) is not { } cost)
         {
             return "a patch is malformed";
@@ -26,9 +26,9 @@ internal static class ItemPatcher
         x.ChargeBytes(cost);
         var store = databases.Open(header.Database);
         var target = store.LookupForWrite(header.Key, timestamp: 0);
-        var isApplied = target.Item?.Type == header.Type && (header.Type == ItemType.String
-            ? TryPatchString(ref x, store, target, header, body)
-            : TryPatchCollection(store, target, header, body, x.Index));
+        var isApplied = target.Item?.Type == header.Type.Code && (target.Item is CollectionItem
+            ? TryPatchCollection(store, target, header, body, x.Index)
+            : TryPatchString(ref x, store, target, header, body));
         return isApplied ? null : ItemValidator.Describe(header.Database, header.Key, "does not match its patch");
     }
 
@@ -74,31 +74,31 @@ internal static class ItemPatcher
         ItemStore store, in WriteTarget target, ItemHeader header, ReadOnlySpan<byte> edits, LogIndex version)
     {
         var item = (CollectionItem)target.Item!;
-        var (elements, index, writer) = (item.Elements, item.Index, store.WriterFor(target));
+        var (type, elements, index, writer) = (DataTypeTable.Of(item), item.Elements, item.Index, store.WriterFor(target));
         while (ReceivedEdit.TryTake(ref edits, out var edit))
         {
-            var isValid = (edit.Kind, header.Type) switch
+            var isValid = edit.Kind switch
             {
-                (EditKind.Verify, _) => HasSize(elements, edit),
-                (EditKind.VerifyAuxiliary, _) => HasSize(index?.AuxiliaryElements ?? default, edit),
-                (EditKind.Insert or EditKind.RemoveRange, ItemType.List) => TryEditList(edit, ref elements, writer),
-                (EditKind.Put or EditKind.Remove, not ItemType.List) => TryEditElement(header.Type, edit, ref elements, ref index, writer),
-                (EditKind.PutAuxiliary or EditKind.RemoveAuxiliary, ItemType.Hash) => TryEditFieldExpiry(edit, elements, ref index),
-                (EditKind.PutAuxiliary or EditKind.RemoveAuxiliary, ItemType.Stream) => TryEditStreamMetadata(edit, ref index),
+                EditKind.Verify => HasSize(elements, edit),
+                EditKind.VerifyAuxiliary => HasSize(index?.AuxiliaryElements ?? default, edit),
+                EditKind.Insert or EditKind.RemoveRange => type.IsPositional && TryEditByPosition(type, edit, ref elements, writer),
+                EditKind.Put or EditKind.Remove => !type.IsPositional && TryEditByKey(type, edit, ref elements, ref index, writer),
+                EditKind.PutAuxiliary or EditKind.RemoveAuxiliary => type.Auxiliary?.TryEdit(edit, elements, ref index) == true,
                 _ => false,
             };
             if (!isValid) return false;
         }
 
-        if (elements.IsEmpty && header.Type != ItemType.Stream) return false;
-        store.Write(target, header.Type, elements, index, version, header.ExpireAt, isChange: true);
+        if (elements.IsEmpty && !type.MayBeEmpty) return false;
+        store.Write(target, type.Code, elements, index, version, header.ExpireAt, isChange: true);
         return true;
     }
 
     private static bool HasSize(Tree tree, in ReceivedEdit edit) => tree.Count == edit.Count && tree.Bytes == edit.Position;
 
-    private static bool TryEditList(in ReceivedEdit edit, ref Tree elements, TreeWriter writer)
+    private static bool TryEditByPosition(CollectionType type, in ReceivedEdit edit, ref Tree elements, TreeWriter writer)
     {
+        if (edit.Kind == EditKind.Insert && !type.IsElement([], edit.Value)) return false;
         if (edit.Position > elements.Count || edit.Count > elements.Count - edit.Position) return false;
         var cursor = elements.At(edit.Position);
         if (edit.Kind == EditKind.Insert) elements = writer.Insert(ref cursor, [], edit.Value);
@@ -106,45 +106,11 @@ internal static class ItemPatcher
         return true;
     }
 
-    private static bool TryEditElement(
-        ItemType type, in ReceivedEdit edit, ref Tree elements, ref ICollectionIndex? index, TreeWriter writer)
+    private static bool TryEditByKey(
+        CollectionType type, in ReceivedEdit edit, ref Tree elements, ref ICollectionIndex? index, TreeWriter writer)
     {
-        var isPut = edit.Kind == EditKind.Put;
-        if (isPut ? !ItemValidator.IsElement(type, edit.Key, edit.Value) : !elements.TryGet(edit.Key, out _)) return false;
-        if (type == ItemType.SortedSet)
-        {
-            var scores = SortedSetValue.Of(elements, index, timestamp: 0).ScoreIndex;
-            var member = NameTree.In(edit.Key);
-            var set = new SortedSetValue(
-                isPut ? scores.Put(member, BinaryPrimitives.ReadUInt64BigEndian(edit.Value), writer) : scores.Remove(member, writer));
-            (elements, index) = (set.Elements, set.Index);
-            return true;
-        }
-
-        elements = isPut ? elements.Put(edit.Key, edit.Value, writer) : elements.Remove(edit.Key, writer);
-        if (index is FieldExpiryIndex { Times: var times })
-            index = new HashValue(elements, isPut ? times : times.Remove(NameTree.In(edit.Key)), Timestamp: 0).Index;
+        if (edit.Kind == EditKind.Put ? !type.IsElement(edit.Key, edit.Value) : !elements.TryGet(edit.Key, out _)) return false;
+        type.Edit(edit, ref elements, ref index, writer);
         return true;
-    }
-
-    /// <summary>An expiry that is to be removed may be absent, because it has been removed with its field.</summary>
-    private static bool TryEditFieldExpiry(in ReceivedEdit edit, Tree fields, ref ICollectionIndex? index)
-    {
-        var isPut = edit.Kind == EditKind.PutAuxiliary;
-        if (isPut ? !ItemValidator.IsFieldExpiry(fields, edit.Key, edit.Value) : edit.Key.Length < NameTree.HashBytes) return false;
-        var times = HashValue.Of(fields, index, timestamp: 0).Times;
-        var field = NameTree.In(edit.Key);
-        times = isPut ? times.Put(field, BinaryPrimitives.ReadUInt64BigEndian(edit.Value)) : times.Remove(field);
-        index = new HashValue(fields, times, Timestamp: 0).Index;
-        return true;
-    }
-
-    private static bool TryEditStreamMetadata(in ReceivedEdit edit, ref ICollectionIndex? index)
-    {
-        var metadata = (StreamMetadata)index!;
-        index = edit.Kind == EditKind.PutAuxiliary
-            ? StreamMetadataPatch.Put(metadata, edit.Key, edit.Value)
-            : StreamMetadataPatch.Remove(metadata, edit.Key);
-        return index is not null;
     }
 }

@@ -24,19 +24,6 @@ internal sealed class FieldExpiryIndex : ICollectionIndex
 
     public long Soonest { get; }
 
-    /// <summary>Rebuilds the index from a snapshot. Returns false if a time is malformed or belongs to no field.</summary>
-    public static bool TryRestore(Tree fields, Tree times, out ICollectionIndex? index)
-    {
-        index = null;
-        for (var cursor = times.First; cursor.IsFound; cursor.MoveNext())
-        {
-            if (cursor.Value.Length != sizeof(long) || !fields.Find(cursor.Key).IsFound) return false;
-        }
-
-        index = new FieldExpiryIndex(ScoreIndex.Of(times), fields.Count);
-        return true;
-    }
-
     /// <summary>The time at which the last field expires; <see cref="Item.NoExpiry"/> if some field has no expiry.</summary>
     public long EndsAt { get; }
 }

@@ -42,20 +42,6 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         value.Length == sizeof(ulong) && BinaryPrimitives.ReadUInt64BigEndian(value) is var number
         && ScoreOf(number) is var score && !double.IsNaN(score) && NumberOf(score) == number;
 
-    /// <summary>Rebuilds the score order of a sorted set from a snapshot. Returns false if a score is invalid.</summary>
-    /// <param name="buildsIndex">False if the caller only validates the data.</param>
-    public static bool TryRestoreIndex(Tree members, bool buildsIndex, out ICollectionIndex? index)
-    {
-        index = null;
-        for (var cursor = members.First; cursor.IsFound; cursor.MoveNext())
-        {
-            if (!IsScore(cursor.Value)) return false;
-        }
-
-        if (buildsIndex) index = new SortedSetValue(ScoreIndex.Of(members)).Index;
-        return true;
-    }
-
     /// <summary>Returns the score at a cursor in the order tree.</summary>
     public static double ScoreAt(in TreeCursor orderCursor) => ScoreOf(ScoreIndex.NumberAt(orderCursor));
 

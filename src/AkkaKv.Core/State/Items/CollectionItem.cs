@@ -66,20 +66,9 @@ internal sealed class CollectionItem(
         return ReferenceEquals(moved.Root, elements.Root) ? this : new CollectionItem(key, Hash, type, moved, index, Version, expireAt);
     }
 
-    /// <summary>Rebuilds the index of a collection that was read from a snapshot. Returns false if the data is invalid.</summary>
-    /// <param name="buildsIndex">False if the caller only validates the data.</param>
-    public static bool TryRestoreIndex(ItemType type, Tree elements, Tree auxiliary, bool buildsIndex, out ICollectionIndex? index)
-    {
-        index = null;
-        return type switch
-        {
-            ItemType.SortedSet when auxiliary.IsEmpty && !elements.IsEmpty =>
-                SortedSetValue.TryRestoreIndex(elements, buildsIndex, out index),
-            ItemType.Stream => StreamMetadata.TryRestore(auxiliary, out index),
-            ItemType.Hash when !auxiliary.IsEmpty => FieldExpiryIndex.TryRestore(elements, auxiliary, out index),
-            _ => auxiliary.IsEmpty && !elements.IsEmpty,
-        };
-    }
+    /// <summary>Returns the value as it is at a time, in Unix milliseconds.</summary>
+    public T ValueAt<T>(long timestamp)
+        where T : struct, ICollectionValue<T> => T.Of(elements, index, timestamp);
 
     internal override bool TryOverwrite(int length, LogIndex version, out Span<byte> value)
     {

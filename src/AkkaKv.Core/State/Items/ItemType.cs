@@ -10,17 +10,3 @@ public enum ItemType : byte
     Hash,
     Stream,
 }
-
-internal static class ItemTypes
-{
-    /// <summary>Returns the name that TYPE and SCAN use for the type.</summary>
-    public static ReadOnlySpan<byte> Name(this ItemType type) => type switch
-    {
-        ItemType.List => "list"u8,
-        ItemType.Set => "set"u8,
-        ItemType.SortedSet => "zset"u8,
-        ItemType.Hash => "hash"u8,
-        ItemType.Stream => "stream"u8,
-        _ => "string"u8,
-    };
-}

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State.Collections;
@@ -6,9 +5,8 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The rules for the parts of an item. They accept everything that commands can create, and nothing that a command could fail on. Staging
-/// applies them to restores, imports and slot moves. The verification of a snapshot or a backup applies them too, so a verified backup can
-/// be restored.
+/// The rules for items that do not depend on their data type. Staging applies them, and those of the type, to restores, imports and slot
+/// moves. The verification of a snapshot or a backup applies the same, so a verified backup can be restored.
 /// </summary>
 internal static class ItemValidator
 {
@@ -20,33 +18,6 @@ internal static class ItemValidator
         keyBytes > Limits.KeyBytesMax ? $"is longer than the {Limits.KeyBytesMax} bytes allowed"
         : valueBytes > Limits.UploadedValueBytesMax ? $"has a value of more than {Limits.UploadedValueBytesMax} bytes"
         : null;
-
-    /// <summary>Returns true if an item of the type may have these numbers of elements and auxiliary elements.</summary>
-    public static bool IsShape(ItemType type, long elements, long auxiliary) => type switch
-    {
-        ItemType.String => elements == 0 && auxiliary == 0,
-        ItemType.Stream => elements >= 0 && auxiliary > 0,
-        ItemType.Hash => elements > 0 && auxiliary >= 0,
-        ItemType.List or ItemType.Set or ItemType.SortedSet => elements > 0 && auxiliary == 0,
-        _ => false,
-    };
-
-    /// <summary>Returns true for an element of a collection that is not an auxiliary one.</summary>
-    public static bool IsElement(ItemType type, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => type switch
-    {
-        ItemType.List => key.IsEmpty,
-        ItemType.Set => IsNameKey(key) && value.IsEmpty,
-        ItemType.SortedSet => IsNameKey(key) && SortedSetValue.IsScore(value),
-        ItemType.Stream => StreamValidator.IsEntry(key, value),
-        _ => IsNameKey(key),
-    };
-
-    /// <summary>Returns true for an auxiliary element of a hash.</summary>
-    public static bool IsFieldExpiry(Tree fields, ReadOnlySpan<byte> key, ReadOnlySpan<byte> time) =>
-        IsExpiryTime(time) && fields.TryGet(key, out _);
-
-    public static bool IsExpiryTime(ReadOnlySpan<byte> time) =>
-        time.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(time) is > 0 and < Item.NoExpiry;
 
     /// <summary>Returns true for a source under its own SHA-1. Otherwise EVALSHA would run another script than the client means.</summary>
     public static bool IsScript(ReadOnlySpan<byte> name, ReadOnlySpan<byte> source, Rules rules) =>
@@ -65,8 +36,4 @@ internal static class ItemValidator
     /// <summary>Returns an error message that names an item and its problem.</summary>
     public static string Describe(int database, ReadOnlySpan<byte> key, string problem) =>
         $"key '{Errors.Quote(key)}' in database {database} {problem}";
-
-    /// <summary>Returns true for a name that is preceded by its hash.</summary>
-    private static bool IsNameKey(ReadOnlySpan<byte> key) =>
-        key.Length >= NameTree.HashBytes && key.SequenceEqual(NameTree.KeyOf(NameTree.In(key), stackalloc byte[NameTree.StackBufferBytes]));
 }

@@ -226,7 +226,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     {
         var hash = Table.Hash(header.Key);
         if (Table.Find(header.Key, hash) is not null) return false;
-        Put(null, new CollectionItem(header.Key, hash, header.Type, elements, index, header.Version, header.ExpireAt, ownedSince: 0));
+        Put(null, new CollectionItem(header.Key, hash, header.Type.Code, elements, index, header.Version, header.ExpireAt, ownedSince: 0));
         return true;
     }
 

@@ -29,7 +29,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) 
     public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
     {
         var tree = isAuxiliary ? _auxiliary ??= new TreeBuilder() : _elements ??= new TreeBuilder();
-        return tree.TryAdd(key, value, isOrdered: _header.Type != ItemType.List) ? null : "an element is out of order";
+        return tree.TryAdd(key, value, isOrdered: !_header.Type.IsPositional) ? null : "an element is out of order";
     }
 
     public string? EndCollection()
@@ -37,10 +37,10 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) 
         var (elements, auxiliary) = (_elements?.Complete() ?? default, _auxiliary?.Complete() ?? default);
         _elements = _auxiliary = null;
         var sink = SinkFor(_database, _header.Key);
-        if (!CollectionItem.TryRestoreIndex(_header.Type, elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))
+        if (!_header.Type.TryRestoreIndex(elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))
             return "a collection is invalid";
         if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(_header, elements, index)) return KeyOccursTwice;
-        sink?.Invoke(_database, new CollectionItem(_header.Key, 0, _header.Type, elements, index, _header.Version, _header.ExpireAt));
+        sink?.Invoke(_database, new CollectionItem(_header.Key, 0, _header.Type.Code, elements, index, _header.Version, _header.ExpireAt));
         return null;
     }
 

@@ -1,3 +1,4 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -44,8 +45,9 @@ internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotI
         payload = payload[keyLength..];
         if (type != ItemType.String)
         {
-            if (!ItemValidator.IsShape(type, length, auxiliaryCount)) return "a collection is invalid";
-            _collection = new CollectionHeader(key.ToArray(), type, itemVersion, expireAt, length, auxiliaryCount);
+            if (DataTypeTable.Find(type, Rules.Current) is not CollectionType collection || !collection.IsShape(length, auxiliaryCount))
+                return "a collection is invalid";
+            _collection = new CollectionHeader(key.ToArray(), collection, itemVersion, expireAt, length, auxiliaryCount);
             _missing = (long)length + auxiliaryCount;
             target.BeginCollection(database, _collection);
             return null;
@@ -86,4 +88,4 @@ internal interface ISnapshotItems
 /// <param name="Elements">The number of elements.</param>
 /// <param name="AuxiliaryCount">The number of <see cref="ICollectionIndex.AuxiliaryElements"/>.</param>
 internal readonly record struct CollectionHeader(
-    byte[] Key, ItemType Type, LogIndex Version, long ExpireAt, int Elements, int AuxiliaryCount);
+    byte[] Key, CollectionType Type, LogIndex Version, long ExpireAt, int Elements, int AuxiliaryCount);

@@ -4,8 +4,8 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Checks the items of a snapshot with <see cref="ItemValidator"/>, and adds them to a digest. It runs beside the live state, so it retains
-/// only the elements that later ones refer to: the field names of a hash with expiries, and the groups of a stream.
+/// Checks the items of a snapshot by the rules of their types, and adds them to a digest. It runs beside the live state, so it retains only
+/// the elements that auxiliary ones refer to.
 /// </summary>
 internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
 {
@@ -19,7 +19,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     private bool _isInAuxiliary;
     private TreeBuilder? _retained;
     private long _retainedBytes;
-    private Tree? _fields;
+    private Tree? _elementKeys;
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
@@ -32,8 +32,8 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     public void BeginCollection(int database, in CollectionHeader header)
     {
         (_database, _header, _isInAuxiliary, _retainedBytes) = (database, header, false, 0);
-        _hash = StateDigest.HashOf(header.Type, header.Key, header.Version, header.ExpireAt);
-        _retained = header is { Type: ItemType.Hash, AuxiliaryCount: > 0 } ? new TreeBuilder() : null;
+        _hash = StateDigest.HashOf(header.Type.Code, header.Key, header.Version, header.ExpireAt);
+        _retained = header.AuxiliaryCount > 0 && header.Type.Auxiliary!.RefersToElements ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
     }
 
@@ -41,10 +41,10 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     {
         if (isAuxiliary && !_isInAuxiliary) BeginAuxiliary();
         var isValid = isAuxiliary
-            ? _header.Type == ItemType.Stream || (ItemValidator.IsExpiryTime(value) && _fields?.TryGet(key, out _) != false)
-            : ItemValidator.IsElement(_header.Type, key, value)
+            ? _header.Type.Auxiliary!.IsElement(key, value, _elementKeys)
+            : _header.Type.IsElement(key, value)
                 && (_database != Databases.ScriptDatabase || ItemValidator.IsScriptField(_header.Key, key, value, Rules.Current));
-        if (!isValid || (_header.Type != ItemType.List && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
+        if (!isValid || (!_header.Type.IsPositional && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
             return Describe(ItemValidator.IsMalformed);
 
         _previousKey.ResetWrittenCount();
@@ -59,9 +59,9 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         digest.AddItem(_database, _hash);
 
         // The last collection of a staging area may still lack elements.
-        var isValid = _header.Type != ItemType.Stream || _retained is null
-            || StreamValidator.IsMetadata(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
-        (_retained, _fields) = (null, null);
+        var isValid = _retained is null
+            || _header.Type.Auxiliary!.AreConsistent(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
+        (_retained, _elementKeys) = (null, null);
         return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);
     }
 
@@ -76,8 +76,8 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     private void BeginAuxiliary()
     {
         _isInAuxiliary = true;
-        _fields = _retained?.Complete();
-        _retained = _header.Type == ItemType.Stream ? new TreeBuilder() : null;
+        _elementKeys = _retained?.Complete();
+        _retained = _header.Type.Auxiliary!.RefersToElements ? null : new TreeBuilder();
         _previousKey.ResetWrittenCount();
     }
 

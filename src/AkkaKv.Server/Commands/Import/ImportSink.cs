@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Streams;
@@ -30,7 +31,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
 
     /// <summary>Stages a value in its RDB encoding. Returns false if the encoding is invalid.</summary>
     /// <param name="now">Keys and hash fields that have expired at this Unix time in milliseconds are left out; 0 keeps them.</param>
-    public bool TryAdd(SourceKey key, DumpType encoding, ItemType type, ReadOnlySpan<byte> content, long now)
+    public bool TryAdd(SourceKey key, DumpType encoding, DataType type, ReadOnlySpan<byte> content, long now)
     {
         if (key.ExpireAt <= now)
         {
@@ -38,7 +39,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
             return true;
         }
 
-        if (type == ItemType.String)
+        if (type is not CollectionType collection)
         {
             if (!DumpedString.TryRead(ref content, out var text, Rules.Current) || !text.TryOpen(out var value))
                 return false;
@@ -52,17 +53,17 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
         // Old versions of Redis could save an empty collection, and skip it when they load.
         if (content is [0])
             return true;
-        var decoded = DecodedCollection.Decode(encoding, type, content, DumpLimits.Import, now);
+        var decoded = collection.Decode(encoding, content, DumpLimits.Import, now);
         if (decoded.DroppedProducers)
             warnings.AddDroppedProducers(key.Name.Span);
         if (decoded.Error == Errors.TooLarge)
             RejectTooLarge(key, type);
         else if (decoded.Error is not null)
             return false;
-        else if (decoded.Elements.IsEmpty && type != ItemType.Stream)
+        else if (decoded.Elements.IsEmpty && !collection.MayBeEmpty)
             Expired++;
         else
-            Add(key, new CollectionItem(key.Name.ToArray(), 0, type, decoded.Elements, decoded.Index, default, key.ExpireAt));
+            Add(key, new CollectionItem(key.Name.ToArray(), 0, type.Code, decoded.Elements, decoded.Index, default, key.ExpireAt));
         return true;
     }
 
@@ -84,8 +85,8 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
             _rejections.Add(message);
     }
 
-    public void RejectTooLarge(SourceKey key, ItemType type) =>
-        Reject(key, $"is a {NameOf(type)} that is too large: the limits are 512 MiB for a string or an element, and 1 GB for a collection");
+    public void RejectTooLarge(SourceKey key, DataType type) =>
+        Reject(key, $"is a {type.Noun} that is too large: the limits are 512 MiB for a string or an element, and 1 GB for a collection");
 
     /// <exception cref="IOException">The source holds data that the store cannot.</exception>
     public void ThrowIfRejected()
@@ -96,24 +97,15 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
         throw new IOException($"The source holds data that AkkaKv cannot import:\n  {string.Join("\n  ", _rejections)}{more}");
     }
 
-    private static string NameOf(ItemType type) => type switch
-    {
-        ItemType.String => "string",
-        ItemType.List => "list",
-        ItemType.Set => "set",
-        ItemType.SortedSet => "sorted set",
-        ItemType.Hash => "hash",
-        _ => "stream",
-    };
-
     private void Add(SourceKey key, Item item)
     {
+        var noun = DataTypeTable.Of(item).Noun;
         if (key.Database >= Limits.DatabasesMax)
-            Reject(key, $"(a {NameOf(item.Type)}) is beyond the last database, {Limits.DatabasesMax - 1}");
+            Reject(key, $"(a {noun}) is beyond the last database, {Limits.DatabasesMax - 1}");
         else if (key.Name.Length > Limits.KeyBytesMax)
-            Reject(key, $"(a {NameOf(item.Type)}) has a name of {key.Name.Length} bytes; the limit is {Limits.KeyBytesMax}");
+            Reject(key, $"(a {noun}) has a name of {key.Name.Length} bytes; the limit is {Limits.KeyBytesMax}");
         else if (key.Name.Span.SequenceEqual(ChangeLog.Name))
-            Reject(key, $"(a {NameOf(item.Type)}) has the name that is reserved for the change stream");
+            Reject(key, $"(a {noun}) has the name that is reserved for the change stream");
         else if (_rejected == 0)
             stage(key.Database, item);
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -92,9 +93,7 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
     {
         if (!DumpFormat.HasValidChecksum(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
             return false;
-        var encoding = (DumpType)code;
-        var type = encoding == DumpType.String ? ItemType.String : encoding.CollectionOf(DumpFormat.VersionOf(payload));
-        return type is not null && sink.TryAdd(key, encoding, type.Value, content, now: 0);
+        return DumpFormat.TypeOf(payload, Rules.Current) is { } type && sink.TryAdd(key, (DumpType)code, type, content, now: 0);
     }
 
     private void LoadLibraries()

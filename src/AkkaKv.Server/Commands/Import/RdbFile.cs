@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 
@@ -43,7 +45,7 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     /// <summary>The database that is selected where the replication stream continues, if the source is itself a replica.</summary>
     public int StreamDatabase { get; private set; }
 
-    private bool IsValkey => _version >= DumpTypes.FirstOfValkey;
+    private bool IsValkey => RdbVersion.IsValkey(_version);
 
     /// <summary>Loads everything up to and including the checksum.</summary>
     /// <exception cref="InvalidDataException">The snapshot is corrupt.</exception>
@@ -140,17 +142,17 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     {
         var key = new SourceKey(database, ReadString(), expireAt);
         var encoding = (DumpType)code;
-        if ((encoding == DumpType.String ? ItemType.String : encoding.CollectionOf(_version)) is { } type)
+        if (encoding == DumpType.Module)
         {
-            var now = PrecedesCommands ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-            if (!_scanner.TryCapture(encoding, type, out var content))
-                sink.RejectTooLarge(key, type);
-            else if (!sink.TryAdd(key, encoding, type, content, now))
-                throw new InvalidDataException($"the value of key {Arg.Quote(key.Name.Span)} is invalid");
+            var fits = _scanner.TryCaptureModule(out var name, out var content);
+            if (DataTypeTable.Find(encoding, _version, content, Rules.Current) is { } type)
+                Add(key, encoding, type, fits, content);
+            else
+                sink.Reject(key, $"has the module type '{name}'");
         }
-        else if (code == RdbScanner.ModuleType)
+        else if (DataTypeTable.Find(encoding, _version, [], Rules.Current) is { } type)
         {
-            sink.Reject(key, $"has the module type '{_scanner.SkipModule()}'");
+            Add(key, encoding, type, _scanner.TryCapture(encoding, type.Code, out var content), content);
         }
         else if (code == RdbScanner.ArrayType && !IsValkey)
         {
@@ -163,6 +165,15 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
             sink.Reject(key, $"has the unknown RDB type {code}");
             sink.ThrowIfRejected();
         }
+    }
+
+    private void Add(SourceKey key, DumpType encoding, DataType type, bool fits, ReadOnlySpan<byte> content)
+    {
+        var now = PrecedesCommands ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        if (!fits)
+            sink.RejectTooLarge(key, type);
+        else if (!sink.TryAdd(key, encoding, type, content, now))
+            throw new InvalidDataException($"the value of key {Arg.Quote(key.Name.Span)} is invalid");
     }
 
     private ReadOnlyMemory<byte> ReadString() => _scanner.ReadString() ?? throw new InvalidDataException("a name is longer than 512 MiB");

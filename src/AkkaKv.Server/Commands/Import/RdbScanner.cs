@@ -9,11 +9,10 @@ namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>
 /// Finds the end of a value in an RDB stream, which stores no total length, and captures the value's bytes. It interprets none of them:
-/// <see cref="DecodedCollection"/> does. Malformed input throws <see cref="InvalidDataException"/>.
+/// their data type does. Malformed input throws <see cref="InvalidDataException"/>.
 /// </summary>
 internal sealed class RdbScanner(InputBuffer input)
 {
-    public const byte ModuleType = 7;
     public const byte ArrayType = 28;
 
     private const byte FirstIntegerEncoding = 0xC0;
@@ -43,18 +42,23 @@ internal sealed class RdbScanner(InputBuffer input)
     /// <param name="content">The encoded value, valid until the next capture.</param>
     public bool TryCapture(DumpType encoding, ItemType type, out ReadOnlySpan<byte> content)
     {
-        _captured.ResetWrittenCount();
-        _target = _captured;
+        BeginCapture();
         if (type == ItemType.String)
             SkipString();
         else if (type == ItemType.Stream)
             SkipStream(encoding);
         else
             SkipCollection(encoding, type);
-        content = _captured.WrittenSpan;
-        var fits = _target is not null;
-        _target = null;
-        return fits;
+        return EndCapture(out content);
+    }
+
+    /// <summary>Consumes the value of a module, like <see cref="TryCapture"/>. Even of one that is too large, the id is captured.</summary>
+    /// <param name="name">The name of the module's type.</param>
+    public bool TryCaptureModule(out string name, out ReadOnlySpan<byte> content)
+    {
+        BeginCapture();
+        name = SkipModule();
+        return EndCapture(out content);
     }
 
     /// <summary>Reads a string outside a value, such as a key. Returns null if it is longer than any value may be.</summary>
@@ -135,6 +139,20 @@ internal sealed class RdbScanner(InputBuffer input)
             else
                 SkipString();
         }
+    }
+
+    private void BeginCapture()
+    {
+        _captured.ResetWrittenCount();
+        _target = _captured;
+    }
+
+    private bool EndCapture(out ReadOnlySpan<byte> content)
+    {
+        content = _captured.WrittenSpan;
+        var fits = _target is not null;
+        _target = null;
+        return fits;
     }
 
     private void SkipModuleFields()

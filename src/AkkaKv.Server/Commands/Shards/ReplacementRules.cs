@@ -1,4 +1,3 @@
-using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Server.Commands.Shards;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Cli;
-using AkkaKv.Core;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Cli;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -77,7 +78,11 @@ internal sealed class ExportCommand(ImmutableArray<ServerAddress> servers, strin
 
     private (long Keys, BackupContent Content) Export(FileStream snapshot, Stream output)
     {
-        var writer = new CommandWriter(output);
+        var writer = new CommandWriter(commands =>
+        {
+            output.Write(commands);
+            output.Flush();
+        });
         var exporter = new ItemExporter(writer);
         var content = Read(snapshot, exporter.Write, "Exporting");
         writer.Flush();

@@ -1,6 +1,6 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
-using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -29,61 +29,13 @@ internal sealed class ItemExporter(CommandWriter writer)
             writer.Add("SELECT"u8).Add(database).End();
         _selectedDatabase = database;
 
-        if (item is CollectionItem collection)
-            WriteCollection(collection, now);
-        else
-            writer.Add("SET"u8).Add(item.Key).Add(item.Value).End();
+        DataTypeTable.Of(item).Export(item, now, writer);
+        writer.End();
 
         // The expiry comes last. If it passed halfway through a replay, the remaining commands would create a key that never expires.
         if (item.ExpireAt != Item.NoExpiry)
             writer.Add("PEXPIREAT"u8).Add(item.Key).Add(item.ExpireAt).End();
         Keys++;
-    }
-
-    private void WriteCollection(CollectionItem item, long now)
-    {
-        switch (item.Type)
-        {
-            case ItemType.List:
-                for (var element = item.Elements.First; element.IsFound; element.MoveNext())
-                    writer.Batch("RPUSH"u8, item.Key, element.Value.Length).Add(element.Value);
-                break;
-            case ItemType.Set:
-                for (var member = item.Elements.First; member.IsFound; member.MoveNext())
-                    writer.Batch("SADD"u8, item.Key, member.Key.Length).Add(NameTree.At(member));
-                break;
-            case ItemType.SortedSet:
-                for (var member = item.Elements.First; member.IsFound; member.MoveNext())
-                    writer.Batch("ZADD"u8, item.Key, member.Key.Length).Add(SortedSetValue.ScoreOfElement(member)).Add(NameTree.At(member));
-                break;
-            case ItemType.Hash:
-                WriteHash(item.Key, HashValue.Of(item.Elements, item.Index, now));
-                break;
-            case ItemType.Stream:
-                new StreamExporter(writer, item.KeyArray, StreamValue.Of(item.Elements, item.Index, now)).Write();
-                break;
-            default:
-                throw new InvalidOperationException($"Items of type {item.Type} cannot be exported.");
-        }
-
-        writer.End();
-    }
-
-    private void WriteHash(ReadOnlySpan<byte> key, HashValue hash)
-    {
-        for (var fields = hash.EnumerateFields(); fields.IsFound; fields.MoveNext())
-        {
-            var field = fields.Field;
-            writer.Batch("HSET"u8, key, field.Key.Length + field.Value.Length).Add(NameTree.At(field)).Add(field.Value);
-        }
-
-        writer.End();
-        for (var expiry = hash.Times.Order.First; expiry.IsFound; expiry.MoveNext())
-        {
-            var expireAt = (long)ScoreIndex.NumberAt(expiry);
-            if (expireAt > hash.Timestamp)
-                writer.Add("HPEXPIREAT"u8).Add(key).Add(expireAt).Add("FIELDS"u8).Add(1).Add(ScoreIndex.NameAt(expiry)).End();
-        }
     }
 
     /// <summary>The other items of the script database are an index of the libraries, the EVAL cache and a setting.</summary>

@@ -1,9 +1,7 @@
 using System.Buffers;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
-using AkkaKv.Core.Tests.Sharding;
 using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.State;
@@ -27,9 +25,9 @@ public sealed class StoredStateProperties
         for (var round = 0; round < 10; round++)
         {
             history.Run(steps: 100);
-            AssertBackupRestores(history.Steady);
+            StateCopies.AssertBackupRestores(history.Steady);
             AssertSnapshotSizeIsKnown(history.Steady);
-            if (round == 9) AssertSlotsAndDefinitionsMove(history.Steady);
+            if (round == 9) StateCopies.AssertSlotsAndDefinitionsMove(history.Steady);
         }
 
         Assert.Contains(history.Commits, static reply => reply[0] != '-');
@@ -85,15 +83,6 @@ public sealed class StoredStateProperties
         Assert.Empty(missing.Select(static operation => operation.Name));
     }
 
-    private static void AssertBackupRestores(TestLog source)
-    {
-        var target = TestLog.AtLevel(FeatureLevel.Current);
-
-        Assert.Equal($"{source.State.Count}", TestRestore.Of(source.State).RunOn(target));
-        Assert.Equal(KeysOf(source.State), KeysOf(target.State));
-        AssertSameDefinitions(source.State, target.State);
-    }
-
     /// <summary>The disk reserve relies on this size (rule R19).</summary>
     private static void AssertSnapshotSizeIsKnown(TestLog source)
     {
@@ -125,43 +114,5 @@ public sealed class StoredStateProperties
 
         if (reply != "OK") Assert.Fail($"{reply}: {source.Do("XINFO", "STREAM", key, "FULL")}");
         Assert.Equal(source.Do("TYPE", key), target.Do("TYPE", key));
-    }
-
-    private static void AssertSlotsAndDefinitionsMove(TestLog source)
-    {
-        var (first, second) = (source.Copy(), TestLog.AtLevel(FeatureLevel.Current));
-        second.Timestamp = first.Timestamp += StagingState.TimeoutMilliseconds; // Ends a restore, which would delay the move.
-        using var deployment = new TestDeployment(shards: 0);
-        deployment.Add(first);
-        deployment.Add(second);
-        deployment.RunUntil(() => deployment.Shard(0).Directory.Assignable.Count() == 2);
-        Assert.DoesNotMatch("^-", deployment.Do<ShardMove>(0, "0-16383", 1));
-        deployment.Settle();
-
-        var unmoved = source.Copy();
-        unmoved.Timestamp = second.Timestamp;
-        Array.ForEach([unmoved, second], static store => store.Do("SCRIPT", "LIMIT"));
-        Assert.Equal(KeysOf(unmoved.State, onlyVisible: true), KeysOf(second.State, onlyVisible: true));
-        AssertSameDefinitions(source.State, second.State);
-    }
-
-    private static void AssertSameDefinitions(KeyValueState expected, KeyValueState actual)
-    {
-        Assert.Equal(RandomHistory.CodeOf(expected), RandomHistory.CodeOf(actual));
-        Assert.Equal(expected.Users?.ToString(), actual.Users?.ToString());
-        Assert.True(expected.Users?.IsSameAs(actual.Users!) ?? true);
-    }
-
-    private static List<string> KeysOf(KeyValueState state, bool onlyVisible = false)
-    {
-        var lines = new List<string>();
-        using var view = state.OpenView();
-        while (view.TryNext(out var items) && view.Database < Limits.DatabasesMax)
-        {
-            lines.AddRange(items.ToArray().Where(item => !onlyVisible || view.IsVisible(item))
-                .Select(item => $"{view.Database} {TestLog.Text(item.Key)} {item.ExpireAt} {SnapshotTests.Describe(item)}"));
-        }
-
-        return [.. lines.Order(StringComparer.Ordinal)];
     }
 }

@@ -3,10 +3,11 @@ using System.Buffers.Text;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Server.Commands.Transfer;
+namespace AkkaKv.Core.DataTypes;
 
 /// <summary>Encodes commands in RESP, one argument at a time, and splits long runs of elements over several commands.</summary>
-internal sealed class CommandWriter(Stream output)
+/// <param name="output">Receives whole commands, a few hundred kilobytes at a time.</param>
+internal sealed class CommandWriter(Action<ReadOnlySpan<byte>> output)
 {
     /// <summary>Arguments at which a batch ends. It is far below what a server accepts, so that no command delays other clients.</summary>
     private const int BatchArgumentsMax = 512;
@@ -69,8 +70,7 @@ internal sealed class CommandWriter(Stream output)
     /// <summary>Writes all completed commands to the output.</summary>
     public void Flush()
     {
-        output.Write(_commands.WrittenSpan);
-        output.Flush();
+        output(_commands.WrittenSpan);
         _commands.ResetWrittenCount();
     }
 }

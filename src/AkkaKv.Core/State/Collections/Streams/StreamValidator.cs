@@ -1,8 +1,7 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.State.Collections;
 
-namespace AkkaKv.Core.State;
+namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
 /// The rules of <see cref="ItemValidator"/> for streams. Stream commands assume that groups, consumers and pending entries refer to each

@@ -1,0 +1,138 @@
+using System.Buffers;
+using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Replication;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>
+/// Takes every registered data type through every way in which a value is stored or copied. The values come from the syntax lines of the
+/// type's commands, so a new type needs nothing here. <see cref="StoredStateProperties"/> searches for odd values.
+/// </summary>
+public sealed class DataTypeTests
+{
+    private const int Keys = 4;
+
+    public static TheoryData<ItemType> Types => [.. DataTypeTable.All.Select(static type => type.Code)];
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_survive_a_verified_snapshot(ItemType type)
+    {
+        var source = Filled(type);
+        var verifier = SnapshotReader.Verifying(StateDigest.Of(source.State));
+        verifier.Append(TestStore.Encode(source.State));
+        verifier.Complete();
+
+        Assert.Equal(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_survive_a_backup(ItemType type) => StateCopies.AssertBackupRestores(Filled(type));
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_survive_a_slot_move(ItemType type) => StateCopies.AssertSlotsAndDefinitionsMove(Filled(type));
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_survive_DUMP_and_RESTORE(ItemType type)
+    {
+        var (source, target) = (Filled(type), TestLog.AtLevel(FeatureLevel.Current));
+        foreach (var key in ItemsOf(source).Select(static item => TestLog.Text(item.Key)))
+        {
+            var dump = source.Do("DUMP", key)[1..^1];
+            Assert.Null(TestCommands.Validate("RESTORE", key, "0", dump));
+            Assert.Equal("OK", target.Do("RESTORE", key, "0", dump));
+        }
+
+        AssertSameValues(source, target);
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_survive_an_export(ItemType type)
+    {
+        var (source, target) = (Filled(type), TestLog.AtLevel(FeatureLevel.Current));
+        var reader = new ReplyReader();
+        for (var rest = Export(source).AsSpan(); reader.Read(rest, out var command, out var consumed) == OperationStatus.Done;)
+        {
+            Assert.DoesNotMatch("^-[A-Z]", target.Do([.. command!.Items.Select(static argument => TestLog.Text(argument.Bytes.Span))]));
+            rest = rest[consumed..];
+        }
+
+        AssertSameValues(source, target);
+    }
+
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Values_have_the_name_of_their_type_and_are_refused_by_commands_of_others(ItemType type)
+    {
+        var source = Filled(type);
+        var item = ItemsOf(source)[0];
+        var key = TestLog.Text(item.Key);
+
+        Assert.Equal(TestLog.Text(DataTypeTable.Of(item).Name), source.Do("TYPE", key));
+        Assert.Matches("^\"[a-z]+\"$", source.Do("OBJECT", "ENCODING", key));
+        Assert.StartsWith("-WRONGTYPE", source.Do(type == ItemType.String ? "LLEN" : "STRLEN", key), StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns a store whose keys all have the type. Each was written by a few of the type's commands.</summary>
+    private static TestLog Filled(ItemType type)
+    {
+        var (log, random) = (TestLog.AtLevel(FeatureLevel.Current), new Random(1));
+        var groups = DataTypeTable.Find(type, Rules.Current)!.Groups.Select(static group => group.Name).ToList();
+        var writes = OperationTable.All.Where(operation => groups.Contains(operation.Group) && operation.Is(CommandFlags.DenyOutOfMemory)
+            && !operation.Is(CommandFlags.Internal | CommandFlags.Blocking)).ToArray();
+        for (var i = 0; i < 600; i++)
+        {
+            var command = Generate(writes[random.Next(writes.Length)], random);
+            if (TestCommands.Validate(command) is null) log.Do(command);
+        }
+
+        Assert.InRange(ItemsOf(log).Count, 2, Keys);
+        Assert.All(ItemsOf(log), item => Assert.Equal(type, item.Type));
+        return log;
+    }
+
+    /// <summary>Fills in the required arguments of a command: keys by their names, and numbers for the rest.</summary>
+    private static string[] Generate(Operation operation, Random random) =>
+    [
+        .. CommandSpec.RequiredTokensOf($"{operation.Name.ToUpperInvariant()} {operation.Syntax}")
+            .Select(token => random.GetItems(token.Trim('<', '>').Split('|'), 1)[0])
+            .Select(token => token.Contains("key", StringComparison.Ordinal) || token is "source" or "destination"
+                ? $"key{random.Next(Keys)}"
+                : token.Any(char.IsLower) ? $"{random.Next(1, 60)}" : token),
+    ];
+
+    private static List<Item> ItemsOf(TestLog log) =>
+        [.. Enumerable.Range(0, Keys).Select(i => log.State.Find(TestLog.Bytes($"key{i}"))).OfType<Item>()];
+
+    private static byte[] Export(TestLog log)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        var commands = new CommandWriter(bytes => output.Write(bytes));
+        foreach (var item in ItemsOf(log))
+        {
+            DataTypeTable.Of(item).Export(item, log.Timestamp, commands);
+            commands.End();
+        }
+
+        commands.Flush();
+        return output.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Redis's formats do not keep all auxiliary elements, such as the numbers of a stream's consumers.</summary>
+    private static void AssertSameValues(TestLog source, TestLog target)
+    {
+        Assert.Equal(ItemsOf(source).Select(ElementsOf), ItemsOf(target).Select(ElementsOf));
+        Assert.Equal(TestLog.Text(Export(source)), TestLog.Text(Export(target)));
+    }
+
+    private static string ElementsOf(Item item) => item is CollectionItem collection
+        ? SnapshotTests.Describe(new CollectionItem([], 0, item.Type, collection.Elements, null, default, Item.NoExpiry))
+        : SnapshotTests.Describe(item);
+}
