@@ -164,7 +164,7 @@ internal static class PeerMessageCodec
         Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
         Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader)
-            .Epoch(m.Standing.Promised).Bool(m.DeclinesBootstrap),
+            .Epoch(m.Election.Promised).Bool(m.DeclinesBootstrap),
         Message.Nominated m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promoted m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
         Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)
@@ -192,8 +192,8 @@ internal static class PeerMessageCodec
         MessageKind.Inspected => new Message.Inspected(
             epoch, ReadMode(ref reader), new StoreId(reader.Guid()), new ClusterId(reader.Guid()), reader.Bool())
         {
-            // Older builds send no promise. The rest of the standing matters only to the replica's own server.
-            Standing = default(Standing) with { Promised = reader.IsAtEnd ? Epoch.None : reader.Epoch() },
+            // Older builds send no promise. The rest of the status matters only to the replica's own server.
+            Election = default(ElectionStatus) with { Promised = reader.IsAtEnd ? Epoch.None : reader.Epoch() },
             DeclinesBootstrap = !reader.IsAtEnd && reader.Bool(),
         },
         MessageKind.Nominated => new Message.Nominated(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),

@@ -131,7 +131,7 @@ internal abstract record Message(Epoch Epoch)
     public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch)
     {
         /// <summary>The details for a standby; the default from a build that has no standbys.</summary>
-        public Standing Standing { get; init; }
+        public ElectionStatus Election { get; init; }
 
         /// <summary>Whether an uninitialized store does not consent to a bootstrap now (rule R15).</summary>
         public bool DeclinesBootstrap { get; init; }

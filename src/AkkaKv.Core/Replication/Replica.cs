@@ -214,10 +214,10 @@ internal sealed class Replica : IReplicaView
     private bool IsRosterCurrent =>
         State.Applied.Epoch == _acceptor.Promised && (State.Stores.Roster?.Version ?? 0) == _rosters.Newest.Version && _leader.IsServing;
 
-    private Fitness Fitness => _leavesBy is not null ? Fitness.Leaving
-        : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Fitness.Impaired
-        : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Fitness.Healthy
-        : Fitness.Able;
+    private Eligibility Eligibility => _leavesBy is not null ? Eligibility.Leaving
+        : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Eligibility.Impaired
+        : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Eligibility.Healthy
+        : Eligibility.Eligible;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
@@ -514,16 +514,16 @@ internal sealed class Replica : IReplicaView
         _guard.OnContact(inspect.Cluster, inspect.Configuration);
         if (_acceptor.RefuseIdentity(inspect.Epoch, inspect.Cluster, inspect.Configuration)) return;
         if (!_acceptor.IsSettled || _disk.IsStalled) return;
-        var standing = new Standing(_acceptor.Promised, _watch.LedFor, Fitness, _leader.IsStandby)
+        var election = new ElectionStatus(_acceptor.Promised, _watch.TimeoutLeft, Eligibility, _leader.IsStandby)
         {
             Roster = _rosters.Newest,
             CommittedVersion = _rosters.Committed.Version,
             LacksRoster = _rosters.LacksRoster,
         };
-        var isLed = standing.LedFor > TimeSpan.Zero;
+        var isLed = election.TimeoutLeft > TimeSpan.Zero;
         ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed)
         {
-            Standing = standing,
+            Election = election,
             DeclinesBootstrap = _acceptor.Mode == StoreMode.Blank && !_guard.Consents,
         });
     }

@@ -423,21 +423,21 @@ internal sealed class CommandProcessor : IDisposable
             case RouteKind.Multi:
                 return Follow(_writes.OpenTransaction());
             case RouteKind.Queued:
-                return Follow(_writes.Queue(command, arguments, Requests.Bytes, isSlow: route.Rung != Rung.Inline));
+                return Follow(_writes.Queue(command, arguments, Requests.Bytes, isSlow: route.Tier != ExecutionTier.Inline));
             case RouteKind.NotQueueable:
                 return Follow(_writes.AbortTransaction("ERR Command not allowed inside a transaction"));
             case RouteKind.Forwarded when Client.IsInTransaction:
                 return Follow(_writes.AbortTransaction(DefinitionForwarder.InTransactionError));
             case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker) is { } refusal:
                 return Follow(_writes.AddReply(refusal));
-            case RouteKind.Exec when route.Rung == Rung.Log:
+            case RouteKind.Exec when route.Tier == ExecutionTier.Log:
                 return Follow(_writes.AddTransaction());
             case RouteKind.Write when Client.Blocking.IsBlocked:
                 _context.BeginReply();
                 return _writes.AddAttempt((Operation)command, arguments) is { } error ? Fail(error) : Submit();
         }
 
-        if (route.Rung == Rung.Log)
+        if (route.Tier == ExecutionTier.Log)
             return Follow(_writes.Add((Operation)command, arguments, Requests.Bytes));
         if (!_writes.IsEmpty)
             return Submit(); // Replies follow request order, and a read must see the preceding writes.
@@ -455,7 +455,7 @@ internal sealed class CommandProcessor : IDisposable
             return WaitFor(WaitReason.Command, until);
         }
 
-        if (route.Rung == Rung.Inline)
+        if (route.Tier == ExecutionTier.Inline)
             return Follow(Run(route, command, arguments), isTimed: false);
 
         // A client that keeps waiting for changes may read an older end of the change log, because later changes wake it.

@@ -42,7 +42,7 @@ internal static class CommandRouter
     {
         var isSlow = arguments.Count > ReadSet.InlineKeysMax || command.Is(CommandFlags.Slow)
             || client.HasAny(RoutingFlags.Slow | RoutingFlags.Escalated);
-        var rung = isSlow ? Rung.ThreadPool : Rung.Inline;
+        var tier = isSlow ? ExecutionTier.ThreadPool : ExecutionTier.Inline;
 
         // Applications load scripts on the fly, so SCRIPT LOAD also works in the client's shard alone.
         if (client.HasAny(RoutingFlags.ChangesDeployment)
@@ -56,21 +56,21 @@ internal static class CommandRouter
             // A transaction reads the live state, which is unlikely to stay unchanged for as long as a large one takes.
             var isRead = client.HasAny(RoutingFlags.TransactionOnlyReads) && !client.HasAny(RoutingFlags.Large);
             if (command == CommandTable.Exec)
-                return new(RouteKind.Exec, isRead ? rung : Rung.Log);
+                return new(RouteKind.Exec, isRead ? tier : ExecutionTier.Log);
             if (!command.Is(CommandFlags.Immediate))
-                return command.Is(CommandFlags.NoMulti) ? new(RouteKind.NotQueueable) : new(RouteKind.Queued, rung);
+                return command.Is(CommandFlags.NoMulti) ? new(RouteKind.NotQueueable) : new(RouteKind.Queued, tier);
         }
 
         if (command is Operation operation)
-            return ForOperation(operation, arguments, client, rung);
+            return ForOperation(operation, arguments, client, tier);
         if (command == CommandTable.Multi)
             return new(RouteKind.Multi);
         if (command == CommandTable.Watch)
-            return new(RouteKind.Watch, rung);
-        return ((LocalCommand)command).IsDone is null ? new(RouteKind.Local, rung) : new(RouteKind.LocalAfterWait);
+            return new(RouteKind.Watch, tier);
+        return ((LocalCommand)command).IsDone is null ? new(RouteKind.Local, tier) : new(RouteKind.LocalAfterWait);
     }
 
-    private static Route ForOperation(Operation operation, RequestArguments arguments, RoutingFlags client, Rung rung)
+    private static Route ForOperation(Operation operation, RequestArguments arguments, RoutingFlags client, ExecutionTier tier)
     {
         if (operation is IBlockingCommand blocking && !client.HasAny(RoutingFlags.Attempt)
             && (client.HasAny(RoutingFlags.Blocked)
@@ -82,8 +82,8 @@ internal static class CommandRouter
         if (!operation.IsReadOnly(arguments))
         {
             // A script reads the live state, which cannot be pinned for the thread pool, so it escalates straight to the log.
-            return operation is not ScriptOperation { IsTriedOutside: true } ? new(RouteKind.Write, Rung.Log)
-                : new(RouteKind.StoreRead, client.HasAny(RoutingFlags.RestrictedUser | RoutingFlags.Escalated) ? Rung.Log : rung);
+            return operation is not ScriptOperation { IsTriedOutside: true } ? new(RouteKind.Write, ExecutionTier.Log)
+                : new(RouteKind.StoreRead, client.HasAny(RoutingFlags.RestrictedUser | RoutingFlags.Escalated) ? ExecutionTier.Log : tier);
         }
 
         // A fast read joins the pending writes. Otherwise a mixed pipeline would wait for the disk before every read.
@@ -91,12 +91,12 @@ internal static class CommandRouter
         if (client.HasAny(RoutingFlags.HasPendingWrites) && !client.HasAny(RoutingFlags.ObservesReads) && isSingleKey
             && operation.Is(CommandFlags.Fast))
         {
-            return new(RouteKind.KeyRead, Rung.Log);
+            return new(RouteKind.KeyRead, ExecutionTier.Log);
         }
 
         return ChangeLog.IsReadBy(operation, arguments)
-            ? new(RouteKind.ChangeLogRead, Rung.ThreadPool)
-            : new(isSingleKey ? RouteKind.KeyRead : RouteKind.StoreRead, rung);
+            ? new(RouteKind.ChangeLogRead, ExecutionTier.ThreadPool)
+            : new(isSingleKey ? RouteKind.KeyRead : RouteKind.StoreRead, tier);
     }
 
     private static bool IsSingleKey(Operation operation, RequestArguments arguments)

@@ -17,7 +17,7 @@ internal enum ReadOutcome : byte
     /// <summary>The lease does not cover the read, so the replica must run <see cref="ReadExecutor.OnReplica"/>.</summary>
     NeedsReplica,
 
-    /// <summary>The read has exceeded its budget, and must be routed to the next <see cref="Rung"/>.</summary>
+    /// <summary>The read has exceeded its budget, and must be routed to the next <see cref="ExecutionTier"/>.</summary>
     Escalate,
 
     /// <summary>The read has made progress, which is recorded in its arguments, and must be executed again.</summary>
@@ -111,7 +111,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
     public ReadOutcome Read(Route route)
     {
-        (_kind, _isInline) = (route.Kind, route.Rung == Rung.Inline);
+        (_kind, _isInline) = (route.Kind, route.Tier == ExecutionTier.Inline);
         if (_pinned is null)
             Outcome = ReadUnderLease();
         if (Outcome != ReadOutcome.Done)

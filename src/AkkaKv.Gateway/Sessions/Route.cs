@@ -1,7 +1,7 @@
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>How and where a command is executed; see <see cref="CommandRouter"/>.</summary>
-internal readonly record struct Route(RouteKind Kind, Rung Rung = Rung.Inline);
+internal readonly record struct Route(RouteKind Kind, ExecutionTier Tier = ExecutionTier.Inline);
 
 /// <summary>How a command is executed.</summary>
 internal enum RouteKind : byte
@@ -34,7 +34,7 @@ internal enum RouteKind : byte
 
     Multi,
 
-    /// <summary>The command is queued until EXEC. The rung is where a local command then runs, while the reply is written.</summary>
+    /// <summary>The command is queued until EXEC. The tier is where a local command then runs, while the reply is written.</summary>
     Queued,
 
     /// <summary>The command is not allowed inside a transaction, and aborts it.</summary>
@@ -43,8 +43,8 @@ internal enum RouteKind : byte
     Exec,
 }
 
-/// <summary>Where a command is executed. A command that exceeds the budget of one rung has no effect and moves up.</summary>
-internal enum Rung : byte
+/// <summary>Where a command is executed. A command that exceeds the budget of one tier has no effect and moves up.</summary>
+internal enum ExecutionTier : byte
 {
     /// <summary>On the event loop's thread, which all clients of the loop wait for.</summary>
     Inline,

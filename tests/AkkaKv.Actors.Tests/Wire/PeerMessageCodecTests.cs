@@ -53,7 +53,7 @@ public sealed class PeerMessageCodecTests
     public void Inspection_reply_carries_the_promise_unless_an_older_build_sent_it()
     {
         var older = (Message.Inspected)Peer(nameof(Message.Inspected)).Message;
-        var newer = older with { Standing = older.Standing with { Promised = new Epoch(9, 1, 8) }, DeclinesBootstrap = true };
+        var newer = older with { Election = older.Election with { Promised = new Epoch(9, 1, 8) }, DeclinesBootstrap = true };
         var bytes = PeerMessageCodec.Encode(new PeerMessage(Sender, Part.Replica, newer)).ToArray();
 
         Assert.Equal(newer, PeerMessageCodec.Decode(bytes, Sender)!.Message);

@@ -262,7 +262,8 @@ public sealed partial class ReplicaRuleTests
             leader.OnSingleton(isHere: true);
             var inspection = leader.Ready.Send[0].Message.Epoch;
             var uninitialized = new Message.Inspected(inspection, StoreMode.Blank, StoreId.None, ClusterId.None, HasActiveLeader: false);
-            leader.Step(Settings().Self, uninitialized with { Standing = default(Standing) with { Fitness = Fitness.Able } });
+            var election = default(ElectionStatus) with { Eligibility = Eligibility.Eligible };
+            leader.Step(Settings().Self, uninitialized with { Election = election });
             var forReplica = IsDispatched(() => Recover([], E1, 1).Step(Leader, message));
             var forLeader = IsDispatched(() => leader.Step(Leader, message with { Epoch = leader.Epoch }));
 

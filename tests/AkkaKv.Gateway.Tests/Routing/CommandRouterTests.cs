@@ -73,6 +73,6 @@ public sealed class CommandRouterTests
 
         var route = CommandRouter.Choose(CommandTable.Find(arguments)!, arguments, Enum.Parse<RoutingFlags>(client));
 
-        Assert.Equal(expected, $"{route.Kind} {route.Rung}");
+        Assert.Equal(expected, $"{route.Kind} {route.Tier}");
     }
 }

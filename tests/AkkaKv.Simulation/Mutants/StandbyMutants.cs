@@ -8,7 +8,7 @@ internal static class StandbyMutants
     public static IEnumerable<Mutant> All =>
     [
         Changing("standbys get no votes", static message =>
-            message is Message.Inspected { Standing.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message),
+            message is Message.Inspected { Election.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message),
         Changing("replicas that are led vote for a rival", static message =>
             message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message),
         Changing("a leader that waits for old leases counts as stalled", static message =>

@@ -18,8 +18,8 @@ internal sealed class LeaderWatch(ReplicationSettings settings, ProtocolRules ru
     /// <summary>Until this time a silent leader is more likely collecting the garbage of a large command than dead.</summary>
     private Instant _patientUntil = Instant.LongAgo;
 
-    /// <summary>How much longer the replica counts as led without further messages; zero if it does not.</summary>
-    public TimeSpan LedFor
+    /// <summary>The time until the replica considers its leader lost, unless it hears from it; zero if it has none.</summary>
+    public TimeSpan TimeoutLeft
     {
         get
         {

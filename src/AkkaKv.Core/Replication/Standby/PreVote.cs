@@ -19,8 +19,11 @@ internal sealed class PreVote(ReplicationSettings settings)
     /// Records that the own replica is not led. Candidates start in the order of their ranks, so that they rarely compete. Even the first
     /// waits a moment, because the leader's heartbeats may be queued behind a pause of this process.
     /// </summary>
-    public void Begin(int rank, Fitness fitness, Instant now) =>
-        StartsAt ??= now + (settings.HeartbeatInterval / 2 * (1 + rank)) + (fitness == Fitness.Impaired ? settings.Lease : TimeSpan.Zero);
+    public void Begin(int rank, Eligibility eligibility, Instant now)
+    {
+        var handicap = eligibility == Eligibility.Impaired ? settings.Lease : TimeSpan.Zero;
+        StartsAt ??= now + (settings.HeartbeatInterval / 2 * (1 + rank)) + handicap;
+    }
 
     public void Cancel()
     {

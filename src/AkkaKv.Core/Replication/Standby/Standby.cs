@@ -77,7 +77,7 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
     public StandbyAction OnInspected(ReplicaId from, Message.Inspected inspected)
     {
         var now = clock.Now;
-        Round = Math.Max(Round, inspected.Standing.Promised.Round);
+        Round = Math.Max(Round, inspected.Election.Promised.Round);
         if (from == settings.Self) return Decide(inspected, now);
         var wasWon = _preVote.IsWon(_roster.Quorum, now);
         _answering.OnHeard(from);
@@ -88,43 +88,43 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
 
     private StandbyAction Decide(Message.Inspected own, Instant now)
     {
-        var (standing, invitedBy) = (own.Standing, _invitedBy);
-        (_invitedBy, _roster, _committedVersion) = (null, standing.Roster ?? _roster, standing.CommittedVersion);
-        if (standing.Fitness == Fitness.Leaving) return StandbyAction.Wait;
+        var (election, invitedBy) = (own.Election, _invitedBy);
+        (_invitedBy, _roster, _committedVersion) = (null, election.Roster ?? _roster, election.CommittedVersion);
+        if (election.Eligibility == Eligibility.Leaving) return StandbyAction.Wait;
         if (own.Mode != StoreMode.Voter)
         {
             // A leader that has reached the replica has confirmed its slot.
-            var mayBeStranger = !_roster.IsLogged && own.Cluster == ClusterId.None && !standing.LacksRoster;
+            var mayBeStranger = !_roster.IsLogged && own.Cluster == ClusterId.None && !election.LacksRoster;
             if (settings.Bootstrap == BootstrapMode.Joining && own.DeclinesBootstrap && mayBeStranger) return StandbyAction.Wait;
             if (IsSingleton && rules.MayBootstrap(_roster)) return StandbyAction.Bootstrap;
 
             // The replies tell a server that has lost its disk, or is still to be filled, whether it is a member.
-            InspectOthers(standing.LacksRoster ? settings.SharedSettings : null);
+            InspectOthers(election.LacksRoster ? settings.SharedSettings : null);
             return StandbyAction.Wait;
         }
 
         Cluster = own.Cluster;
-        if (invitedBy == standing.Promised && _roster.Voters.Contains(settings.Self))
+        if (invitedBy == election.Promised && _roster.Voters.Contains(settings.Self))
         {
             if (IsSingleton) _handOver.OnHandedOver(now);
             return StandbyAction.TakeOver;
         }
 
-        var wantsHandOver = IsSingleton && own.HasActiveLeader && standing is { IsLeaderStandby: true, Fitness: Fitness.Healthy }
+        var wantsHandOver = IsSingleton && own.HasActiveLeader && election is { IsLeaderStandby: true, Eligibility: Eligibility.Healthy }
             && _roster.TargetVoters.Contains(settings.Self);
         _handOver.Observe(wantsHandOver, now);
-        if (!own.HasActiveLeader) return Campaign(standing.Fitness, now);
+        if (!own.HasActiveLeader) return Campaign(election.Eligibility, now);
         _preVote.Cancel();
 
         // A patient replica may become impatient sooner than it expects, so it is asked again within the ordinary timeout.
-        NextWake = now + (standing.LedFor < settings.LeaderTimeout ? standing.LedFor : settings.LeaderTimeout);
-        if (wantsHandOver) RequestHandOver(standing.Promised, now);
+        NextWake = now + (election.TimeoutLeft < settings.LeaderTimeout ? election.TimeoutLeft : settings.LeaderTimeout);
+        if (wantsHandOver) RequestHandOver(election.Promised, now);
         return StandbyAction.Wait;
     }
 
-    private StandbyAction Campaign(Fitness fitness, Instant now)
+    private StandbyAction Campaign(Eligibility eligibility, Instant now)
     {
-        _preVote.Begin(IsSingleton ? 0 : Rank ?? _roster.Voters.CountBefore(settings.Self), fitness, now);
+        _preVote.Begin(IsSingleton ? 0 : Rank ?? _roster.Voters.CountBefore(settings.Self), eligibility, now);
         if (_preVote.IsWon(_roster.Quorum, now)) return StandbyAction.TakeOver;
         if (_preVote.StartsAt is { } start && now < start) NextWake = start;
         else InspectOthers();

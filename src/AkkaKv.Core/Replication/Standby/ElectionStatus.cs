@@ -2,10 +2,10 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>What a standby needs to know about a replica to decide on a takeover (rule R29).</summary>
 /// <param name="Promised">The replica's promise. A new epoch must be later.</param>
-/// <param name="LedFor">How much longer the replica counts as led without further messages.</param>
-/// <param name="Fitness">Whether the replica's server should lead.</param>
+/// <param name="TimeoutLeft">The time until the replica considers its leader lost, unless it hears from it.</param>
+/// <param name="Eligibility">Whether the replica's server should lead.</param>
 /// <param name="IsLeaderStandby">Whether its leader runs on another server than the cluster singleton.</param>
-internal readonly record struct Standing(Epoch Promised, TimeSpan LedFor, Fitness Fitness, bool IsLeaderStandby)
+internal readonly record struct ElectionStatus(Epoch Promised, TimeSpan TimeoutLeft, Eligibility Eligibility, bool IsLeaderStandby)
 {
     /// <summary>The newest roster that the replica knows; null in a reply from another server.</summary>
     public Roster? Roster { get; init; }
@@ -18,7 +18,7 @@ internal readonly record struct Standing(Epoch Promised, TimeSpan LedFor, Fitnes
 }
 
 /// <summary>How suitable a server is to run the leader.</summary>
-internal enum Fitness : byte
+internal enum Eligibility : byte
 {
     /// <summary>The server is shutting down. It votes, but does not lead.</summary>
     Leaving,
@@ -27,7 +27,7 @@ internal enum Fitness : byte
     Impaired,
 
     /// <summary>The server may replace a lost leader.</summary>
-    Able,
+    Eligible,
 
     /// <summary>The server also keeps up with a working leader, which may hand over to it.</summary>
     Healthy,
