@@ -20,7 +20,9 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>The time at which frozen slots must be served again.</summary>
     private Instant _freezeEnd = Instant.Never;
 
-    /// <summary>Why the move has failed: null if it has not, and empty if the cause is ordinary and passes by itself.</summary>
+    public bool HasFailed { get; private set; }
+
+    /// <summary>The cause of a failure for the operator; null if the cause is ordinary and passes by itself.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>The slot of a key that changes too fast to be moved.</summary>
@@ -30,7 +32,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     public bool IsTargetFull { get; private set; }
 
     /// <summary>Runs the steps until one of them fails.</summary>
-    public IEnumerable<Suspension> Run() => Steps().SelectMany(static step => step).TakeWhile(_ => Problem is null);
+    public IEnumerable<Suspension> Run() => Steps().SelectMany(static step => step).TakeWhile(_ => !HasFailed);
 
     private IEnumerable<IEnumerable<Suspension>> Steps()
     {
@@ -38,8 +40,9 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         _number = _result;
         var before = context.Inputs.ClusterTime;
         yield return Call(target, Request<ShardImport>(_source, _number, slots));
-        if (Math.Max(before - _result, _result - context.Inputs.ClusterTime) is var skew && skew > limits.ClockSkew.TotalMilliseconds)
-            yield return Fail($"the clocks of shards {_source} and {target} differ by {skew} ms");
+        var skew = Math.Max(before - _result, _result - context.Inputs.ClusterTime);
+        if (skew > limits.ClockSkew.TotalMilliseconds)
+            yield return [Fail($"the clocks of shards {_source} and {target} differ by {skew} ms")];
 
         yield return Call(target, Request<ShardAppend>(_source, _number, 0, Array.Empty<byte>()));
         var acceptsPatches = Rules.At((int)_result).HasPatches;
@@ -59,7 +62,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     {
         var read = new StateRead(index.Attach);
         yield return new Suspension(Deadline, read);
-        foreach (var wait in read.HasSucceeded ? [] : Fail("")) yield return wait;
+        if (!read.HasSucceeded) yield return Fail();
         while (index.ScanNext()) yield return context.Sleep(TimeSpan.Zero);
     }
 
@@ -79,7 +82,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         var cause = TimeFor(bytes) > limits.Freeze
             ? $"keys change faster than the rate of {Rate} bytes per second can copy them, so raise --rate"
             : TooSlow;
-        foreach (var wait in FailWithHotKey(copy, cause)) yield return wait;
+        yield return FailWithHotKey(copy, cause);
     }
 
     private IEnumerable<Suspension> SendRound(SlotCopy copy)
@@ -88,7 +91,8 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         {
             var read = new StateRead(copy.Read);
             yield return new Suspension(Deadline, read);
-            foreach (var wait in read.HasSucceeded && copy.IsValid ? SendKeys(copy) : Fail("")) yield return wait;
+            if (!read.HasSucceeded || !copy.IsValid) yield return Fail();
+            foreach (var wait in SendKeys(copy)) yield return wait;
         }
         while (copy.HasUnreadKeys);
     }
@@ -101,11 +105,11 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             copy.Fill(limits.ChunkBytes);
             var (start, chunk) = (context.Now, copy.Unsent[..Math.Min(copy.Unsent.Length, limits.ChunkBytes)].ToArray());
             foreach (var wait in Call(target, Request<ShardAppend>(_source, _number, copy.Offset, chunk))) yield return wait;
-            foreach (var wait in copy.TryAdvanceTo(_result) ? [] : Fail("")) yield return wait;
+            if (!copy.TryAdvanceTo(_result)) yield return Fail();
             yield return new Suspension(_freezeEnd == Instant.Never ? start + TimeFor(chunk.Length) : start);
         }
 
-        foreach (var wait in copy.HasUnsentKeys ? FailWithHotKey(copy, TooSlow) : []) yield return wait;
+        if (copy.HasUnsentKeys) yield return FailWithHotKey(copy, TooSlow);
     }
 
     private long Rate => context.Shard.Directory.Plan.BytesPerSecond;
@@ -121,32 +125,35 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     {
         var (call, deadline) = (new ShardCall(shard, request), Deadline);
         yield return new Suspension(deadline, call);
-        for (var failures = 0; call.Reply is null && context.BackOff(failures) is var pause && pause.Until < deadline; failures++)
+        for (var failures = 0; call.Reply is null; failures++)
         {
+            var pause = context.BackOff(failures);
+            if (pause.Until >= deadline) break;
             yield return pause;
-            yield return new Suspension(deadline, call = new ShardCall(shard, request));
+            call = new ShardCall(shard, request);
+            yield return new Suspension(deadline, call);
         }
 
         _result = call.Reply?.Integer ?? 0;
         if (call.HasSucceeded) yield break;
-        IsTargetFull = shard == target && call.Reply?.Text.StartsWith("OOM ", StringComparison.Ordinal) == true;
-        var problem = call.Reply is not { Text: var error } ? $"shard {shard} does not reply"
-            : error.StartsWith("TRYAGAIN", StringComparison.Ordinal) ? ""
-            : $"shard {shard} replied '{error}'";
-        foreach (var wait in Fail(problem)) yield return wait;
+        var error = call.Reply?.Text;
+        IsTargetFull = shard == target && error?.StartsWith("OOM ", StringComparison.Ordinal) == true;
+        if (error is null) yield return Fail($"shard {shard} does not reply");
+        else if (error.StartsWith("TRYAGAIN", StringComparison.Ordinal)) yield return Fail();
+        else yield return Fail($"shard {shard} replied '{error}'");
     }
 
-    private IEnumerable<Suspension> FailWithHotKey(SlotCopy copy, string cause)
+    private Suspension FailWithHotKey(SlotCopy copy, string cause)
     {
-        if (copy.Largest is not { Key: var key }) return Fail("");
+        if (copy.Largest is not { Key: var key }) return Fail();
         HotSlot = HashSlot.Of(key);
         return Fail($"{cause}; the largest is '{Errors.Quote(key)}' in slot {HotSlot}");
     }
 
-    /// <summary>Ends <see cref="Run"/>: no code after the returned step is executed.</summary>
-    private IEnumerable<Suspension> Fail(string problem)
+    /// <summary>Ends <see cref="Run"/>: no code is executed after the result has been yielded.</summary>
+    private Suspension Fail(string? problem = null)
     {
-        Problem = problem;
-        yield return Suspension.Idle;
+        (HasFailed, Problem) = (true, problem);
+        return Suspension.Idle;
     }
 }

@@ -30,12 +30,16 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             var isUnsettled = context.Shard.Outgoing is not null;
             var batch = isUnsettled ? null : NextBatch(context.Shard);
             var attempt = batch is null ? null : new MoveAttempt(context, limits, batch.Target, batch.Slots, _index!);
-            foreach (var wait in attempt?.Run().TakeWhile(_ => batch!.IsPlannedIn(context.Shard)) ?? []) yield return wait;
+            foreach (var wait in attempt?.Run() ?? [])
+            {
+                if (!batch!.IsPlannedIn(context.Shard)) break;
+                yield return wait;
+            }
 
             // The index grows with the keys that are written, so it must not outlast a wait for the target.
             foreach (var wait in new MoveOutcomes(context).Settle(attempt?.Problem ?? "", onDelay: Dispose)) yield return wait;
             if (attempt is null || failures >= IndexFailuresMax || context.Inputs.State.Tracker != _index?.Tracker) Dispose();
-            if (attempt?.Problem is null)
+            if (attempt is not { HasFailed: true })
             {
                 failures = 0;
                 yield return attempt is null && !isUnsettled ? Suspension.Idle : context.Sleep(TimeSpan.Zero);
