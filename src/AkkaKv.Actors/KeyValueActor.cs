@@ -247,7 +247,7 @@ internal sealed class KeyValueActor : ReplicationShell
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _store = store;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
-        _schedule.OnRecovered(store.SnapshotLength, recovered.Replica.RecoveredBytes);
+        _schedule.OnRecovered(store.Log.Base.Index, store.SnapshotLength, recovered.Replica.RecoveredBytes);
         _snapshots = new SnapshotFiles(_store);
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
@@ -318,7 +318,7 @@ internal sealed class KeyValueActor : ReplicationShell
 
     private void ConsiderSnapshot(Replica replica)
     {
-        _writer!.SetDataBytes(replica.State.SnapshotBytes);
+        _writer!.SetEncodedStateBytes(replica.State.SnapshotBytes);
         _schedule.OnApplied(replica.State.AppliedIndex);
 
         // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.
@@ -361,14 +361,14 @@ internal sealed class KeyValueActor : ReplicationShell
                     replica => replica.OnSnapshotRead(e.Transfer, e.Offset, bytes)));
                 break;
             case Effect.CloseSnapshot e:
-                work.Outgoing.Add(() => work.Close(e.Transfer), static closed => closed);
+                work.Outgoing.Add(() => work.Close(e.Transfer));
                 break;
             case Effect.WriteSnapshot e:
                 RunIncoming(e.Transfer, () => work.Write(e), written => new ReplicaCallback(
                     replica => replica.OnSnapshotWritten(e.Transfer, written)));
                 break;
             case Effect.DiscardSnapshot:
-                work.Incoming.Add(work.Discard, static discarded => discarded);
+                work.Incoming.Add(work.Discard);
                 break;
             case Effect.InstallSnapshot e:
                 RunIncoming(e.Transfer, () => work.Install(e.Transfer, e.Position), loaded => new ReplicaCallback(

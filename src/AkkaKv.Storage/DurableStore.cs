@@ -29,8 +29,8 @@ internal sealed class DurableStore : IDisposable
     private KeyValueState? _state;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
-    private long _dataBytes;
-    private long _cleanupDueAtDataBytes;
+    private long _stateBytes;
+    private long _cleanupDueAtStateBytes;
     private volatile bool _isSegmentRefused;
 
     private DurableStore(
@@ -93,11 +93,11 @@ internal sealed class DurableStore : IDisposable
     /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
     public string? DiscardedInto { get; private set; }
 
-    /// <summary><see cref="DataBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
-    private long SnapshotOfData => DataBytes + (DataBytes / 1_000);
+    /// <summary><see cref="EncodedStateBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
+    private long ExpectedSnapshotBytes => EncodedStateBytes + (EncodedStateBytes / 1_000);
 
     /// <summary>Space for what the data still gains once growth is refused: the writes in flight, and locks (rule R32).</summary>
-    private long Margin => _segmentBytes / 2;
+    private long LateGrowthBytes => _segmentBytes / 2;
 
     /// <summary>Locks the directory and recovers the store. An empty directory becomes an uninitialized store.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
@@ -197,16 +197,17 @@ internal sealed class DurableStore : IDisposable
     /// The size that a snapshot of the replica's state would have now. The log alone does not bound it, because a short command such as
     /// SETBIT can add much data. The host sets it, on any thread.
     /// </summary>
-    public long DataBytes
+    public long EncodedStateBytes
     {
-        get => Volatile.Read(ref _dataBytes);
-        set => Volatile.Write(ref _dataBytes, value);
+        get => Volatile.Read(ref _stateBytes);
+        set => Volatile.Write(ref _stateBytes, value);
     }
 
     /// <summary>
     /// True if the log or the data has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
     /// </summary>
-    public bool IsCleanupDue => Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtDataBytes) <= DataBytes;
+    public bool IsCleanupDue =>
+        Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtStateBytes) <= EncodedStateBytes;
 
     /// <summary>
     /// Copies the cluster id to the identity file, deletes old snapshots and the segments that only they needed, and reserves disk space
@@ -342,13 +343,13 @@ internal sealed class DurableStore : IDisposable
         var (current, pending) = Snapshots.Measure(Log.Base.Index);
 
         // The state lacks entries that are not applied yet, and all data while a snapshot is loading.
-        var next = Math.Max(current + log, SnapshotOfData);
+        var next = Math.Max(current + log, ExpectedSnapshotBytes);
 
         // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
         // entries in the segment in which it ends.
         var freed = Math.Max(0, log - _segmentBytes);
         var growth = next - current - freed;
-        return (next, Math.Max(0, next + growth + Margin - pending));
+        return (next, Math.Max(0, next + growth + LateGrowthBytes - pending));
     }
 
     /// <summary>Returns whether the log may create another segment. Callable from any thread.</summary>
@@ -368,8 +369,8 @@ internal sealed class DurableStore : IDisposable
         // Data that has outgrown the disk must be deleted first, and that takes log. An older snapshot that is still being sent is about
         // to free its space.
         var isOutgrown = Snapshots.OldestOpen() >= Log.Base.Index
-            && !_reserve.TryHold(SnapshotOfData - Snapshots.Measure(Log.Base.Index).Pending);
-        return isOutgrown ? Margin : MeasureSnapshots().Needed;
+            && !_reserve.TryHold(ExpectedSnapshotBytes - Snapshots.Measure(Log.Base.Index).Pending);
+        return isOutgrown ? LateGrowthBytes : MeasureSnapshots().Needed;
     }
 
     /// <summary>Throttles a snapshot, unless the log needs the segments that it frees.</summary>
@@ -384,7 +385,7 @@ internal sealed class DurableStore : IDisposable
     /// </summary>
     private DiskRoom UpdateReserve()
     {
-        var (written, data) = (Log.Written, DataBytes);
+        var (written, data) = (Log.Written, EncodedStateBytes);
         var (next, forSnapshots) = MeasureSnapshots();
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
 
@@ -393,10 +394,10 @@ internal sealed class DurableStore : IDisposable
         var needed = forSnapshots + ((lacksSpare ? 2L : 1L) * _segmentBytes);
         var isEnough = _reserve.TryResize(needed + headroom);
 
-        // Without the headroom, a shortage must be noticed before the data has grown by the margin.
+        // Without the headroom, a shortage must be noticed before the data has grown by LateGrowthBytes.
         var step = isEnough ? headroom / 2 : _segmentBytes / 16;
         Volatile.Write(ref _cleanupDueAt, written + step);
-        Volatile.Write(ref _cleanupDueAtDataBytes, data + (step / 2)); // Data counts twice: for the next snapshot and its successor.
+        Volatile.Write(ref _cleanupDueAtStateBytes, data + (step / 2)); // Data counts twice: for the next snapshot and its successor.
         if (isEnough) return DiskRoom.Enough;
 
         // Hysteresis: leaving the Short state takes some extra space. Otherwise the status would flap.

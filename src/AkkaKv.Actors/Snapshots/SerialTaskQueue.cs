@@ -11,4 +11,8 @@ internal sealed class SerialTaskQueue
     public void Add<T>(Func<T> work, Func<Task<T>, Task> report) =>
         _last = report(_last.ContinueWith(
             _ => work(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default));
+
+    /// <summary>Queues a work item whose outcome nobody needs.</summary>
+    public void Add(Action work) =>
+        _last = _last.ContinueWith(_ => work(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
 }

@@ -53,14 +53,11 @@ internal sealed class SnapshotFiles(DurableStore store)
         return bytes.AsMemory(0, read);
     }
 
-    /// <summary>Ends an outgoing transfer.</summary>
-    /// <returns>False if the transfer was not open.</returns>
-    public bool Close(SnapshotTransfer transfer)
+    /// <summary>Ends an outgoing transfer, if it is open.</summary>
+    public void Close(SnapshotTransfer transfer)
     {
-        if (!_outgoing.TryRemove(transfer, out var reader))
-            return false;
-        reader.Dispose();
-        return true;
+        if (_outgoing.TryRemove(transfer, out var reader))
+            reader.Dispose();
     }
 
     /// <summary>Writes a chunk of an incoming snapshot. Offset 0 restarts the file.</summary>
@@ -81,14 +78,8 @@ internal sealed class SnapshotFiles(DurableStore store)
         return file.Length;
     }
 
-    /// <summary>Deletes the file of the incoming snapshot.</summary>
-    /// <returns>False if there is none.</returns>
-    public bool Discard()
-    {
-        var file = Interlocked.Exchange(ref _incoming, null)?.File;
-        file?.Dispose();
-        return file is not null;
-    }
+    /// <summary>Deletes the file of the incoming snapshot, if there is one.</summary>
+    public void Discard() => Interlocked.Exchange(ref _incoming, null)?.File.Dispose();
 
     /// <summary>Completes an incoming snapshot.</summary>
     /// <returns>The snapshot's metadata-only state and its size.</returns>

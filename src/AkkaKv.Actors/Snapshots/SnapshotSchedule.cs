@@ -75,10 +75,12 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private bool IsShort => _diskSpace <= DiskRoom.Short;
 
     /// <summary>Restores the schedule from what recovery found on disk.</summary>
+    /// <param name="covered">The last entry in the snapshot.</param>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
     /// <param name="entryBytes">The size of the entries after the snapshot.</param>
-    public void OnRecovered(long? snapshotLength, long entryBytes)
+    public void OnRecovered(LogIndex covered, long? snapshotLength, long entryBytes)
     {
+        _covered = covered;
         if (snapshotLength is { } length)
             (_lastLength, _bytes) = (length, 0);
         _bytes += entryBytes;

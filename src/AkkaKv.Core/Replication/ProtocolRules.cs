@@ -71,7 +71,7 @@ internal class ProtocolRules
     public virtual bool UploadMarksKeys => true;
 
     /// <summary>R19: a stalled snapshot transfer ends. Otherwise a server that never returns would keep disk space in use.</summary>
-    public virtual bool EndsTransfer(bool hasStalled) => hasStalled;
+    public virtual bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded;
 
     /// <summary>R23: a write waits while eviction is behind. Otherwise fast writers would exceed the limit without a bound.</summary>
     public virtual bool WaitsForEviction(bool isBehind) => isBehind;

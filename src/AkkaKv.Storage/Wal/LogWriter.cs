@@ -95,11 +95,11 @@ internal sealed class LogWriter : IDisposable
         _work.Set();
     }
 
-    /// <summary>Sets <see cref="DurableStore.DataBytes"/>, and has the disk reserve enlarged if the data has grown enough.</summary>
-    public void SetDataBytes(long bytes)
+    /// <summary>Sets <see cref="DurableStore.EncodedStateBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
+    public void SetEncodedStateBytes(long bytes)
     {
-        var hasGrown = bytes > _store.DataBytes;
-        _store.DataBytes = bytes;
+        var hasGrown = bytes > _store.EncodedStateBytes;
+        _store.EncodedStateBytes = bytes;
         if (hasGrown && _store.IsCleanupDue) RequestCleanup();
     }
 

@@ -168,6 +168,19 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Restart_on_a_full_disk_does_not_repeat_the_snapshot()
+    {
+        var schedule = ForSingleServer(long.MaxValue);
+        schedule.OnRecovered(new LogIndex(7), snapshotLength: 1, entryBytes: 0);
+        schedule.OnDiskSpaceChanged(DiskRoom.Short);
+        schedule.OnApplied(new LogIndex(7));
+        Assert.False(schedule.IsDue);
+
+        schedule.OnApplied(new LogIndex(8));
+        Assert.True(schedule.IsDue);
+    }
+
+    [Fact]
     public void Failed_snapshot_is_retried_without_a_change_when_the_disk_is_full()
     {
         var clock = new SettableClock();
@@ -275,7 +288,7 @@ public sealed class SnapshotScheduleTests
     public void Restart_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Slots, new SettableClock());
-        schedule.OnRecovered(snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
+        schedule.OnRecovered(LogIndex.Zero, snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
 
         // The snapshot is larger than the setting, so its size is the interval.
         AssertDueAfter(2, schedule);
@@ -285,7 +298,7 @@ public sealed class SnapshotScheduleTests
     public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Slots, new SettableClock());
-        schedule.OnRecovered(snapshotLength: null, 5 * EntryBytes);
+        schedule.OnRecovered(LogIndex.Zero, snapshotLength: null, 5 * EntryBytes);
 
         AssertDueAfter(1, schedule);
     }

@@ -113,7 +113,7 @@ internal sealed class MutantRules : ProtocolRules
 
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
 
-    public override bool EndsTransfer(bool hasStalled) => hasStalled && !KeepsStalledTransfers;
+    public override bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded && !KeepsStalledTransfers;
 
     public override bool WaitsForPrimary(bool couldNotHear) => couldNotHear && !BlamesPrimaryForPause;
 

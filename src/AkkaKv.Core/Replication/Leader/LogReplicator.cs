@@ -85,17 +85,16 @@ internal sealed class LogReplicator(
             if (progress.Mode == ProgressMode.Snapshot)
             {
                 OrderSnapshot(progress, StoreId.None, now);
+                continue;
             }
-            else
-            {
-                progress.Retries++;
 
-                // A probe that has yet to be sent stays: the match index is zero until the replica's first acknowledgement.
-                if (progress.Probing is { } probed) progress.Rewind(probed.Next);
-                else if (progress.Fetching) progress.Rewind(progress.Next);
-                else if (progress.Mode == ProgressMode.Stream && progress.Match.Next < progress.Next) progress.Rewind(progress.Match.Next);
-                progress.LastProgressAt = now;
-            }
+            progress.Retries++;
+
+            // A probe that has yet to be sent stays: the match index is zero until the replica's first acknowledgement.
+            if (progress.Probing is { } probed) progress.Rewind(probed.Next);
+            else if (progress.Fetching) progress.Rewind(progress.Next);
+            else if (progress.Mode == ProgressMode.Stream && progress.Match.Next < progress.Next) progress.Rewind(progress.Match.Next);
+            progress.LastProgressAt = now;
         }
     }
 

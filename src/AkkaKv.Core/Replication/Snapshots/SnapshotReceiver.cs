@@ -9,6 +9,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     private long _submitted;
     private long _written;
     private bool _installing;
+    private bool _isLogBlocked;
     private Instant _lastProgressAt;
 
     /// <summary>The transfer in progress; null if there is none.</summary>
@@ -17,8 +18,12 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     /// <summary>The uninitialized store that the incoming snapshot makes a voter, and its cluster.</summary>
     public (StoreId Store, ClusterId Cluster) Seed { get; private set; }
 
-    /// <summary>The time at which the transfer is abandoned unless another chunk arrives.</summary>
-    public Instant StallsAt => Transfer is null || _installing ? Instant.Never : _lastProgressAt + settings.TransferTimeout;
+    /// <summary>
+    /// The time at which the transfer is abandoned unless another chunk arrives. It is sooner while the log waits for the file's space.
+    /// </summary>
+    public Instant StallsAt => Transfer is null || _installing
+        ? Instant.Never
+        : _lastProgressAt + (_isLogBlocked ? settings.TakeoverTimeout : settings.TransferTimeout);
 
     /// <summary>Processes a chunk of a snapshot that the replica needs.</summary>
     public void OnChunk(ReplicaId from, Message.SnapshotChunk chunk, Instant now)
@@ -76,11 +81,11 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
         return true;
     }
 
-    /// <summary>Abandons a stalled transfer, and sooner if the log waits for the space that its file takes.</summary>
+    /// <summary>Abandons a stalled transfer.</summary>
     public void Tick(Instant now, bool isLogBlocked)
     {
-        var patience = isLogBlocked ? settings.TakeoverTimeout : settings.TransferTimeout;
-        if (StallsAt != Instant.Never && rules.EndsTransfer(_lastProgressAt + patience <= now)) Finish(_transfer, done: false);
+        _isLogBlocked = isLogBlocked;
+        if (rules.EndsTransfer(StallsAt <= now)) Finish(_transfer, done: false);
     }
 
     /// <summary>
