@@ -32,10 +32,17 @@ internal sealed class InputBuffer(Stream stream)
     /// <summary>Consumes a short field. The span is valid until the next read.</summary>
     public ReadOnlySpan<byte> Read(int count)
     {
+        var field = Peek(count);
+        _start += count;
+        return field;
+    }
+
+    /// <summary>Returns a short field without consuming it. The span is valid until the next read.</summary>
+    public ReadOnlySpan<byte> Peek(int count)
+    {
         while (_end - _start < count)
             Fill();
-        _start += count;
-        return _buffer.AsSpan(_start - count, count);
+        return _buffer.AsSpan(_start, count);
     }
 
     /// <summary>Copies bytes as they arrive, so that a corrupt length allocates no more than the input holds.</summary>

@@ -142,17 +142,15 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     {
         var key = new SourceKey(database, ReadString(), expireAt);
         var encoding = (DumpType)code;
-        if (encoding == DumpType.Module)
+        var isModule = encoding == DumpType.Module;
+        if (DataTypeTable.Find(encoding, _version, isModule ? _scanner.PeekModuleId() : [], Rules.Current) is { } type)
         {
-            var fits = _scanner.TryCaptureModule(out var name, out var content);
-            if (DataTypeTable.Find(encoding, _version, content, Rules.Current) is { } type)
-                Add(key, encoding, type, fits, content);
-            else
-                sink.Reject(key, $"has the module type '{name}'");
+            var fits = isModule ? _scanner.TryCaptureModule(out var content) : _scanner.TryCapture(encoding, type.Code, out content);
+            Add(key, encoding, type, fits, content);
         }
-        else if (DataTypeTable.Find(encoding, _version, [], Rules.Current) is { } type)
+        else if (isModule)
         {
-            Add(key, encoding, type, _scanner.TryCapture(encoding, type.Code, out var content), content);
+            sink.Reject(key, $"has the module type '{_scanner.SkipModule()}'");
         }
         else if (code == RdbScanner.ArrayType && !IsValkey)
         {

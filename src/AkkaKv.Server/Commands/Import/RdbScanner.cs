@@ -52,12 +52,14 @@ internal sealed class RdbScanner(InputBuffer input)
         return EndCapture(out content);
     }
 
-    /// <summary>Consumes the value of a module, like <see cref="TryCapture"/>. Even of one that is too large, the id is captured.</summary>
-    /// <param name="name">The name of the module's type.</param>
-    public bool TryCaptureModule(out string name, out ReadOnlySpan<byte> content)
+    /// <summary>Returns the id at the start of a module's value without consuming it.</summary>
+    public ReadOnlySpan<byte> PeekModuleId() => input.Peek(SizeOfNextLength());
+
+    /// <summary>Consumes the value of a module, including its id, like <see cref="TryCapture"/>.</summary>
+    public bool TryCaptureModule(out ReadOnlySpan<byte> content)
     {
         BeginCapture();
-        name = SkipModule();
+        SkipModule();
         return EndCapture(out content);
     }
 
@@ -73,7 +75,7 @@ internal sealed class RdbScanner(InputBuffer input)
 
     public ulong ReadLength()
     {
-        var bytes = Take(DumpedLength.SizeOf(PeekByte()) ?? throw new InvalidDataException("a length is invalid"));
+        var bytes = Take(SizeOfNextLength());
         DumpedLength.TryRead(ref bytes, out var length);
         return length;
     }
@@ -243,6 +245,8 @@ internal sealed class RdbScanner(InputBuffer input)
         for (var ids = ReadLength(); ids > 0; ids--)
             Take(StreamId.Bytes);
     }
+
+    private int SizeOfNextLength() => DumpedLength.SizeOf(PeekByte()) ?? throw new InvalidDataException("a length is invalid");
 
     private byte PeekByte() => input.Peek() is >= 0 and var next ? (byte)next : throw new EndOfStreamException();
 
