@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Operations.Transactions;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
@@ -45,6 +46,12 @@ public sealed class RejectedCommandTests
         Assert.StartsWith("-LOADING ", client.Do("INCREX", "k"), StringComparison.Ordinal);
         Assert.Equal("-ERR syntax error", client.Do("SET", "k", "v", "EX"));
         Assert.Equal("OK", client.Do("SET", "k", "v"));
+
+        Assert.Equal("OK", client.Do("MULTI"));
+        for (var queued = 0; queued < Transaction.CommandsMaxAt(Rules.V2); queued++)
+            Assert.Equal("QUEUED", client.Do("SET", "k", "v"));
+        Assert.StartsWith("-LOADING ", client.Do("SET", "k", "v"), StringComparison.Ordinal);
+        Assert.StartsWith("-EXECABORT ", client.Do("EXEC"), StringComparison.Ordinal);
 
         // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
         client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
