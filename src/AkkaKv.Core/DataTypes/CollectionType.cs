@@ -26,8 +26,11 @@ internal abstract class CollectionType(ItemType code, string name, KeyEvents eve
     /// <summary>The format of what a value stores beside its elements; null if it stores nothing.</summary>
     public virtual AuxiliaryFormat? Auxiliary => null;
 
-    /// <summary>True if a key can exist without elements, which is so if its auxiliary elements keep it alive.</summary>
-    public bool MayBeEmpty => Auxiliary?.Placeholder is not null;
+    /// <summary>
+    /// True if a key can exist without elements. Every value then has auxiliary elements, and their format has a
+    /// <see cref="AuxiliaryFormat.Placeholder"/>.
+    /// </summary>
+    public virtual bool MayBeEmpty => false;
 
     /// <summary>Returns true if a value may have these numbers of elements and auxiliary elements.</summary>
     public bool IsShape(long elements, long auxiliary) =>

@@ -38,7 +38,7 @@ internal abstract class DataType(ItemType code, string name, KeyEvents events, p
     /// <summary>Returns true if an RDB value has this type.</summary>
     /// <param name="encoding">The type byte of the value.</param>
     /// <param name="version">The RDB version. Redis and Valkey give some type bytes different meanings.</param>
-    /// <param name="content">The value if it is a <see cref="DumpType.Module"/>, which begins with the id of its type.</param>
+    /// <param name="content">The start of the value if it is a <see cref="DumpType.Module"/>: at least the id of its type.</param>
     public abstract bool IsDumpedAs(DumpType encoding, ushort version, ReadOnlySpan<byte> content);
 
     /// <summary>

@@ -196,7 +196,10 @@ internal abstract class Operation : CommandSpec
     /// <see cref="CheckAt"/>, which a command overrides instead if its syntax depends on the feature level.
     /// </summary>
     /// <param name="arguments">At least as many as the arity requires.</param>
-    public virtual string? Check(RequestArguments arguments) => null;
+    protected virtual string? Check(RequestArguments arguments) => null;
+
+    /// <summary>Runs <see cref="Check"/> for a <see cref="LegacyCommand"/>, which derives its own errors from the corrected ones.</summary>
+    internal string? CheckAsCorrected(RequestArguments arguments) => Check(arguments);
 
     /// <summary>
     /// Executes the command and writes exactly one reply. It must not throw on any request that <see cref="Check"/> accepts.

@@ -14,7 +14,7 @@ internal sealed class GeoAdd() : Operation(
 {
     private protected override string EventName => "zadd";
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         var options = ZAddOptions.Read(arguments);
         if (options.Increments || options.Compares || options.Error is not null) return Errors.Syntax;
@@ -47,7 +47,7 @@ internal sealed class GeoDist() : Operation(
     251, "geo", "GEODIST key member1 member2 [M|KM|FT|MI]", "Returns the distance between two members.",
     CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count > 5 ? Errors.Syntax : arguments.Count == 5 && !Unit.TryRead(arguments[4], out _) ? Unit.Error : null;
 
     internal override void Run(ref Execution x)

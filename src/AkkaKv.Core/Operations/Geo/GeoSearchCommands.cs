@@ -46,7 +46,7 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
     public sealed override bool IsReadOnly(RequestArguments arguments) => Read(arguments).Target == 0;
 
-    public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)
     {

@@ -8,7 +8,7 @@ internal sealed class HRandField() : Operation(
     148, "hash", "HRANDFIELD key [count [WITHVALUES]]", "Returns random fields of a hash.",
     CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHVALUES"u8);
+    protected override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHVALUES"u8);
 
     public override bool IsExpensiveRead(RequestArguments arguments) => DeterministicRandom.IsLargeCount(arguments, 2);
 

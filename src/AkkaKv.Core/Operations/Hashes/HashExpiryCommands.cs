@@ -27,7 +27,7 @@ internal abstract class FieldExpireOperation(int code, string syntax, string sum
 {
     private protected override string EventName => "hexpire";
 
-    public sealed override string? Check(RequestArguments arguments) => CheckTime(arguments) ?? FieldOptions.OfExpire(arguments).Error;
+    protected sealed override string? Check(RequestArguments arguments) => CheckTime(arguments) ?? FieldOptions.OfExpire(arguments).Error;
 
     public string? CheckTime(RequestArguments arguments) =>
         ExpiryOption.Read(arguments[2], isSeconds, isAbsolute, Name, out _, isOfField: true);
@@ -62,7 +62,7 @@ internal sealed class HPersist() : Operation(
     164, "hash", "HPERSIST key FIELDS numfields field [field ...]", "Removes the expiry of fields.",
     CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
+    protected override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal override void Run(ref Execution x)
     {
@@ -99,7 +99,7 @@ internal abstract class FieldTtlOperation(int code, string name, string summary,
     code, "hash", name + " key FIELDS numfields field [field ...]", summary,
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost | (isRelative ? CommandFlags.Nondeterministic : 0), KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
+    protected sealed override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal sealed override void Run(ref Execution x)
     {

@@ -10,7 +10,7 @@ internal sealed class HGetDel() : Operation(
 {
     private protected override string EventName => "hdel";
 
-    public override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
+    protected override string? Check(RequestArguments arguments) => FieldList.Check(arguments);
 
     internal override void Run(ref Execution x)
     {
@@ -32,7 +32,7 @@ internal sealed class HGetEx() : Operation(
 {
     private protected override string EventName => "hexpire";
 
-    public override string? Check(RequestArguments arguments) => FieldOptions.OfGet(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => FieldOptions.OfGet(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
@@ -64,7 +64,7 @@ internal sealed class HSetEx() : Operation(
 {
     private protected override string EventName => "hset";
 
-    public override string? Check(RequestArguments arguments) => FieldOptions.OfSet(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => FieldOptions.OfSet(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

@@ -8,7 +8,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Hashes;
 
 /// <summary>The hash type, see <see cref="HashValue"/>.</summary>
-internal sealed class HashType() : NamesType(ItemType.Hash, "hash", KeyEvents.Hash, ("hash", Categories.Hash))
+internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents.Hash, ("hash", Categories.Hash))
 {
     public override AuxiliaryFormat Auxiliary { get; } = new FieldExpiryFormat();
 

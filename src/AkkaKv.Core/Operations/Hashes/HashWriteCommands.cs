@@ -28,7 +28,7 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
 {
     private protected override string EventName => "hset";
 
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count % 2 != 0 ? Errors.WrongNumberOfArguments(Name) : null;
 
     protected static bool TryPut(ref Execution x, out long added)
@@ -78,7 +78,7 @@ internal sealed class HIncrBy() : Operation(
     134, "hash", "HINCRBY key field increment", "Increments the integer in a field.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[3], out _) ? null : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x)
@@ -109,7 +109,7 @@ internal sealed class HIncrByFloat() : Operation(
     135, "hash", "HINCRBYFLOAT key field increment", "Increments the decimal number in a field.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         DecimalText.Validate(arguments[3], "ERR value is NaN or Infinity");
 
     internal override void Run(ref Execution x)

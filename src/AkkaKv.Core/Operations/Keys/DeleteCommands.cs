@@ -30,7 +30,7 @@ internal sealed class DelEx() : Operation(
     34, "generic", "DELEX key [IFEQ value|IFNE value|IFDEQ digest|IFDNE digest]", "Deletes a key if its value meets a condition.",
     CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => arguments.Count switch
+    protected override string? Check(RequestArguments arguments) => arguments.Count switch
     {
         2 => null,
         4 when ValueCondition.Find(arguments, 2) is not SetCondition.Always and var condition =>

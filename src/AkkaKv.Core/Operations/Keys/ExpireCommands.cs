@@ -19,7 +19,7 @@ internal sealed class PExpireAt() : ExpireOperation(
 internal abstract class ExpireOperation(int code, string syntax, string summary, bool isSeconds, bool isAbsolute) : Operation(
     code, "generic", syntax + " [NX|XX|GT|LT]", summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments)
+    protected sealed override string? Check(RequestArguments arguments)
     {
         if (ExpiryConditions.Read(arguments, 3, arguments.Count, out _) is { } error) return error;
         return RespNumber.TryParse(arguments[2], out var time) ? Expiry.Check(time, isSeconds, isAbsolute, Name) : Errors.NotAnInteger;

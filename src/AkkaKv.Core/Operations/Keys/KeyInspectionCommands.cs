@@ -38,7 +38,7 @@ internal sealed class ObjectDetails() : Operation(
     private const string PolicyNote =
         " Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         var isAboutKey = arguments.Is(1, "ENCODING"u8) || arguments.Is(1, "REFCOUNT"u8) || arguments.Is(1, "IDLETIME"u8)
             || arguments.Is(1, "FREQ"u8);
@@ -73,7 +73,7 @@ internal sealed class ObjectDetails() : Operation(
 
     private static void WriteEncoding(ref Execution x, Item item)
     {
-        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, NamesType.InspectedMax));
+        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, NameTreeType.InspectedMax));
         x.Reply.Bulk(DataTypeTable.Of(item).EncodingOf(item, x.Settings));
     }
 }

@@ -15,7 +15,7 @@ internal sealed class KeysInSlot() : Operation(
 {
     public override int Level => FeatureLevel.V5;
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var slot) || !RespNumber.TryParse(arguments[3], out var count) ? Errors.NotAnInteger
         : slot is < 0 or >= HashSlot.Count || count < 0 ? "ERR Invalid slot or number of keys"
         : null;

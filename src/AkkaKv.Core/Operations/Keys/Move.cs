@@ -10,7 +10,7 @@ internal sealed class Move() : Operation(
 {
     private protected override string EventName => "move_to";
 
-    public override string? Check(RequestArguments arguments) => DatabaseIndex.Check(arguments, 2);
+    protected override string? Check(RequestArguments arguments) => DatabaseIndex.Check(arguments, 2);
 
     internal override void Run(ref Execution x)
     {

@@ -36,7 +36,7 @@ internal sealed class Copy() : Operation(
 {
     private protected override string EventName => "copy_to";
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         for (var i = 3; i < arguments.Count; i++)
         {

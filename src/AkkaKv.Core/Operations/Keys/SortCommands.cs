@@ -37,7 +37,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         Read(arguments) is not { ReadsOtherKeys: true } options
         ? null : options is { Sorts: true, By: > 0 } ? "BY option of SORT" : "GET option of SORT";
 
-    public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)
     {

@@ -35,7 +35,7 @@ internal abstract class LegacyCommand
     public virtual bool MayAcceptMore => true;
 
     /// <summary>Replaces <see cref="Operation.Check"/> of the corrected command.</summary>
-    public virtual string? Check(Operation corrected, RequestArguments arguments) => corrected.Check(arguments);
+    public virtual string? Check(Operation corrected, RequestArguments arguments) => corrected.CheckAsCorrected(arguments);
 
     /// <summary>Replaces <see cref="Operation.Run"/> of the corrected command.</summary>
     public virtual void Run(Operation corrected, ref Execution x) => corrected.Run(ref x);

@@ -24,7 +24,7 @@ internal sealed class LegacySInterCard : LegacyCommand
     public override string? Check(Operation corrected, RequestArguments arguments) =>
         RespNumber.TryParse(arguments[1], out var keys) && keys > 0 && keys < arguments.Count - 4
             ? Errors.Syntax
-            : corrected.Check(arguments);
+            : corrected.CheckAsCorrected(arguments);
 }
 
 /// <summary>ZUNION, ZINTER and their STORE forms do not have AGGREGATE COUNT.</summary>

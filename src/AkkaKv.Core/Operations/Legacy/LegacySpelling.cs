@@ -21,7 +21,7 @@ internal static class LegacySpelling
             MSetEx when RespNumber.TryParse(arguments[1], out var pairs) && pairs > 0 && pairs < arguments.Count / 2
                 && SetOptions.Read(arguments, 2 + (2 * (int)pairs), operation.Name, isSingleKey: false).FirstRepeat > 0 => Errors.Syntax,
             GetEx when arguments.Count > (arguments.Count > 2 && arguments.Is(2, "PERSIST"u8) ? 3 : 4) =>
-                operation.Check(arguments.Slice(0, 4)) ?? Errors.Syntax,
+                operation.CheckAsCorrected(arguments.Slice(0, 4)) ?? Errors.Syntax,
             { Group: "sorted-set" or "geo" } => CheckNumbers(operation, rules, arguments, IsNewFloat),
             { Group: "stream" } => CheckNumbers(operation, rules, arguments, IsNewId),
             _ => null,

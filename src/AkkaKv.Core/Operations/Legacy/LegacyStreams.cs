@@ -62,7 +62,7 @@ internal sealed class LegacyXReadGroup : LegacyCommand
 {
     public override bool MayAcceptMore => false;
 
-    public override string? Check(Operation corrected, RequestArguments arguments) => corrected.Check(arguments) switch
+    public override string? Check(Operation corrected, RequestArguments arguments) => corrected.CheckAsCorrected(arguments) switch
     {
         StreamReadOptions.InvalidIdleTime => "ERR min-idle-time is not an integer",
         var error => error,
@@ -76,7 +76,7 @@ internal sealed class LegacyXAutoClaim : LegacyCommand
 
     public override string? Check(Operation corrected, RequestArguments arguments)
     {
-        var error = corrected.Check(arguments);
+        var error = corrected.CheckAsCorrected(arguments);
         for (var i = 6; error == XAutoClaim.InvalidCount && i < arguments.Count; i++)
         {
             if (!arguments.Is(i, "COUNT"u8)) continue;

@@ -25,14 +25,14 @@ internal sealed class LegacySet : LegacyCommand
     public static string? Reword(string? error) =>
         error == ValueCondition.InvalidDigest ? "ERR digest must be exactly 16 hexadecimal characters" : error;
 
-    public override string? Check(Operation corrected, RequestArguments arguments) => Reword(corrected.Check(arguments));
+    public override string? Check(Operation corrected, RequestArguments arguments) => Reword(corrected.CheckAsCorrected(arguments));
 }
 
 /// <summary>DELEX replies with the general errors for syntax and type.</summary>
 internal sealed class LegacyDelEx : LegacyCommand
 {
     public override string? Check(Operation corrected, RequestArguments arguments) =>
-        corrected.Check(arguments) is not { } error
+        corrected.CheckAsCorrected(arguments) is not { } error
             ? null
             : error == ValueCondition.InvalidDigest ? LegacySet.Reword(error) : Errors.Syntax;
 

@@ -21,7 +21,7 @@ internal abstract class BlockingListPopOperation(int code, string name, string s
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, arguments.Count - 1);
 
-    public sealed override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, arguments.Count - 1);
+    protected sealed override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, arguments.Count - 1);
 
     internal sealed override void Run(ref Execution x)
     {
@@ -51,7 +51,7 @@ internal sealed class BLMove() : ListMoveOperation(
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, 5);
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         ListEnds.Check(arguments, 3) ?? ListEnds.Check(arguments, 4) ?? BlockingTimeout.Check(arguments, 5);
 
     internal override void Run(ref Execution x) => Run(ref x, x.IsLeft(3), x.IsLeft(4));
@@ -67,7 +67,7 @@ internal sealed class BRPopLPush() : ListMoveOperation(
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, 3);
 
-    public override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 3);
+    protected override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 3);
 
     internal override void Run(ref Execution x) => Run(ref x, fromLeft: false, toLeft: true);
 }
@@ -83,5 +83,5 @@ internal sealed class BLMPop() : ListMultiPopOperation(
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, 1);
 
-    public override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 1) ?? base.Check(arguments);
+    protected override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 1) ?? base.Check(arguments);
 }

@@ -10,7 +10,7 @@ internal sealed class LPos() : Operation(
     286, "list", "LPOS key element [RANK rank] [COUNT count] [MAXLEN len]", "Returns the indexes of matching elements in a list.",
     CommandFlags.ReadOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => LPosOptions.Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => LPosOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

@@ -8,7 +8,7 @@ internal sealed class LSet() : Operation(
     282, "list", "LSET key index element", "Replaces the element at an index.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
+    protected override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
@@ -30,7 +30,7 @@ internal sealed class LInsert() : Operation(
     283, "list", "LINSERT key BEFORE|AFTER pivot element", "Inserts an element before or after another.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Is(2, "BEFORE"u8) || arguments.Is(2, "AFTER"u8) ? null : Errors.Syntax;
 
     internal override void Run(ref Execution x)
@@ -59,7 +59,7 @@ internal sealed class LRem() : Operation(
     284, "list", "LREM key count element", "Removes occurrences of an element; from the tail if the count is negative.",
     CommandFlags.WriteOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var count) ? Errors.NotAnInteger
         : count > long.MinValue ? null
         : Errors.OutOfSymmetricRange;
@@ -88,7 +88,7 @@ internal sealed class LTrim() : Operation(
     285, "list", "LTRIM key start stop", "Trims a list to a range of indexes.", CommandFlags.WriteOnly,
     KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
+    protected override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
     internal override void Run(ref Execution x)
     {

@@ -11,7 +11,7 @@ internal sealed class RPop() : ListPopOperation(275, "RPOP", "Pops elements from
 internal abstract class ListPopOperation(int code, string name, string summary, bool isLeft) : Operation(
     code, "list", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.WrongNumberOfArguments(Name)
         : arguments.Count == 2 || (RespNumber.TryParse(arguments[2], out var count) && count >= 0) ? null
         : "ERR value is out of range, must be positive";
@@ -45,7 +45,7 @@ internal sealed class LMPop() : ListMultiPopOperation(
 internal abstract class ListMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
     code, "list", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[countAt], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";
         if (keys > arguments.Count - countAt - 2) return Errors.Syntax;
@@ -82,7 +82,7 @@ internal abstract class ListMultiPopOperation(int code, string syntax, string su
 internal sealed class LMove() : ListMoveOperation(
     277, "LMOVE source destination LEFT|RIGHT LEFT|RIGHT", "Pops an element from one list and pushes it onto another.")
 {
-    public override string? Check(RequestArguments arguments) => ListEnds.Check(arguments, 3) ?? ListEnds.Check(arguments, 4);
+    protected override string? Check(RequestArguments arguments) => ListEnds.Check(arguments, 3) ?? ListEnds.Check(arguments, 4);
 
     internal override void Run(ref Execution x) => Run(ref x, x.IsLeft(3), x.IsLeft(4));
 }

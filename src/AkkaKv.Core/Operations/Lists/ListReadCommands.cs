@@ -18,7 +18,7 @@ internal sealed class LIndex() : Operation(
     280, "list", "LINDEX key index", "Returns the element at an index; -1 is the last one.",
     CommandFlags.ReadOnly | CommandFlags.ConstantCost, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
+    protected override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
@@ -29,7 +29,7 @@ internal sealed class LIndex() : Operation(
 internal sealed class LRange() : Operation(
     281, "list", "LRANGE key start stop", "Returns a range of elements from a list.", CommandFlags.ReadOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
+    protected override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
     internal override ulong? OrderIn(RequestArguments arguments) => arguments[2] is [(byte)'0'] ? 0 : null;
 

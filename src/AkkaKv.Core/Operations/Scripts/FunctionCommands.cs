@@ -41,7 +41,7 @@ internal sealed class FunctionDelete() : Operation(
 internal sealed class FunctionFlush() : Operation(
     362, "scripting", "FUNCTION|FLUSH [ASYNC|SYNC]", "Removes all libraries.", CommandFlags.Write | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "ASYNC"u8) || arguments.Is(2, "SYNC"u8)))
             ? null
             : "ERR FUNCTION FLUSH only supports SYNC|ASYNC option";

@@ -45,7 +45,7 @@ internal sealed class ScriptShow() : Operation(
 internal sealed class ScriptFlush() : Operation(
     359, "scripting", "SCRIPT|FLUSH [ASYNC|SYNC]", "Removes all cached scripts.", CommandFlags.Write | CommandFlags.NoScript, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "ASYNC"u8) || arguments.Is(2, "SYNC"u8)))
             ? null
             : "ERR SCRIPT FLUSH only support SYNC|ASYNC option";
@@ -76,7 +76,7 @@ internal sealed class ScriptLimit() : Operation(
     public static void Set(ref Execution x, bool isLong) =>
         x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;
 
     internal override void Run(ref Execution x)

@@ -24,7 +24,7 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
 internal abstract class FlushOperation(int code, string line, string summary) : Operation(
     code, "server", line, summary, CommandFlags.Write | CommandFlags.Dangerous, KeySpec.WholeStore)
 {
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count == 1 || (arguments.Count == 2 && (arguments.Is(1, "ASYNC"u8) || arguments.Is(1, "SYNC"u8))) ? null : Errors.Syntax;
 }
 
@@ -33,7 +33,7 @@ internal sealed class SwapDb() : Operation(
     65, "server", "SWAPDB index1 index2", "Swaps two databases.",
     CommandFlags.Write | CommandFlags.Dangerous | CommandFlags.Fast, KeySpec.WholeStore)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[1], out _) ? "ERR invalid first DB index"
         : !RespNumber.TryParse(arguments[2], out _) ? "ERR invalid second DB index"
         : DatabaseIndex.Check(arguments, 1) ?? DatabaseIndex.Check(arguments, 2);

@@ -37,7 +37,7 @@ internal sealed class LargeCommand() : Operation(
         context.LargeBudget = null;
     }
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[1], out var work) && work is > 0 and <= LargeCommandLimits.WorkBytesMax
         && RespNumber.TryParse(arguments[2], out var memory) && memory is > 0 and <= Limits.CommandMemoryBytesMax
             ? null

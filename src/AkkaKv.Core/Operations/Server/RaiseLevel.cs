@@ -12,7 +12,7 @@ internal sealed class RaiseLevel() : Operation(
         writer.Add(level);
     }
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[1], out var level) && level is > 0 and <= int.MaxValue ? null : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x)

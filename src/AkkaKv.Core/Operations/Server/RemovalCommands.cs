@@ -31,6 +31,6 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         writer.Add(item.Version.Value);
     }
 
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) ? null : Errors.NotAnInteger;
 }

@@ -15,7 +15,7 @@ internal sealed class OpenSession() : Operation(
         writer.Add(incarnation);
     }
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[1], out var slot) && slot is >= 0 and < Limits.ReplicasMax && RespNumber.TryParse(arguments[2], out _)
             ? null
             : Errors.NotAnInteger;
@@ -28,7 +28,7 @@ internal sealed class OpenSession() : Operation(
 internal sealed class CloseSession() : Operation(
     62, "server", "CLOSESESSION session", "Closes a session.", CommandFlags.Internal, KeySpec.None)
 {
-    public override string? Check(RequestArguments arguments) => RespNumber.TryParse(arguments[1], out _) ? null : Errors.NotAnInteger;
+    protected override string? Check(RequestArguments arguments) => RespNumber.TryParse(arguments[1], out _) ? null : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x) => x.Reply.Integer(x.Log.Sessions.Close(x.Integer(1)) ? 1 : 0);
 }

@@ -14,7 +14,7 @@ internal sealed class SetClusterSettings() : Operation(
 
     public override int Level => FeatureLevel.V3;
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         Change(ClusterSettings.Default, arguments) is null ? "ERR CONFIG SET names an unknown cluster setting or an invalid value" : null;
 
     internal override void Run(ref Execution x)

@@ -12,7 +12,7 @@ internal sealed class MemoryUsage() : Operation(
     59, "server", "MEMORY|USAGE key [SAMPLES count]", "Returns the bytes that a key takes in memory.",
     CommandFlags.ReadOnly | CommandFlags.ReturnsSize, KeySpec.OneOfSubcommand)
 {
-    public override string? Check(RequestArguments arguments) => arguments.Count switch
+    protected override string? Check(RequestArguments arguments) => arguments.Count switch
     {
         3 => null,
         5 when arguments.Is(3, "SAMPLES"u8) => RespNumber.TryParse(arguments[4], out _) ? null : Errors.NotAnInteger,

@@ -35,7 +35,7 @@ internal sealed class UploadChunk() : Operation(
     public static long NumberAt(RequestArguments arguments, int index) =>
         RespNumber.TryParse(arguments[index], out var number) ? number : -1;
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         NumberAt(arguments, 1) > 0 && NumberAt(arguments, 2) is > 0 and <= Limits.UploadBytesMax and var length
         && NumberAt(arguments, 3) is > 0 and <= Limits.CommandMemoryBytesMax
         && NumberAt(arguments, 4) is >= 0 and var offset && offset <= length - arguments[5].Length
@@ -96,7 +96,7 @@ internal sealed class UploadCommit() : Operation(
     public static int NestedIn(in OperationFrame command) =>
         command.Operation is UploadCommit ? ManifestOf(command.Arguments).Commands : Transaction.CountIn(command);
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         UploadChunk.NumberAt(arguments, 1) > 0
         && UploadChunk.NumberAt(arguments, 2) is > 0 and <= Limits.UploadBytesMax and var length
         && UploadChunk.NumberAt(arguments, 3) is >= 0 and <= uint.MaxValue

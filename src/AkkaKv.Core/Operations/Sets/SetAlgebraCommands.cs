@@ -52,7 +52,7 @@ internal sealed class SInterCard() : Operation(
     196, "set", "SINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts the members in the intersection of sets.",
     CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[1], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";
         if (keys > arguments.Count - 2) return "ERR Number of keys can't be greater than number of args";

@@ -8,7 +8,7 @@ internal sealed class SRandMember() : Operation(
     188, "set", "SRANDMEMBER key [count]", "Returns random members of a set.",
     CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.Syntax : DeterministicRandom.CheckCount(arguments, 2);
 
     public override bool IsExpensiveRead(RequestArguments arguments) => DeterministicRandom.IsLargeCount(arguments, 2);
@@ -27,7 +27,7 @@ internal sealed class SPop() : Operation(
     /// <summary>The cost of removing one member, in elements.</summary>
     private const int WorkOfRemoval = 32;
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.Syntax
         : arguments.Count == 2 || (RespNumber.TryParse(arguments[2], out var count) && count >= 0) ? null
         : "ERR value is out of range, must be positive";

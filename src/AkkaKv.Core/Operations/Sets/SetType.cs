@@ -8,7 +8,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.Sets;
 
 /// <summary>The set type, see <see cref="SetValue"/>.</summary>
-internal sealed class SetType() : NamesType(ItemType.Set, "set", KeyEvents.Set, ("set", Categories.Set))
+internal sealed class SetType() : NameTreeType(ItemType.Set, "set", KeyEvents.Set, ("set", Categories.Set))
 {
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => base.IsElement(key, value) && value.IsEmpty;
 

@@ -36,7 +36,7 @@ internal abstract class ShardOperation : Operation
     }
 
     /// <summary>Checks each argument by its name in the syntax line. Any argument with another name is a non-negative integer.</summary>
-    public sealed override string? Check(RequestArguments arguments)
+    protected sealed override string? Check(RequestArguments arguments)
     {
         var names = Syntax.Replace("[", "", StringComparison.Ordinal).Replace("]", "", StringComparison.Ordinal).Split(' ');
         if (arguments.Count - 2 > names.Length) return Errors.WrongNumberOfArguments(Name);

@@ -21,7 +21,7 @@ internal abstract class BlockingSortedSetPopOperation(int code, string name, str
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, arguments.Count - 1);
 
-    public sealed override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, arguments.Count - 1);
+    protected sealed override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, arguments.Count - 1);
 
     internal sealed override void Run(ref Execution x)
     {
@@ -55,5 +55,5 @@ internal sealed class BZMPop() : SortedSetMultiPopOperation(
 
     public long? TimeoutIn(RequestArguments arguments) => BlockingTimeout.Read(arguments, 1);
 
-    public override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 1) ?? base.Check(arguments);
+    protected override string? Check(RequestArguments arguments) => BlockingTimeout.Check(arguments, 1) ?? base.Check(arguments);
 }

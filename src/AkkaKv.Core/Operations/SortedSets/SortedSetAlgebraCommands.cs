@@ -33,7 +33,7 @@ internal abstract class SortedSetAlgebraOperation(int code, string name, string 
     code, "sorted-set", $"{name} numkeys key [key ...]{options} [WITHSCORES]", summary, CommandFlags.ReadOnly | CommandFlags.MovableKeys,
     new KeySpec(2, 0, 1, CountAt: 1))
 {
-    public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)
     {
@@ -53,7 +53,7 @@ internal abstract class SortedSetAlgebraStoreOperation(int code, string name, st
     code, "sorted-set", $"{name} destination numkeys key [key ...]{options}", summary,
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.MovableKeys, new KeySpec(3, 0, 1, CountAt: 2) { Destination = 1 })
 {
-    public sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected sealed override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal sealed override void Run(ref Execution x)
     {
@@ -70,7 +70,7 @@ internal sealed class ZInterCard() : Operation(
     231, "sorted-set", "ZINTERCARD numkeys key [key ...] [LIMIT limit]", "Counts the members in the intersection of sorted sets.",
     CommandFlags.ReadOnly | CommandFlags.MovableKeys, new KeySpec(2, 0, 1, CountAt: 1))
 {
-    public override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

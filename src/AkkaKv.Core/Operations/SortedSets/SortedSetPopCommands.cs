@@ -13,7 +13,7 @@ internal sealed class ZPopMax()
 internal abstract class SortedSetPopOperation(int code, string name, string summary, bool isMax) : Operation(
     code, "sorted-set", name + " key [count]", summary, CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 3 ? Errors.Syntax
         : arguments.Count == 2 || (RespNumber.TryParse(arguments[2], out var count) && count >= 0) ? null
         : "ERR value is out of range, must be positive";
@@ -49,7 +49,7 @@ internal sealed class ZMPop() : SortedSetMultiPopOperation(
 internal abstract class SortedSetMultiPopOperation(int code, string syntax, string summary, CommandFlags flags, int countAt) : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.Write | CommandFlags.MovableKeys | flags, new KeySpec(countAt + 1, 0, 1, countAt))
 {
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[countAt], out var keys) || keys <= 0) return "ERR numkeys should be greater than 0";
         if (keys > arguments.Count - countAt - 2) return Errors.Syntax;

@@ -32,7 +32,7 @@ internal abstract class SortedSetRangeOperation(int code, string syntax, string 
     : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.ReadOnly, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) => RangeOptions.Read(arguments, 2, kind, isReversed).Error;
+    protected sealed override string? Check(RequestArguments arguments) => RangeOptions.Read(arguments, 2, kind, isReversed).Error;
 
     internal sealed override long ElementsIn(RequestArguments arguments, CollectionItem collection)
     {
@@ -54,7 +54,7 @@ internal sealed class ZRangeStore() : Operation(
     216, "sorted-set", "ZRANGESTORE destination source min max [BYSCORE|BYLEX] [REV] [LIMIT offset count]", "Stores a range of members.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.Two with { Roles = KeyRoles.IntoFirst })
 {
-    public override string? Check(RequestArguments arguments) => Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
@@ -76,7 +76,7 @@ internal sealed class ZLexCount() : RangeCountOperation(
 internal abstract class RangeCountOperation(int code, string name, string summary, RangeKind kind) : Operation(
     code, "sorted-set", name + " key min max", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
+    protected sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
 
     internal sealed override void Run(ref Execution x)
     {
@@ -97,7 +97,7 @@ internal sealed class ZRemRangeByLex() : RangeRemoveOperation(
 internal abstract class RangeRemoveOperation(int code, string syntax, string summary, RangeKind kind) : Operation(
     code, "sorted-set", syntax, summary, CommandFlags.WriteOnly, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
+    protected sealed override string? Check(RequestArguments arguments) => RangeBounds.Check(kind, arguments[2], arguments[3]);
 
     internal sealed override void Run(ref Execution x)
     {

@@ -43,7 +43,7 @@ internal abstract class RankOperation(int code, string name, string summary, boo
     code, "sorted-set", name + " key member [WITHSCORE]", summary, CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
     KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count > 4 ? Errors.WrongNumberOfArguments(Name)
         : arguments.Count == 4 && !arguments.Is(3, "WITHSCORE"u8) ? Errors.Syntax
         : null;
@@ -70,7 +70,7 @@ internal sealed class ZRandMember() : Operation(
     208, "sorted-set", "ZRANDMEMBER key [count [WITHSCORES]]", "Returns random members of a sorted set.",
     CommandFlags.ReadOnly | CommandFlags.Nondeterministic | CommandFlags.Slow, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHSCORES"u8);
+    protected override string? Check(RequestArguments arguments) => DeterministicRandom.CheckCountWith(arguments, "WITHSCORES"u8);
 
     internal override void Run(ref Execution x)
     {

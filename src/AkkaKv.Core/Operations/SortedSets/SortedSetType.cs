@@ -9,7 +9,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.SortedSets;
 
 /// <summary>The sorted set type, which also holds geospatial indexes. See <see cref="SortedSetValue"/>.</summary>
-internal sealed class SortedSetType() : NamesType(
+internal sealed class SortedSetType() : NameTreeType(
     ItemType.SortedSet, "zset", KeyEvents.SortedSet, ("sorted-set", Categories.SortedSet), ("geo", Categories.Geo))
 {
     public override string Noun => "sorted set";

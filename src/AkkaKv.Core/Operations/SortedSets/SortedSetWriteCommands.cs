@@ -12,7 +12,7 @@ internal sealed class ZAdd() : Operation(
     "Adds members to a sorted set or updates their scores.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         var options = ZAddOptions.Read(arguments);
         var remaining = arguments.Count - options.End;
@@ -61,7 +61,7 @@ internal sealed class ZIncrBy() : Operation(
 
     private protected override string EventName => IncrementEvent;
 
-    public override string? Check(RequestArguments arguments) => FloatText.TryParse(arguments[2], out _) ? null : Errors.NotAFloat;
+    protected override string? Check(RequestArguments arguments) => FloatText.TryParse(arguments[2], out _) ? null : Errors.NotAFloat;
 
     internal override void Run(ref Execution x)
     {

@@ -10,7 +10,7 @@ internal sealed class XGroupCreate() : Operation(
     319, "stream", "XGROUP|CREATE key group id|$ [MKSTREAM] [ENTRIESREAD entries-read]", "Creates a consumer group.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory, KeySpec.OneOfSubcommand)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         GroupOptions.Read(arguments, isCreate: true, out _)
         ?? (arguments.Is(4, "$"u8) ? null : StreamIdArguments.Check(arguments, 4, 5));
 
@@ -40,7 +40,7 @@ internal sealed class XGroupSetId() : Operation(
     320, "stream", "XGROUP|SETID key group id|$ [ENTRIESREAD entries-read]", "Sets the last delivered id of a group.",
     CommandFlags.WriteOnly, KeySpec.OneOfSubcommand)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         GroupOptions.Read(arguments, isCreate: false, out _)
         ?? (arguments.Is(4, "$"u8)
             ? null

@@ -14,7 +14,7 @@ internal sealed class XAck() : Operation(
     /// <summary>Redis sends no keyspace notification for XACK.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;
 
-    public override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 3, arguments.Count);
+    protected override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 3, arguments.Count);
 
     internal override void Run(ref Execution x)
     {
@@ -43,7 +43,7 @@ internal sealed class XPending() : Operation(
     325, "stream", "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
     "Returns entries that were delivered but not acknowledged.", CommandFlags.ReadOnly | CommandFlags.Nondeterministic, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => arguments.Count == 3 ? null : XPendingOptions.Read(arguments, out _);
+    protected override string? Check(RequestArguments arguments) => arguments.Count == 3 ? null : XPendingOptions.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {

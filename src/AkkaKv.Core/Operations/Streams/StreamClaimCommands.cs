@@ -11,7 +11,7 @@ internal sealed class XClaim() : ClaimOperation(
     + "[LASTID id]",
     "Transfers pending entries to a consumer.")
 {
-    public override string? Check(RequestArguments arguments) => XClaimOptions.Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => XClaimOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {
@@ -149,7 +149,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
 
     /// <summary>The number of pending entries scanned for each one requested.</summary>
     private const int ScansPerClaim = 10;
-    public override string? Check(RequestArguments arguments) => XAutoClaimOptions.Read(arguments, out _);
+    protected override string? Check(RequestArguments arguments) => XAutoClaimOptions.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {

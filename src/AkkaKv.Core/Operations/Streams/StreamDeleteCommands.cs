@@ -72,7 +72,7 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
 {
     private protected sealed override string EventName => "xdel";
 
-    public sealed override string? Check(RequestArguments arguments) => Read(arguments, out _, out _, out _);
+    protected sealed override string? Check(RequestArguments arguments) => Read(arguments, out _, out _, out _);
 
     internal sealed override void Run(ref Execution x)
     {

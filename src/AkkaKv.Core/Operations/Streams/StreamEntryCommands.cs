@@ -10,7 +10,7 @@ internal sealed class XAdd() : Operation(
     "XADD key [NOMKSTREAM] [" + ReferenceOption.Syntax + "] [" + TrimOptions.Syntax + "] *|id field value [field value ...]",
     "Adds an entry to a stream.", CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         var options = TrimOptions.Read(arguments, isAdd: true);
         if (options.Error is not null) return options.Error;
@@ -80,7 +80,7 @@ internal sealed class XTrim() : Operation(
     311, "stream", "XTRIM key " + TrimOptions.Syntax + " [" + ReferenceOption.Syntax + "]",
     "Removes the oldest entries of a stream.", CommandFlags.WriteOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => TrimOptions.Read(arguments, isAdd: false).Error;
+    protected override string? Check(RequestArguments arguments) => TrimOptions.Read(arguments, isAdd: false).Error;
 
     internal override void Run(ref Execution x)
     {
@@ -95,7 +95,7 @@ internal sealed class XTrim() : Operation(
 internal sealed class XDel() : Operation(
     312, "stream", "XDEL key id [id ...]", "Deletes entries from a stream.", CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 2, arguments.Count);
+    protected override string? Check(RequestArguments arguments) => StreamIdArguments.Check(arguments, 2, arguments.Count);
 
     internal override void Run(ref Execution x)
     {
@@ -133,7 +133,7 @@ internal sealed class XSetId() : Operation(
     "Sets the last generated id of a stream.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => XSetIdOptions.Read(arguments, out _);
+    protected override string? Check(RequestArguments arguments) => XSetIdOptions.Read(arguments, out _);
 
     internal override void Run(ref Execution x)
     {

@@ -18,7 +18,7 @@ internal sealed class XInfoStream() : Operation(
     /// </summary>
     private const int EntriesOfNode = 100;
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         var isValid = arguments.Count == 3 || (arguments.Count is 4 or 6 && arguments.Is(3, "FULL"u8)
             && (arguments.Count == 4 || arguments.Is(4, "COUNT"u8)));

@@ -26,7 +26,7 @@ internal sealed class XRevRange() : StreamRangeOperation(
 internal abstract class StreamRangeOperation(int code, string syntax, string summary, bool isReverse) : Operation(
     code, "stream", syntax + " [COUNT count]", summary, CommandFlags.ReadOnly, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments)
+    protected sealed override string? Check(RequestArguments arguments)
     {
         if (Read(arguments, out _) is { } error) return error;
         for (var i = 4; i < arguments.Count; i += 2)

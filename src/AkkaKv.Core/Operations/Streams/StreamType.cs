@@ -11,6 +11,8 @@ internal sealed class StreamType() : CollectionType(ItemType.Stream, "stream", K
 {
     public override AuxiliaryFormat Auxiliary { get; } = new StreamMetadataFormat();
 
+    public override bool MayBeEmpty => true;
+
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => StreamValidator.IsEntry(key, value);
 
     public override ReadOnlySpan<byte> EncodingOf(Item item, ClusterSettings settings) => "stream"u8;

@@ -26,7 +26,7 @@ internal sealed class XReadGroup() : Operation(
     /// <summary>Redis sends no keyspace notification for XREADGROUP.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;
 
-    public override string? Check(RequestArguments arguments) => StreamReadOptions.Check(arguments, isGroupRead: true, out _);
+    protected override string? Check(RequestArguments arguments) => StreamReadOptions.Check(arguments, isGroupRead: true, out _);
 
     /// <summary>A request for pending entries never blocks, even if there are none.</summary>
     public long? TimeoutIn(RequestArguments arguments)

@@ -19,7 +19,7 @@ internal sealed class SetRange() : Operation(
     9, "string", "SETRANGE key offset value", "Overwrites part of a string, starting at an offset.",
     CommandFlags.WriteOnly | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var offset) ? Errors.NotAnInteger
         : offset < 0 ? "ERR offset is out of range"
         : null;

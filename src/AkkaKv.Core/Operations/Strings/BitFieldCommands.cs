@@ -15,7 +15,7 @@ internal sealed class BitField() : Operation(
 {
     private protected override string EventName => "setbit";
 
-    public override string? Check(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out _);
+    protected override string? Check(RequestArguments arguments) => BitFieldSubcommand.Check(arguments, out _);
 
     public override bool IsReadOnly(RequestArguments arguments) =>
         BitFieldSubcommand.Check(arguments, out var onlyGets) is null && onlyGets;
@@ -65,7 +65,7 @@ internal sealed class BitFieldRo() : Operation(
     76, "bitmap", "BITFIELD_RO key [GET type offset ...]", "Reads integer fields of any width in a string.",
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         BitFieldSubcommand.Check(arguments, out var onlyGets) ?? (onlyGets ? null : "ERR BITFIELD_RO only supports the GET subcommand");
 
     internal override void Run(ref Execution x) => BitFieldSubcommand.Read(ref x);

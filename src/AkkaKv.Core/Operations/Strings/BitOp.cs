@@ -42,7 +42,7 @@ internal sealed class BitOp() : Operation(
         One,
     }
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         if (arguments.Is(1, "NOT"u8)) return arguments.Count == 4 ? null : "ERR BITOP NOT must be called with a single source key.";
         if (RuleOf(arguments) is not { } rule) return Errors.Syntax;

@@ -8,7 +8,7 @@ internal sealed class BitCount() : Operation(
     72, "bitmap", "BITCOUNT key [start [end [BYTE|BIT]]]", "Counts the set bits in a string or a range of it.",
     CommandFlags.ReadOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => BitRange.Check(arguments, 2);
+    protected override string? Check(RequestArguments arguments) => BitRange.Check(arguments, 2);
 
     internal override void Run(ref Execution x)
     {
@@ -36,7 +36,7 @@ internal sealed class BitPos() : Operation(
     73, "bitmap", "BITPOS key bit [start [end [BYTE|BIT]]]", "Returns the position of the first 1 or 0 bit.",
     CommandFlags.ReadOnly, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var bit) ? Errors.NotAnInteger
         : bit is not (0 or 1) ? "ERR The bit argument must be 1 or 0."
         : BitRange.Check(arguments, 3);

@@ -15,7 +15,7 @@ internal sealed class Decr() : CounterOperation(5, "DECR key", "Decrements an in
 
 internal sealed class IncrBy() : CounterOperation(4, "INCRBY key increment", "Increments an integer by a given amount.")
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) ? null : Errors.NotAnInteger;
 
     internal override void Run(ref Execution x) => Add(ref x, x.Integer(2));
@@ -23,7 +23,7 @@ internal sealed class IncrBy() : CounterOperation(4, "INCRBY key increment", "In
 
 internal sealed class DecrBy() : CounterOperation(6, "DECRBY key decrement", "Decrements an integer by a given amount.")
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         !RespNumber.TryParse(arguments[2], out var decrement) ? Errors.NotAnInteger
         : decrement == long.MinValue ? "ERR decrement would overflow"
         : null;
@@ -64,7 +64,7 @@ internal sealed class IncrByFloat() : Operation(
     7, "string", "INCRBYFLOAT key increment", "Increments a decimal number by a given amount.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.Fast, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         DecimalText.Validate(arguments[2], Errors.NotFinite);
 
     internal override void Run(ref Execution x)

@@ -31,7 +31,7 @@ internal sealed class GetEx() : Operation(
     /// <summary>Without an option, GETEX is equivalent to GET.</summary>
     public override bool IsReadOnly(RequestArguments arguments) => arguments.Count == 2;
 
-    public override string? Check(RequestArguments arguments) => ReadExpiry(arguments, out _);
+    protected override string? Check(RequestArguments arguments) => ReadExpiry(arguments, out _);
 
     internal override void Run(ref Execution x)
     {

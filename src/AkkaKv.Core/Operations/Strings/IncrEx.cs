@@ -18,7 +18,7 @@ internal sealed class IncrEx() : Operation(
 
     private protected override string EventName => "incrby";
 
-    public override string? Check(RequestArguments arguments) => IncrExOptions.Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => IncrExOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

@@ -10,7 +10,7 @@ internal sealed class Lcs() : Operation(
     77, "string", "LCS key1 key2 [LEN|IDX [MINMATCHLEN min-match-len] [WITHMATCHLEN]]",
     "Finds the longest common subsequence of two values.", CommandFlags.ReadOnly | CommandFlags.Slow, KeySpec.Two)
 {
-    public override string? Check(RequestArguments arguments) => LcsOptions.Read(arguments).Error;
+    protected override string? Check(RequestArguments arguments) => LcsOptions.Read(arguments).Error;
 
     internal override void Run(ref Execution x)
     {

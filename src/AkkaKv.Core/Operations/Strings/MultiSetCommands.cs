@@ -9,7 +9,7 @@ internal sealed class MSet() : Operation(
 {
     private protected override string EventName => "set";
 
-    public override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
+    protected override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
 
     internal override void Run(ref Execution x)
     {
@@ -24,7 +24,7 @@ internal sealed class MSetNx() : Operation(
 {
     private protected override string EventName => "set";
 
-    public override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
+    protected override string? Check(RequestArguments arguments) => KeyValuePairs.Check(arguments, Name);
 
     internal override void Run(ref Execution x)
     {
@@ -41,7 +41,7 @@ internal sealed class MSetEx() : Operation(
 {
     private protected override string EventName => "set";
 
-    public override string? Check(RequestArguments arguments)
+    protected override string? Check(RequestArguments arguments)
     {
         if (!RespNumber.TryParse(arguments[1], out var pairs) || pairs <= 0 || pairs > int.MaxValue) return "ERR invalid numkeys value";
         if (2 + (2 * pairs) > arguments.Count) return "ERR wrong number of key-value pairs";

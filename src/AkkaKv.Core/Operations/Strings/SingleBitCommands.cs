@@ -7,7 +7,7 @@ internal sealed class SetBit() : Operation(
     70, "bitmap", "SETBIT key offset value", "Sets or clears the bit at an offset.",
     CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue, KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         BitOffset.Read(arguments[2], out _)
         ?? (arguments[3] is [(byte)'0'] or [(byte)'1'] ? null : "ERR bit is not an integer or out of range");
 
@@ -45,7 +45,7 @@ internal sealed class GetBit() : Operation(
     CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost,
     KeySpec.One)
 {
-    public override string? Check(RequestArguments arguments) => BitOffset.Read(arguments[2], out _);
+    protected override string? Check(RequestArguments arguments) => BitOffset.Read(arguments[2], out _);
 
     internal override void Run(ref Execution x)
     {

@@ -33,7 +33,7 @@ internal sealed class SubStr() : SubstringOperation(23, "SUBSTR key start end", 
 internal abstract class SubstringOperation(int code, string syntax, string summary) : Operation(
     code, "string", syntax, summary, CommandFlags.ReadOnly, KeySpec.One)
 {
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) && RespNumber.TryParse(arguments[3], out _) ? null : Errors.NotAnInteger;
 
     internal sealed override void Run(ref Execution x)

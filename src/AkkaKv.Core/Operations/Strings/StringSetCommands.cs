@@ -21,7 +21,7 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
             ? KeyRights.Write
             : KeyRights.Both;
 
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         arguments.Count == 3 ? null : SetOptions.Read(arguments, 3, Name, isSingleKey: true).Error;
 
     internal sealed override void Run(ref Execution x)
@@ -69,7 +69,7 @@ internal abstract class SetWithExpiryOperation(int code, string syntax, bool isS
 {
     private protected override string EventName => "set";
 
-    public sealed override string? Check(RequestArguments arguments) =>
+    protected sealed override string? Check(RequestArguments arguments) =>
         ExpiryOption.Read(arguments[2], isSeconds, isAbsolute: false, Name, out _);
 
     internal sealed override void Run(ref Execution x)

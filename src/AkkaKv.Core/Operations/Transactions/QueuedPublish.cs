@@ -22,7 +22,7 @@ internal sealed class QueuedPublish() : Operation(
         writer.Add(receivers);
     }
 
-    public override string? Check(RequestArguments arguments) =>
+    protected override string? Check(RequestArguments arguments) =>
         arguments[1].Length > Limits.KeyBytesMax ? Errors.TooLong("channel", Limits.KeyBytesMax)
         : RespNumber.TryParse(arguments[3], out _) && RespNumber.TryParse(arguments[4], out _) ? null
         : Errors.OutOfRange;

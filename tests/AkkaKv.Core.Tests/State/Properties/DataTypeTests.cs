@@ -17,54 +17,34 @@ public sealed class DataTypeTests
 
     public static TheoryData<ItemType> Types => [.. DataTypeTable.All.Select(static type => type.Code)];
 
+    public static TheoryData<ItemType> CollectionTypes => [.. DataTypeTable.All.OfType<CollectionType>().Select(static type => type.Code)];
+
     [Theory]
     [MemberData(nameof(Types))]
-    public void Values_survive_a_verified_snapshot(ItemType type)
-    {
-        var source = Filled(type);
-        var verifier = SnapshotReader.Verifying(StateDigest.Of(source.State));
-        verifier.Append(TestStore.Encode(source.State));
-        verifier.Complete();
+    public void Small_values_survive_every_copy(ItemType type) => AssertEveryCopyIsEqual(Filled(type));
 
-        Assert.Equal(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));
+    /// <summary>A large value spans many pages, chunks and staging records.</summary>
+    [Theory]
+    [MemberData(nameof(Types))]
+    public void Large_values_survive_every_copy(ItemType type)
+    {
+        var source = Filled(type, isLarge: true);
+
+        Assert.Contains(ItemsOf(source), static item => item is CollectionItem { Elements.Count: > 2_000 } or { Value.Length: > 500_000 });
+        AssertEveryCopyIsEqual(source);
     }
 
     [Theory]
-    [MemberData(nameof(Types))]
-    public void Values_survive_a_backup(ItemType type) => StateCopies.AssertBackupRestores(Filled(type));
-
-    [Theory]
-    [MemberData(nameof(Types))]
-    public void Values_survive_a_slot_move(ItemType type) => StateCopies.AssertSlotsAndDefinitionsMove(Filled(type));
-
-    [Theory]
-    [MemberData(nameof(Types))]
-    public void Values_survive_DUMP_and_RESTORE(ItemType type)
+    [MemberData(nameof(CollectionTypes))]
+    public void Collection_type_keeps_the_rules_of_its_base_class(ItemType code)
     {
-        var (source, target) = (Filled(type), TestLog.AtLevel(FeatureLevel.Current));
-        foreach (var key in ItemsOf(source).Select(static item => TestLog.Text(item.Key)))
-        {
-            var dump = source.Do("DUMP", key)[1..^1];
-            Assert.Null(TestCommands.Validate("RESTORE", key, "0", dump));
-            Assert.Equal("OK", target.Do("RESTORE", key, "0", dump));
-        }
+        var item = (CollectionItem)ItemsOf(Filled(code))[0];
+        var (type, element) = (DataTypeTable.Of(item), item.Elements.First);
 
-        AssertSameValues(source, target);
-    }
-
-    [Theory]
-    [MemberData(nameof(Types))]
-    public void Values_survive_an_export(ItemType type)
-    {
-        var (source, target) = (Filled(type), TestLog.AtLevel(FeatureLevel.Current));
-        var reader = new ReplyReader();
-        for (var rest = Export(source).AsSpan(); reader.Read(rest, out var command, out var consumed) == OperationStatus.Done;)
-        {
-            Assert.DoesNotMatch("^-[A-Z]", target.Do([.. command!.Items.Select(static argument => TestLog.Text(argument.Bytes.Span))]));
-            rest = rest[consumed..];
-        }
-
-        AssertSameValues(source, target);
+        Assert.True(type.IsElement(element.Key, element.Value));
+        Assert.Equal(type.IsPositional, type.IsElement([], element.Value));
+        Assert.False(type.IsElement([1, 2, 3], element.Value));
+        Assert.Equal(type.MayBeEmpty, type.Auxiliary?.Placeholder is not null);
     }
 
     [Theory]
@@ -80,32 +60,80 @@ public sealed class DataTypeTests
         Assert.StartsWith("-WRONGTYPE", source.Do(type == ItemType.String ? "LLEN" : "STRLEN", key), StringComparison.Ordinal);
     }
 
-    /// <summary>Returns a store whose keys all have the type. Each was written by a few of the type's commands.</summary>
-    private static TestLog Filled(ItemType type)
+    private static void AssertEveryCopyIsEqual(TestLog source)
+    {
+        AssertSnapshotLoads(source);
+        StateCopies.AssertBackupRestores(source);
+        StateCopies.AssertSlotsAndDefinitionsMove(source);
+        AssertDumpsRestore(source);
+        AssertExportLoads(source);
+    }
+
+    private static void AssertSnapshotLoads(TestLog source)
+    {
+        var verifier = SnapshotReader.Verifying(StateDigest.Of(source.State));
+        verifier.Append(TestStore.Encode(source.State));
+        verifier.Complete();
+
+        Assert.Equal(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));
+    }
+
+    private static void AssertDumpsRestore(TestLog source)
+    {
+        var target = TestLog.AtLevel(FeatureLevel.Current);
+        foreach (var key in ItemsOf(source).Select(static item => TestLog.Text(item.Key)))
+        {
+            var dump = source.Do("DUMP", key)[1..^1];
+            Assert.Null(TestCommands.Validate("RESTORE", key, "0", dump));
+            Assert.Equal("OK", target.Do("RESTORE", key, "0", dump));
+        }
+
+        AssertSameValues(source, target);
+    }
+
+    private static void AssertExportLoads(TestLog source)
+    {
+        var (target, reader) = (TestLog.AtLevel(FeatureLevel.Current), new ReplyReader());
+        for (var rest = Export(source).AsSpan(); reader.Read(rest, out var command, out var consumed) == OperationStatus.Done;)
+        {
+            Assert.DoesNotMatch("^-[A-Z]", target.Do([.. command!.Items.Select(static argument => TestLog.Text(argument.Bytes.Span))]));
+            rest = rest[consumed..];
+        }
+
+        AssertSameValues(source, target);
+    }
+
+    /// <summary>Returns a store whose keys all have the type. Each was written by the type's commands.</summary>
+    /// <param name="isLarge">True for many commands with large numbers, and none that replaces a key by another.</param>
+    private static TestLog Filled(ItemType type, bool isLarge = false)
     {
         var (log, random) = (TestLog.AtLevel(FeatureLevel.Current), new Random(1));
         var groups = DataTypeTable.Find(type, Rules.Current)!.Groups.Select(static group => group.Name).ToList();
         var writes = OperationTable.All.Where(operation => groups.Contains(operation.Group) && operation.Is(CommandFlags.DenyOutOfMemory)
-            && !operation.Is(CommandFlags.Internal | CommandFlags.Blocking)).ToArray();
-        for (var i = 0; i < 600; i++)
+            && !operation.Is(CommandFlags.Internal | CommandFlags.Blocking) && (!isLarge || operation.Keys == KeySpec.One)).ToArray();
+
+        // A string does not grow with the number of commands, but with an offset.
+        var count = isLarge && type != ItemType.String ? 50_000 : 600;
+        for (var i = 0; i < count; i++)
         {
-            var command = Generate(writes[random.Next(writes.Length)], random);
+            var command = Generate(writes[random.Next(writes.Length)], random, numberMax: isLarge ? 1_000_000 : 60);
             if (TestCommands.Validate(command) is null) log.Do(command);
         }
 
+        if (isLarge && type == ItemType.String) log.Do("SETRANGE", "key0", "5000000", "end");
         Assert.InRange(ItemsOf(log).Count, 2, Keys);
         Assert.All(ItemsOf(log), item => Assert.Equal(type, item.Type));
         return log;
     }
 
     /// <summary>Fills in the required arguments of a command: keys by their names, and numbers for the rest.</summary>
-    private static string[] Generate(Operation operation, Random random) =>
+    private static string[] Generate(Operation operation, Random random, int numberMax) =>
     [
         .. CommandSpec.RequiredTokensOf($"{operation.Name.ToUpperInvariant()} {operation.Syntax}")
             .Select(token => random.GetItems(token.Trim('<', '>').Split('|'), 1)[0])
             .Select(token => token.Contains("key", StringComparison.Ordinal) || token is "source" or "destination"
                 ? $"key{random.Next(Keys)}"
-                : token.Any(char.IsLower) ? $"{random.Next(1, 60)}" : token),
+                : token.Any(char.IsLower) ? $"{random.Next(1, numberMax)}" : token),
     ];
 
     private static List<Item> ItemsOf(TestLog log) =>

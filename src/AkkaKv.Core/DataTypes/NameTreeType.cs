@@ -8,7 +8,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.DataTypes;
 
 /// <summary>A type whose elements are a <see cref="NameTree"/>: a set, a sorted set or a hash.</summary>
-internal abstract class NamesType(ItemType code, string name, KeyEvents events, params (string Name, Categories Category)[] groups)
+internal abstract class NameTreeType(ItemType code, string name, KeyEvents events, params (string Name, Categories Category)[] groups)
     : CollectionType(code, name, events, groups)
 {
     /// <summary>The most elements that OBJECT ENCODING inspects, so that the command stays cheap under any threshold.</summary>
