@@ -33,7 +33,7 @@ public sealed class FreeRedisTests(LibraryFixture fixture, ITestOutputHelper out
 
     /// <summary>
     /// A server closes its connections when it ceases to be the primary, which a stall of the machine can cause. FreeRedis then returns an
-    /// empty result instead of throwing. A wrong result from a connection that is still open fails the test.
+    /// empty result instead of throwing. A wrong result or an error on a connection that is still open fails the test.
     /// </summary>
     private static void OnOneConnection(string configuration, Action<RedisClient> use)
     {
@@ -43,11 +43,12 @@ public sealed class FreeRedisTests(LibraryFixture fixture, ITestOutputHelper out
         {
             use(redis);
         }
-        catch (XunitException wrongResult)
+        catch (Exception failure)
         {
+            // The caller retries every exception except a failed assertion.
             if (id != 0 && IsStillConnected())
-                throw;
-            throw new IOException("The connection ended.", wrongResult);
+                throw new XunitException("A command failed on an open connection.", failure);
+            throw new IOException("The connection ended.", failure);
         }
 
         bool IsStillConnected()
