@@ -60,6 +60,7 @@ internal static class ConfigCommands
             var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(context.Gateway.View, setting, value);
             clusterChange ??= changesCluster ? name : null;
             error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
+                : parameter.Setting is not null && ClusterConfig.ErrorIfStale(context.Gateway.View) is { } loading ? loading
                 : changesCluster && ClusterConfig.Validate(context.Gateway.View, parameter.Setting!, value) is { } reason
                     ? Failed(name, reason)
                 : parameter is { Set: null, Setting: null } && parameter.Get(context.Gateway) != value

@@ -34,7 +34,7 @@ internal static class CommandValidator
             return StatusErrors.ForUnknownLevel(context.Gateway.View) ?? Errors.NotYetSupported(command.Name);
         if (client.User is not { IsUnrestricted: true } && CheckPermissions(context, command, arguments, logsDenial) is { } rejection)
             return rejection;
-        if (StatusErrors.ForUnknownLevel(context.Gateway.View) is { } loading && NeedsHigherLevel(context.Gateway, command, arguments))
+        if (StatusErrors.ForUnknownLevel(context.Gateway.View) is { } loading && NeedsHigherLevel(context, command, arguments))
             return loading;
         if (client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
         {
@@ -48,8 +48,16 @@ internal static class CommandValidator
         return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
     }
 
-    private static bool NeedsHigherLevel(GatewayContext gateway, CommandSpec command, RequestArguments arguments)
+    private static bool NeedsHigherLevel(CommandContext context, CommandSpec command, RequestArguments arguments)
     {
+        // A lower level would log the script without the permissions of a configured user, and without subscriber counts.
+        var gateway = context.Gateway;
+        if (command.Is(CommandFlags.Script) && !gateway.View.State.Rules.HasScriptContext && context.Client.User is { } user
+            && !gateway.Scripts.NeedsNoContext(user))
+        {
+            return true;
+        }
+
         var (current, newest) = (gateway.Settings, gateway.NewestSettings);
         return command is Operation operation
             && operation.Validate(arguments, current.KeyBytesMax, current.ValueBytesMax, gateway.View.State.Rules) is not null

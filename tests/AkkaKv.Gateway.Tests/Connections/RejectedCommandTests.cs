@@ -65,6 +65,39 @@ public sealed class RejectedCommandTests
         Assert.StartsWith("-ERR Protocol error: argument longer", client.Read().ToString(), StringComparison.Ordinal);
     }
 
+    /// <summary>The server would compare the value with its default, and report success without a change.</summary>
+    [Fact]
+    public void Cluster_setting_gets_LOADING_until_the_server_is_ready()
+    {
+        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
+        fixture.Replica.IsReady = false;
+        var client = fixture.Connect();
+
+        Assert.StartsWith("-LOADING ", client.Do("CONFIG", "SET", "maxmemory-policy", "noeviction"), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do("CONFIG", "SET", "maxmemory", "200mb"), StringComparison.Ordinal);
+        Assert.Equal("OK", client.Do("CONFIG", "SET", "slowlog-max-len", "5"));
+
+        fixture.Replica.IsReady = true;
+        Assert.Equal("OK", client.Do("CONFIG", "SET", "maxmemory-policy", "noeviction"));
+    }
+
+    [Fact]
+    public void Script_that_needs_a_context_gets_LOADING_until_the_server_is_ready()
+    {
+        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
+        var (admin, restricted) = (fixture.Connect(), fixture.Connect());
+        Assert.Equal("OK", admin.Do("ACL", "SETUSER", "app", "on", ">secret", "~app:*", "+@all"));
+        Assert.Equal("OK", restricted.Do("AUTH", "app", "secret"));
+        string[] script = ["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "app:k"];
+
+        fixture.Replica.IsReady = false;
+        Assert.StartsWith("-LOADING ", restricted.Do(script), StringComparison.Ordinal);
+        Assert.Equal("OK", admin.Do(script));
+
+        fixture.Replica.IsReady = true;
+        Assert.Equal("OK", restricted.Do(script));
+    }
+
     [Fact]
     public void Full_disks_reject_only_growing_commands_of_a_pipeline()
     {
