@@ -15,8 +15,13 @@ public sealed class LargeReplyTests
         Assert.Equal("OK", other.Do("SET", "k", "0"));
         fixture.Replica.HoldReads();
         var scanners = Enumerable.Range(0, ConcurrencyMax + 10).Select(_ => fixture.Connect()).ToArray();
+
+        // A connection is established before the server has accepted it, so only a reply shows that the event loop serves it.
+        foreach (var scanner in scanners)
+            Assert.Equal("PONG", scanner.Do("PING"));
         foreach (var scanner in scanners)
             scanner.Send("KEYS *\r\nPING\r\n");
+        Assert.True(SpinWait.SpinUntil(() => fixture.Replica.ReadsHeld >= ConcurrencyMax, RawClient.Timeout));
 
         // Each of these writes reaches the replica after every read that the scanning clients have submitted so far.
         for (var i = 1; i <= 10; i++)
