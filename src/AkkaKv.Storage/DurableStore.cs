@@ -93,8 +93,8 @@ internal sealed class DurableStore : IDisposable
     /// <summary>The folder into which damaged files were moved during this startup, or null if there were none.</summary>
     public string? DiscardedInto { get; private set; }
 
-    /// <summary><see cref="EncodedStateBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
-    private long ExpectedSnapshotBytes => EncodedStateBytes + (EncodedStateBytes / 1_000);
+    /// <summary><see cref="StateSnapshotBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
+    private long ExpectedSnapshotBytes => StateSnapshotBytes + (StateSnapshotBytes / 1_000);
 
     /// <summary>Space for what the data still gains once growth is refused: the writes in flight, and locks (rule R32).</summary>
     private long LateGrowthBytes => _segmentBytes / 2;
@@ -197,7 +197,7 @@ internal sealed class DurableStore : IDisposable
     /// The size that a snapshot of the replica's state would have now. The log alone does not bound it, because a short command such as
     /// SETBIT can add much data. The host sets it, on any thread.
     /// </summary>
-    public long EncodedStateBytes
+    public long StateSnapshotBytes
     {
         get => Volatile.Read(ref _stateBytes);
         set => Volatile.Write(ref _stateBytes, value);
@@ -207,7 +207,7 @@ internal sealed class DurableStore : IDisposable
     /// True if the log or the data has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
     /// </summary>
     public bool IsCleanupDue =>
-        Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtStateBytes) <= EncodedStateBytes;
+        Volatile.Read(ref _cleanupDueAt) <= Log.Written || Volatile.Read(ref _cleanupDueAtStateBytes) <= StateSnapshotBytes;
 
     /// <summary>
     /// Copies the cluster id to the identity file, deletes old snapshots and the segments that only they needed, and reserves disk space
@@ -385,7 +385,7 @@ internal sealed class DurableStore : IDisposable
     /// </summary>
     private DiskRoom UpdateReserve()
     {
-        var (written, data) = (Log.Written, EncodedStateBytes);
+        var (written, data) = (Log.Written, StateSnapshotBytes);
         var (next, forSnapshots) = MeasureSnapshots();
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
 

@@ -113,14 +113,14 @@ public sealed class DiskReserveTests
         var room = store.CleanUp();
         while (room != DiskRoom.Short)
         {
-            store.EncodedStateBytes += 1_000;
+            store.StateSnapshotBytes += 1_000;
             if (store.IsCleanupDue) room = store.CleanUp();
         }
 
-        Assert.InRange(store.EncodedStateBytes, 150_000, 190_000);
+        Assert.InRange(store.StateSnapshotBytes, 150_000, 190_000);
         foreach (var index in (int[])[5, 10])
         {
-            store.WriteSnapshot(Records.At(1, index), (int)store.EncodedStateBytes);
+            store.WriteSnapshot(Records.At(1, index), (int)store.StateSnapshotBytes);
             Assert.True(store.Log.TryCheckpoint(Records.At(1, index)));
             store.CleanUp();
         }
@@ -132,14 +132,14 @@ public sealed class DiskReserveTests
         _disk.CapacityBytes = 400_000;
         using var store = Records.Open(_disk);
         store.WriteAll(Records.Appends(1, 1, 10));
-        store.EncodedStateBytes = 1_000_000;
+        store.StateSnapshotBytes = 1_000_000;
         Assert.Equal(DiskRoom.Short, store.CleanUp());
 
         var last = 10;
         while (store.Log.Write([Records.Append(1, last + 1, 900)]) == 1) last++;
         Assert.InRange(store.Log.Summary.Bytes, 360_000, 400_000);
 
-        store.EncodedStateBytes = 0;
+        store.StateSnapshotBytes = 0;
         store.TakeSnapshot(last);
         Assert.Equal(DiskRoom.Enough, store.CleanUp());
     }

@@ -143,7 +143,7 @@ public sealed class LogWriterTests
         using var writer = new LogWriter(store, _listener);
         Assert.True(SpinWait.SpinUntil(() => !store.IsCleanupDue, TimeSpan.FromSeconds(30)));
 
-        writer.SetEncodedStateBytes(300_000);
+        writer.SetStateSnapshotBytes(300_000);
 
         _listener.WaitForDiskSpace(DiskRoom.Short);
     }

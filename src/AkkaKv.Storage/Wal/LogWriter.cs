@@ -95,11 +95,11 @@ internal sealed class LogWriter : IDisposable
         _work.Set();
     }
 
-    /// <summary>Sets <see cref="DurableStore.EncodedStateBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
-    public void SetEncodedStateBytes(long bytes)
+    /// <summary>Sets <see cref="DurableStore.StateSnapshotBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
+    public void SetStateSnapshotBytes(long bytes)
     {
-        var hasGrown = bytes > _store.EncodedStateBytes;
-        _store.EncodedStateBytes = bytes;
+        var hasGrown = bytes > _store.StateSnapshotBytes;
+        _store.StateSnapshotBytes = bytes;
         if (hasGrown && _store.IsCleanupDue) RequestCleanup();
     }
 

@@ -288,7 +288,7 @@ public sealed class SnapshotScheduleTests
     public void Restart_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Slots, new SettableClock());
-        schedule.OnRecovered(LogIndex.Zero, snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
+        schedule.OnRecovered(new LogIndex(10), snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
 
         // The snapshot is larger than the setting, so its size is the interval.
         AssertDueAfter(2, schedule);

@@ -168,7 +168,7 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
-        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _store!.EncodedStateBytes = replica.State.SnapshotBytes;
+        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _store!.StateSnapshotBytes = replica.State.SnapshotBytes;
         if (_store!.IsCleanupDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 

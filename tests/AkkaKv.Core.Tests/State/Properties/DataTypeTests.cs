@@ -30,7 +30,8 @@ public sealed class DataTypeTests
     {
         var source = Filled(type, isLarge: true);
 
-        Assert.Contains(ItemsOf(source), static item => item is CollectionItem { Elements.Count: > 2_000 } or { Value.Length: > 500_000 });
+        Assert.Contains(
+            ItemsOf(source), static item => item is CollectionItem { Elements.Count: > 2_000 } or { Value.Length: > 5_000_000 });
         AssertEveryCopyIsEqual(source);
     }
 
