@@ -34,6 +34,7 @@ internal sealed class GatewayContext
 
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
+    private bool _hasCaughtUp;
     private long _backups;
     private long _nextClientId;
     private int _maxClients;
@@ -89,6 +90,13 @@ internal sealed class GatewayContext
 
     /// <summary>True if this server is ready, and is the one to which Sentinel and proxies send all clients.</summary>
     public bool IsPrimary => RoutingStatus is var status && SentinelPolicy.PrimaryOf(status, Settings.Servers()) == status.Id;
+
+    /// <summary>True once the replica has been up to date; see <see cref="CatchUpGate"/>.</summary>
+    public bool HasCaughtUp
+    {
+        get => Volatile.Read(ref _hasCaughtUp);
+        set => Volatile.Write(ref _hasCaughtUp, value);
+    }
 
     public RequestBudget RequestBudget { get; }
 

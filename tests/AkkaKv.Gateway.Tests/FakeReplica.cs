@@ -25,6 +25,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     private bool _holdsReads;
     private long _allocatedByReader;
     private Action? _afterRead;
+    private IActorRef? _actor;
 
     /// <summary>The memory limit. While the data exceeds it, commands that need memory are rejected.</summary>
     public long MemoryBytesMax { get; set; } = long.MaxValue;
@@ -205,6 +206,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>Runs an action between the next single-key read and its reply.</summary>
     public void AfterRead(Action action) => Volatile.Write(ref _afterRead, action);
 
+    /// <summary>Applies the entry that raises the feature level, and waits for it.</summary>
+    public void RaiseLevel(int level) => _actor!.Ask<int>(level).Wait();
+
     public Props Props() => Akka.Actor.Props.Create(() => new FakeReplicaActor(this));
 
     private sealed class FakeReplicaActor : ReceiveActor, IResultSink
@@ -218,10 +222,15 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         public FakeReplicaActor(FakeReplica replica)
         {
-            _replica = replica;
+            (_replica, replica._actor) = (replica, Self);
             _replica.State.Feed = replica.Changes;
             Receive<ClientRequest>(OnRequest);
             Receive<ClientRead>(OnRead);
+            Receive<int>(level =>
+            {
+                RaiseLevel(level, new OperationWriter());
+                Sender.Tell(level);
+            });
             Receive<KillScripts>(kill => kill.Done(replica.ScriptsToKill.Killed, replica.ScriptsToKill.Left));
             Receive<ChangeMembers>(
                 request => request.Done(request.Change.FindProblem(replica.Roster!, ReplicaSet.Empty.With(replica.Status.Id))));
@@ -234,9 +243,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
             var open = new OperationWriter();
             open.OpenSession(new ReplicaId(0), incarnation: 1);
-            open.Begin(OperationTable.Named("raiselevel"), 1);
-            open.Add(replica.Level);
-            Apply(0, 0, open.Count, open.Take());
+            RaiseLevel(replica.Level, open);
             _session = 1;
         }
 
@@ -244,6 +251,13 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
             (_outcome, _results) = (outcome, results);
+
+        private void RaiseLevel(int level, OperationWriter commands)
+        {
+            commands.Begin(OperationTable.Named("raiselevel"), 1);
+            commands.Add(level);
+            Apply(0, 0, commands.Count, commands.Take());
+        }
 
         private void OnRequest(ClientRequest request)
         {

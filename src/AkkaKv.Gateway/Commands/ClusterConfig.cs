@@ -3,7 +3,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Access;
-using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Commands;
@@ -36,9 +35,6 @@ internal static class ClusterConfig
 
         return new("config|set", values.SelectMany(static pair => new[] { pair.Key, pair.Value }));
     }
-
-    /// <summary>Returns LOADING if the server is not ready: it may not have applied the cluster's settings, or its level.</summary>
-    public static string? ErrorIfStale(IReplicaView view) => view.Status.Ready ? null : StatusErrors.For(ReplyStatus.Loading, view);
 
     /// <summary>Returns true unless the value is the one in effect, which CONFIG SET accepts in any request and at any level.</summary>
     public static bool IsChange(IReplicaView view, ClusterSetting setting, string text) => setting.Parse(text) != ValueOf(view, setting);

@@ -26,6 +26,18 @@ internal static class ConfigCommands
             static (context, _) => context.Replies.Error("ERR The server is running without a config file that it may write")),
     ];
 
+    /// <summary>Returns true if a CONFIG SET names a cluster setting or the default user's password.</summary>
+    public static bool SetsReplicatedState(RequestArguments arguments)
+    {
+        for (var i = 2; i < arguments.Count; i += 2)
+        {
+            if (arguments.Is(i, "REQUIREPASS"u8) || ClusterSetting.Find(ArgumentText.Decode(arguments[i]).ToLowerInvariant()) is not null)
+                return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Sends the default user's password and the cluster settings through the log, because all servers share them.</summary>
     private static ComposedRequest? ComposeSet(CommandContext context, RequestArguments arguments) =>
         arguments.Count == 4 && arguments.Is(2, "REQUIREPASS"u8)
@@ -60,7 +72,6 @@ internal static class ConfigCommands
             var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(context.Gateway.View, setting, value);
             clusterChange ??= changesCluster ? name : null;
             error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-                : parameter.Setting is not null && ClusterConfig.ErrorIfStale(context.Gateway.View) is { } loading ? loading
                 : changesCluster && ClusterConfig.Validate(context.Gateway.View, parameter.Setting!, value) is { } reason
                     ? Failed(name, reason)
                 : parameter is { Set: null, Setting: null } && parameter.Get(context.Gateway) != value

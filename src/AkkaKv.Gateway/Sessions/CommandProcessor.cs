@@ -40,6 +40,7 @@ internal sealed class CommandProcessor : IDisposable
     private readonly ReadExecutor _reads;
     private readonly WriteExecutor _writes;
     private readonly InvalidationBarrier _invalidations;
+    private readonly CatchUpGate _catchUp;
     private readonly SlotGate _slots = new();
     private ReplyHold? _hold;
     private ForwardedChange? _forwarded;
@@ -65,6 +66,7 @@ internal sealed class CommandProcessor : IDisposable
         _reads = new ReadExecutor(_context, Requests);
         _writes = new WriteExecutor(_context, Call, _recorder);
         _invalidations = new InvalidationBarrier(gateway, client.Connection);
+        _catchUp = new CatchUpGate(gateway);
     }
 
     /// <summary>What the processor does first when it next runs.</summary>
@@ -77,6 +79,7 @@ internal sealed class CommandProcessor : IDisposable
         AfterSubmission,
         AfterTrackedWrites,
         AfterReplicaRead,
+        AfterCatchUp,
         AfterUserSync,
         AfterSlotSync,
         AfterPermit,
@@ -150,6 +153,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         Client.Authentication.InvalidateIfChanged();
         _invalidations.Raise();
+        _catchUp.OnReceived();
     }
 
     /// <summary>Completes <see cref="ProcessorStep.Gather"/> with the number of bytes received, which may be 0.</summary>
@@ -237,6 +241,9 @@ internal sealed class CommandProcessor : IDisposable
                 return Fail(StatusErrors.For(Call.Status, _gateway.View));
             case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
                 return Follow(_reads.Outcome, isTimed: true);
+            case Continuation.AfterCatchUp:
+                _catchUp.OnRead(Call.Status);
+                return ProcessorStep.Continue;
             case Continuation.AfterUserSync:
                 return RefreshUser();
             case Continuation.AfterSlotSync:
@@ -333,11 +340,11 @@ internal sealed class CommandProcessor : IDisposable
         {
             if (!_gateway.View.State.AreUsersChanging)
                 return RefreshUser();
-            if (!_writes.IsEmpty)
-                return Submit();
-            _context.BeginReply();
-            return ReadOnReplica(Continuation.AfterUserSync, (ReadScope.WholeStore, default), null);
+            return Synchronize(Continuation.AfterUserSync);
         }
+
+        if (Client.User is not null && _catchUp.Holds(command, arguments) && _catchUp.Error is null)
+            return Synchronize(Continuation.AfterCatchUp);
 
         if (_gateway.Pause is { } pause && !IsDraining && !Client.IsSentinel
             && pause.Delays(command, arguments, Client.Transaction, _loop.Now))
@@ -370,7 +377,9 @@ internal sealed class CommandProcessor : IDisposable
     {
         var logsDenial = _writes.IsEmpty || Client.IsInTransaction;
         var shard = _gateway.View.State.Shard;
-        var error = CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
+        var error = _catchUp.Error is { } behind && _catchUp.Holds(command, arguments)
+            ? behind
+            : CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
         _recorder.BeginCommand(command);
         if (error is not null)
             return Reject(error);
@@ -392,8 +401,7 @@ internal sealed class CommandProcessor : IDisposable
         switch (_slots.Decide(shard, slot, touchesNoData))
         {
             case SlotVerdict.Synchronize:
-                _context.BeginReply();
-                return ReadOnReplica(Continuation.AfterSlotSync, (ReadScope.WholeStore, default), null);
+                return Synchronize(Continuation.AfterSlotSync);
             case SlotVerdict.Wait:
                 return WaitForSlot() ?? Reject(shard.IsSuspended ? StatusErrors.Suspended : StatusErrors.For(ReplyStatus.SlotPaused));
             case SlotVerdict.Redirect:
@@ -632,6 +640,15 @@ internal sealed class CommandProcessor : IDisposable
         _invalidations.Raise();
         if (Client.Tracker is not null && Call.Status == ReplyStatus.Committed && !Client.Blocking.IsBlocked)
             _next = Continuation.AfterTrackedWrites;
+    }
+
+    /// <summary>Waits until the replica has applied every committed entry. Pending writes go first, and the command starts over.</summary>
+    private ProcessorStep Synchronize(Continuation next)
+    {
+        if (!_writes.IsEmpty)
+            return Submit();
+        _context.BeginReply();
+        return ReadOnReplica(next, (ReadScope.WholeStore, default), null);
     }
 
     private ProcessorStep ReadOnReplica(Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read)

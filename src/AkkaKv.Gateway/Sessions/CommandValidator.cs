@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Sharding;
@@ -31,11 +30,9 @@ internal static class CommandValidator
         if (command is LocalCommand { Subcommands.IsEmpty: false } parent && Subcommands.Validate(parent, arguments) is { } error)
             return error;
         if (command is Operation { Level: > 1 } newer and not KeysInSlot && newer.Level > context.Gateway.View.State.Level)
-            return StatusErrors.ForUnknownLevel(context.Gateway.View) ?? Errors.NotYetSupported(command.Name);
+            return Errors.NotYetSupported(command.Name);
         if (client.User is not { IsUnrestricted: true } && CheckPermissions(context, command, arguments, logsDenial) is { } rejection)
             return rejection;
-        if (StatusErrors.ForUnknownLevel(context.Gateway.View) is { } loading && NeedsHigherLevel(context, command, arguments))
-            return loading;
         if (client.IsSubscriber && !command.Is(CommandFlags.WhileSubscribed))
         {
             return $"ERR Can't execute '{command.Name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed "
@@ -46,22 +43,6 @@ internal static class CommandValidator
         if (command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8))
             return RejectUnknown(client, arguments);
         return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
-    }
-
-    private static bool NeedsHigherLevel(CommandContext context, CommandSpec command, RequestArguments arguments)
-    {
-        // A lower level would log the script without the permissions of a configured user, and without subscriber counts.
-        var gateway = context.Gateway;
-        if (command.Is(CommandFlags.Script) && !gateway.View.State.Rules.HasScriptContext && context.Client.User is { } user
-            && !gateway.Scripts.NeedsNoContext(user))
-        {
-            return true;
-        }
-
-        var (current, newest) = (gateway.Settings, gateway.NewestSettings);
-        return command is Operation operation
-            && operation.Validate(arguments, current.KeyBytesMax, current.ValueBytesMax, gateway.View.State.Rules) is not null
-            && operation.Validate(arguments, newest.KeyBytesMax, newest.ValueBytesMax, Rules.Current) is null;
     }
 
     private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard)

@@ -123,7 +123,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     private void ChooseLimits(bool isAuthenticated)
     {
         var settings = isAuthenticated ? gateway.Settings : null;
-        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings)
+        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.HasCaughtUp
             ? null
             : StatusErrors.ForUnknownLevel(gateway.View);
         if (_unknownLevelError is not null)

@@ -114,7 +114,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public string? Validate(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
         if (Bytes + requestBytes > BytesMax)
-            return StatusErrors.ForUnknownLevel(gateway.View) ?? $"ERR a transaction cannot have more than {BytesMax} bytes";
+            return $"ERR a transaction cannot have more than {BytesMax} bytes";
         if (Bytes > RequestBudget.FreeBytesMax && !gateway.RequestBudget.TryMakeRoom(0))
         {
             _commands.Reset(); // The transaction will be aborted, and its memory lets others complete.
@@ -123,7 +123,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
         var rules = gateway.View.State.Rules;
         if (Transaction.CommandsMaxAt(rules) is var commandsMax && Count >= commandsMax)
-            return StatusErrors.ForUnknownLevel(gateway.View) ?? $"ERR a transaction cannot have more than {commandsMax} commands";
+            return $"ERR a transaction cannot have more than {commandsMax} commands";
         if (command is Operation operation)
             return operation.ValidateShape(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, rules);
         return _expensiveCommands == ExpensiveCommandsMax && IsExpensive(command, isSlow)

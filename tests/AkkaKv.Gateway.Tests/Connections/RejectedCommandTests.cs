@@ -1,5 +1,4 @@
 using AkkaKv.Core;
-using AkkaKv.Core.Operations.Transactions;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
@@ -32,26 +31,56 @@ public sealed class RejectedCommandTests
         Assert.StartsWith(prefix, client.Read().ToString(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Request_that_needs_a_higher_feature_level_gets_LOADING_until_the_server_is_ready()
+    [Theory]
+    [InlineData("INCREX k", "1")]
+    [InlineData("WATCH k", "OK")]
+    [InlineData("ACL SETUSER app on", "OK")]
+    [InlineData("CONFIG SET maxmemory-policy noeviction", "OK")]
+    [InlineData("CONFIG SET requirepass secret", "OK")]
+    [InlineData("EVAL \"return 7\" 0", "7")]
+    public void Restarting_server_catches_up_before_it_examines_a_command(string command, string reply)
     {
-        using var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
-        fixture.Replica.IsReady = false;
+        using var fixture = Restarting();
         var client = fixture.Connect();
-        string[] manyElements = ["RPUSH", "list", .. Enumerable.Repeat("e", 40_000)];
-        var longValue = new string('v', Limits.ValueBytesDefault + 1);
+        fixture.Replica.HoldReads();
+        client.Send(command + "\r\n");
+        Assert.True(SpinWait.SpinUntil(() => fixture.Replica.ReadsHeld == 1, RawClient.Timeout));
+        Assert.Empty(fixture.Replica.Submissions);
 
-        Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
-        Assert.StartsWith("-LOADING ", client.Do(manyElements), StringComparison.Ordinal);
-        Assert.StartsWith("-LOADING ", client.Do("INCREX", "k"), StringComparison.Ordinal);
-        Assert.Equal("-ERR syntax error", client.Do("SET", "k", "v", "EX"));
+        fixture.Replica.RaiseLevel(FeatureLevel.Current);
+        fixture.Replica.ReleaseReads();
+
+        Assert.Contains(reply, client.Read().ToString(), StringComparison.Ordinal);
+        var reads = fixture.Replica.ReadsReceived;
         Assert.Equal("OK", client.Do("SET", "k", "v"));
+        Assert.Equal(reads, fixture.Replica.ReadsReceived);
+    }
 
-        Assert.Equal("OK", client.Do("MULTI"));
-        for (var queued = 0; queued < Transaction.CommandsMaxAt(Rules.V2); queued++)
-            Assert.Equal("QUEUED", client.Do("SET", "k", "v"));
-        Assert.StartsWith("-LOADING ", client.Do("SET", "k", "v"), StringComparison.Ordinal);
-        Assert.StartsWith("-EXECABORT ", client.Do("EXEC"), StringComparison.Ordinal);
+    [Fact]
+    public void Server_that_cannot_catch_up_refuses_a_pipeline_after_one_wait_and_serves_its_operator()
+    {
+        using var fixture = Restarting();
+        fixture.Replica.RejectWith = ReplyStatus.Loading;
+        var client = fixture.Connect();
+
+        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCONFIG SET slowlog-max-len 5\r\nCONFIG SET maxmemory 0\r\n");
+        foreach (var start in new[] { "-LOADING ", "PONG", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
+            Assert.StartsWith(start, client.Read().ToString(), StringComparison.Ordinal);
+        Assert.Equal(1, fixture.Replica.ReadsReceived);
+        Assert.Empty(fixture.Replica.Submissions);
+
+        fixture.Replica.RejectWith = null;
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+    }
+
+    /// <summary>Clients do not retry a protocol error.</summary>
+    [Fact]
+    public void Request_beyond_the_limits_of_an_old_level_gets_LOADING_until_the_server_has_caught_up()
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        var longValue = new string('v', Limits.ValueBytesDefault + 1);
+        Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
 
         // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
         client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
@@ -60,42 +89,9 @@ public sealed class RejectedCommandTests
         client.Send($"${longValue.Length}\r\n{longValue}\r\n");
         Assert.StartsWith("-LOADING ", client.Read().ToString(), StringComparison.Ordinal);
 
-        Assert.StartsWith("-ERR ", client.Do(manyElements), StringComparison.Ordinal);
+        Assert.StartsWith("-ERR ", client.Do(["RPUSH", "list", .. Enumerable.Repeat("e", 40_000)]), StringComparison.Ordinal);
         client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${longValue.Length}\r\n");
         Assert.StartsWith("-ERR Protocol error: argument longer", client.Read().ToString(), StringComparison.Ordinal);
-    }
-
-    /// <summary>The server would compare the value with its default, and report success without a change.</summary>
-    [Fact]
-    public void Cluster_setting_gets_LOADING_until_the_server_is_ready()
-    {
-        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
-        fixture.Replica.IsReady = false;
-        var client = fixture.Connect();
-
-        Assert.StartsWith("-LOADING ", client.Do("CONFIG", "SET", "maxmemory-policy", "noeviction"), StringComparison.Ordinal);
-        Assert.StartsWith("-LOADING ", client.Do("CONFIG", "SET", "maxmemory", "200mb"), StringComparison.Ordinal);
-        Assert.Equal("OK", client.Do("CONFIG", "SET", "slowlog-max-len", "5"));
-
-        fixture.Replica.IsReady = true;
-        Assert.Equal("OK", client.Do("CONFIG", "SET", "maxmemory-policy", "noeviction"));
-    }
-
-    [Fact]
-    public void Script_that_needs_a_context_gets_LOADING_until_the_server_is_ready()
-    {
-        using var fixture = new GatewayFixture(level: FeatureLevel.V2);
-        var (admin, restricted) = (fixture.Connect(), fixture.Connect());
-        Assert.Equal("OK", admin.Do("ACL", "SETUSER", "app", "on", ">secret", "~app:*", "+@all"));
-        Assert.Equal("OK", restricted.Do("AUTH", "app", "secret"));
-        string[] script = ["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "app:k"];
-
-        fixture.Replica.IsReady = false;
-        Assert.StartsWith("-LOADING ", restricted.Do(script), StringComparison.Ordinal);
-        Assert.Equal("OK", admin.Do(script));
-
-        fixture.Replica.IsReady = true;
-        Assert.Equal("OK", restricted.Do(script));
     }
 
     [Fact]
@@ -110,5 +106,13 @@ public sealed class RejectedCommandTests
         client.Expect(":1\r\n");
         Assert.StartsWith("-MISCONF ", client.Read().ToString(), StringComparison.Ordinal);
         client.Expect(":0\r\n");
+    }
+
+    /// <summary>Returns a server that has not yet applied the entry which raised the feature level.</summary>
+    private static GatewayFixture Restarting()
+    {
+        var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
+        fixture.Replica.IsReady = false;
+        return fixture;
     }
 }
