@@ -70,6 +70,9 @@ internal class ProtocolRules
     /// <summary>R7, R28: the commit of an upload lists the keys that the uploaded command may write.</summary>
     public virtual bool UploadMarksKeys => true;
 
+    /// <summary>R28: a server drops the buffer of an upload that it has given up, instead of waiting for it to expire.</summary>
+    public virtual bool DropsAbandonedUploads => true;
+
     /// <summary>R19: a stalled snapshot transfer ends. Otherwise a server that never returns would keep disk space in use.</summary>
     public virtual bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded;
 

@@ -310,6 +310,7 @@ internal sealed class Replica : IReplicaView
         _reads.OnLogReceived(_follower.Received, State, serviceTime);
         if (!IsExecutingLargeEntry) _admission.Advance(CurrentRefusal(), RefusalWithoutLeader, now);
         _forwarder.StartLargeCommand(Applied, serviceTime);
+        if (_status.Ready && _leavesBy is null && !IsExecutingLargeEntry) _forwarder.DropAbandonedUpload(State.Uploads, serviceTime);
         if (_leader.IsActive)
         {
             if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
@@ -812,7 +813,7 @@ internal sealed class Replica : IReplicaView
         if (MustFlushAgain) return now;
         var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
         wake = Instant.Min(wake, _admission.Deadline);
-        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.NextWake);
+        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.NextWake(DiskRoom));
         if (_leavesBy is { } by) wake = Instant.Min(wake, by);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
         if (ProposesRemovals) wake = Instant.Min(wake, _removals.NextWake(State, now));

@@ -120,9 +120,51 @@ public sealed class UploadTests
         Assert.InRange(state.MemoryBytes, Value.Length, long.MaxValue);
 
         cluster.Heal();
-        cluster.Run((int)UploadTable.IdleMillisecondsMax);
+        cluster.Run(2000);
         Assert.InRange(state.MemoryBytes, 0, MiB);
         Assert.Equal("(none)", cluster.LocalGet(0, "long"));
+    }
+
+    [Fact]
+    public void A_restarted_server_frees_the_upload_of_its_earlier_run()
+    {
+        var (cluster, _) = HalfUploaded();
+        cluster.Servers[1].Kill();
+        cluster.Run(1000);
+        Assert.True(cluster.Servers[0].Replica!.State.Uploads.HasUploadOf(new ReplicaId(1)));
+
+        cluster.Servers[1].Start();
+        cluster.Run(2000);
+        Assert.All(cluster.Servers, static server => Assert.Equal(0, server.Replica!.State.Uploads.MemoryBytes));
+    }
+
+    [Fact]
+    public void The_upload_of_a_server_that_never_returns_expires()
+    {
+        var (cluster, _) = HalfUploaded();
+        cluster.Servers[1].Kill();
+        cluster.Run((int)UploadTable.IdleMillisecondsMax + 2000);
+
+        Assert.Equal(0, cluster.Servers[0].Replica!.State.Uploads.MemoryBytes);
+    }
+
+    [Fact]
+    public void An_upload_that_full_disks_refuse_is_freed_and_the_next_one_succeeds()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { UploadChunkBytes = 16 * 1024 });
+        cluster.Latency = TimeSpan.FromMilliseconds(5);
+        var refused = cluster.Put(1, "long", Value);
+        cluster.Run(100);
+        foreach (var server in cluster.Servers) server.Replica!.OnDiskSpace(DiskRoom.Short);
+        cluster.Run(1000);
+        Assert.Equal(ReplyStatus.DiskFull, refused.Status);
+        Assert.All(cluster.Servers, static server => Assert.Equal(0, server.Replica!.State.Uploads.MemoryBytes));
+
+        foreach (var server in cluster.Servers) server.Replica!.OnDiskSpace(DiskRoom.Enough);
+        cluster.Run(1000);
+        var accepted = cluster.Put(1, "long", Value);
+        cluster.Run(5000);
+        Assert.Equal("+OK\r\n", TextOf(accepted));
     }
 
     [Fact]

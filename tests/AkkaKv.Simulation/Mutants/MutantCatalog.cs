@@ -174,6 +174,11 @@ internal static class MutantCatalog
             Rules = static (_, _) => new MutantRules { UploadsMarkNoKeys = true },
             AdjustPlan = static plan => Intensify(plan, Faults.None) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
         },
+        new("abandoned uploads only expire")
+        {
+            Rules = static (_, _) => new MutantRules { KeepsAbandonedUploads = true },
+            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
+        },
         new("snapshots do not store uploads")
         {
             AfterReplicaStep = StagingMutants.ForgetUploadsAtStart,

@@ -40,6 +40,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool UploadsMarkNoKeys { get; init; }
 
+    public bool KeepsAbandonedUploads { get; init; }
+
     public bool OutrunsEviction { get; init; }
 
     public bool KeepsStalledTransfers { get; init; }
@@ -112,6 +114,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool MayResubmit(int replyBytes) => ResubmitsExecutedCommands || base.MayResubmit(replyBytes);
 
     public override bool UploadMarksKeys => !UploadsMarkNoKeys;
+
+    public override bool DropsAbandonedUploads => !KeepsAbandonedUploads;
 
     public override bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded && !KeepsStalledTransfers;
 

@@ -182,8 +182,9 @@ internal sealed class SimulatedCluster
                 && Array.TrueForAll(Scripters, static client => client.IsIdle)
                 && Restorer.IsIdle,
             "every request is answered");
+        if (Corruption.Count == 0) RunUntil(() => !Members.Any(HasUpload), "members drop abandoned uploads", millisecondsMax: 20_000);
         RunUntil(() => Checks.Reference.State?.Staging.Area is null, "an abandoned staging area is dropped", millisecondsMax: 90_000);
-        RunUntil(() => Checks.Reference.State?.Uploads.MemoryBytes is null or 0, "abandoned uploads are dropped", millisecondsMax: 90_000);
+        RunUntil(() => Checks.Reference.State?.Uploads.MemoryBytes is null or 0, "all other uploads expire", millisecondsMax: 90_000);
         if (Corruption.Count == 0) RunUntil(IsLedBySingleton, "the leader runs under the singleton");
         if (Plan.ReadMode == ReadMode.Lease)
             RunUntil(() => Members.All(server => server.Replica?.HoldsLease == IsVoter(server)), "all voters, and only they, hold leases");
@@ -356,6 +357,8 @@ internal sealed class SimulatedCluster
 
     private static bool IsCorrect(SimulatedServer server) =>
         server.Replica is { Status.Divergence: Divergence.None } replica && !StateCorruption.IsIn(replica.State);
+
+    private bool HasUpload(SimulatedServer server) => Checks.Reference.State?.Uploads.HasUploadOf(server.Id) == true;
 
     /// <summary>A removed server that knows none of the present ones cannot be notified, and need not stop.</summary>
     private bool IsRosterFinal() => Roster.IsStable && Members.Count() == Roster.Members.Length

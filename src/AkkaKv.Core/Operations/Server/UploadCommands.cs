@@ -24,6 +24,11 @@ internal sealed class UploadChunk() : Operation(
         writer.Add(bytes);
     }
 
+    /// <summary>
+    /// Writes a chunk that only drops its server's upload. A first chunk does that even if it cannot fit, and this one never does.
+    /// </summary>
+    public static void WriteDrop(OperationWriter writer, long id) => Write(writer, id, length: 2, memoryBytesMax: 1, offset: 0, []);
+
     /// <summary>Copies the bytes of a valid chunk to their offset in a buffer, if the chunk belongs to the given upload.</summary>
     public static void CopyTo(RequestArguments arguments, long id, Span<byte> upload)
     {

@@ -82,7 +82,10 @@ internal sealed class LargeCommandScheduler
         return _uploads.TryBegin(limits, applied, now, out request) || _commands.TryBegin(limits, now, out request);
     }
 
-    /// <summary>Returns true if a request came from <see cref="TryBegin"/> and has no reply yet.</summary>
+    /// <inheritdoc cref="UploadQueue.BeginDrop"/>
+    public ClientRequest? BeginDrop(Instant now) => _uploads.BeginDrop(now);
+
+    /// <summary>Returns true if a request came from <see cref="TryBegin"/> or <see cref="BeginDrop"/>, and has no reply yet.</summary>
     public bool IsInFlight(ClientRequest request) => _commands.IsInFlight(request) || _uploads.IsInFlight(request);
 
     /// <summary>Handles the reply to a request in flight, and replies to its client if that is due.</summary>

@@ -101,6 +101,15 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         while (LargeCommands.TryBegin(applied, now, out var request)) Add(request, now);
     }
 
+    /// <summary>
+    /// R28: frees the buffer of an upload of this server that has ended without a commit, perhaps in an earlier incarnation. It would count
+    /// as data, and could keep all clients from adding more.
+    /// </summary>
+    public void DropAbandonedUpload(UploadTable uploads, Instant now)
+    {
+        if (uploads.HasUploadOf(settings.Self) && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
+    }
+
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
     public void Send(Epoch epoch, Ready ready, Instant now)
     {

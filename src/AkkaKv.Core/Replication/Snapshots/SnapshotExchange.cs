@@ -15,7 +15,7 @@ internal sealed class SnapshotExchange(
     /// <summary>The last entry in the store's newest snapshot.</summary>
     public LogIndex Latest { get; private set; }
 
-    public Instant NextWake => Instant.Min(Sender.NextWake, Receiver.StallsAt);
+    public Instant NextWake(DiskRoom room) => Instant.Min(Sender.NextWake, Receiver.StallsAt(isLogBlocked: room == DiskRoom.None));
 
     public void Tick(DiskRoom room)
     {

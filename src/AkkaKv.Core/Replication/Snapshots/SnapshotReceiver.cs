@@ -9,7 +9,6 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     private long _submitted;
     private long _written;
     private bool _installing;
-    private bool _isLogBlocked;
     private Instant _lastProgressAt;
 
     /// <summary>The transfer in progress; null if there is none.</summary>
@@ -19,11 +18,11 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     public (StoreId Store, ClusterId Cluster) Seed { get; private set; }
 
     /// <summary>
-    /// The time at which the transfer is abandoned unless another chunk arrives. It is sooner while the log waits for the file's space.
+    /// Returns when the transfer is abandoned unless another chunk arrives. That is sooner while the log waits for the file's space.
     /// </summary>
-    public Instant StallsAt => Transfer is null || _installing
+    public Instant StallsAt(bool isLogBlocked) => Transfer is null || _installing
         ? Instant.Never
-        : _lastProgressAt + (_isLogBlocked ? settings.TakeoverTimeout : settings.TransferTimeout);
+        : _lastProgressAt + (isLogBlocked ? settings.TakeoverTimeout : settings.TransferTimeout);
 
     /// <summary>Processes a chunk of a snapshot that the replica needs.</summary>
     public void OnChunk(ReplicaId from, Message.SnapshotChunk chunk, Instant now)
@@ -84,8 +83,7 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     /// <summary>Abandons a stalled transfer.</summary>
     public void Tick(Instant now, bool isLogBlocked)
     {
-        _isLogBlocked = isLogBlocked;
-        if (rules.EndsTransfer(StallsAt <= now)) Finish(_transfer, done: false);
+        if (rules.EndsTransfer(StallsAt(isLogBlocked) <= now)) Finish(_transfer, done: false);
     }
 
     /// <summary>

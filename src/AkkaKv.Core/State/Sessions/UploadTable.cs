@@ -21,6 +21,8 @@ internal sealed class UploadTable
     /// <summary>The earliest log time at which an upload is dropped; <see cref="Item.NoExpiry"/> if there is none.</summary>
     public long Deadline { get; private set; } = Item.NoExpiry;
 
+    public bool HasUploadOf(ReplicaId server) => _bySlot[server.Slot] is not null;
+
     /// <summary>Opens an upload in place of the server's previous one. Returns false if it does not fit beside those of others.</summary>
     public bool TryOpen(Session session, long id, int length, long memoryBytesMax, long now)
     {
