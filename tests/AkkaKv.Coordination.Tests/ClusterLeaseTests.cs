@@ -8,7 +8,6 @@ using Akka.Remote;
 using Akka.Remote.Hosting;
 using Akka.Remote.Transport;
 using AkkaKv.Hosting;
-using AkkaKv.TestSupport;
 using static AkkaKv.Coordination.Tests.TestNode;
 
 namespace AkkaKv.Coordination.Tests;

@@ -1,5 +1,4 @@
 using AkkaKv.Hosting;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Coordination.Tests;
 

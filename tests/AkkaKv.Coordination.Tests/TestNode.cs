@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
 using AkkaKv.Hosting;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

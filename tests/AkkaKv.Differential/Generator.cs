@@ -19,7 +19,7 @@ internal sealed class Generator
 
     public Generator()
     {
-        using var reader = new StreamReader(typeof(Generator).Assembly.GetManifestResourceStream("commands.txt")!);
+        using var reader = new StreamReader(typeof(ArgumentTemplate).Assembly.GetManifestResourceStream("commands.txt")!);
         while (reader.ReadLine() is { } line)
         {
             if (line is "" or ['#', ..]) continue;

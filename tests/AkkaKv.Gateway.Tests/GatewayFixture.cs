@@ -6,7 +6,6 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests;
 

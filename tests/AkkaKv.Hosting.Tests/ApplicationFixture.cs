@@ -1,6 +1,5 @@
 using Akka.Hosting;
 using AkkaKv.Core;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

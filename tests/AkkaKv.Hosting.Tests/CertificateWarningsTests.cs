@@ -1,6 +1,5 @@
 using Akka.Event;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests;
 

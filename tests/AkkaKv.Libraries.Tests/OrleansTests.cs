@@ -1,5 +1,4 @@
 using System.Net;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;

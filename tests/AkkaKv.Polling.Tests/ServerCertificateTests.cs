@@ -1,5 +1,4 @@
 using System.Security.Cryptography.X509Certificates;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Polling.Tests;
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Sample.Tests;
 

@@ -1,4 +1,3 @@
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Tests;

@@ -1,5 +1,3 @@
-using AkkaKv.SimulatedStorage;
-
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>A store that was rolled back has no detectable damage, so the leader's verdict must be persisted (hazard H33).</summary>

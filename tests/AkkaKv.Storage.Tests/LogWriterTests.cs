@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage.Tests;

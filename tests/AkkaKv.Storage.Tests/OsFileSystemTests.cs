@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
-using AkkaKv.TestSupport;
 using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage.Tests;

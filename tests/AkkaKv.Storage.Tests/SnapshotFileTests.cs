@@ -1,5 +1,4 @@
 using AkkaKv.Core;
-using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.SimulatedStorage;
 
 namespace AkkaKv.Storage.Tests;
 

@@ -31,7 +31,7 @@ public sealed partial class ProtocolPageTests
     [Fact]
     public void Protocol_page_defines_the_first_ids() => Assert.Superset(new HashSet<string> { "R1", "H1", "I1" }, Explained);
 
-    [GeneratedRegex(@"^(src/AkkaKv\.|tests/AkkaKv\.|tests/Shared/)")]
+    [GeneratedRegex(@"^(src/AkkaKv\.|tests/AkkaKv\.)")]
     private static partial Regex OurCode();
 
     [GeneratedRegex(@"\b[RHI]\d+\b")]

@@ -1,5 +1,3 @@
-using AkkaKv.Simulation;
-
 namespace AkkaKv.Verification.Tests;
 
 public sealed class CheckerTests

@@ -9,7 +9,6 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
 using AkkaKv.Storage.FileSystem;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Clustering;
 

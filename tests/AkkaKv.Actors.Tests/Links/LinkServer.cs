@@ -6,7 +6,6 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Links;
 

@@ -4,7 +4,6 @@ using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Links;
 

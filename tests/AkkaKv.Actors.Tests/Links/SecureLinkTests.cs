@@ -2,7 +2,6 @@ using System.Net;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Links;
 

@@ -4,7 +4,6 @@ using Akka.Cluster;
 using Akka.Configuration;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Membership;
 

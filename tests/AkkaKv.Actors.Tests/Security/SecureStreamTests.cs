@@ -1,7 +1,6 @@
 using System.Net;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Security;
 

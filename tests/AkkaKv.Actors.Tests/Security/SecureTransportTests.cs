@@ -4,7 +4,6 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Security;
 

@@ -5,7 +5,6 @@ using Akka.Dispatch;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Actors.Tests.Streams;
 

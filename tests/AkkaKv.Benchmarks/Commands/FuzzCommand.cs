@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Net;
 using AkkaKv.Benchmarks.Targets;
-using AkkaKv.TestSupport;
 using AkkaKv.Verification;
 
 namespace AkkaKv.Benchmarks.Commands;

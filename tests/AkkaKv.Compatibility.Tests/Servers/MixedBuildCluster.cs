@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Compatibility.Tests.Servers;
 

@@ -2,7 +2,6 @@ using System.Buffers;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.Operations;

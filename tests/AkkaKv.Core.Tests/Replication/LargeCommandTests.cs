@@ -4,7 +4,6 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.State;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Replication;
 

@@ -1,7 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Replication;
 

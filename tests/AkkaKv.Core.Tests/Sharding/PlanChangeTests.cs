@@ -1,6 +1,5 @@
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

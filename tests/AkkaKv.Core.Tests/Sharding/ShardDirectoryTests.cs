@@ -2,7 +2,6 @@ using System.Text;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.State;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

@@ -3,7 +3,6 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.Tests.State;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

@@ -6,7 +6,6 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

@@ -2,7 +2,6 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.State;
 

@@ -1,5 +1,4 @@
 using AkkaKv.Faults.Tests.Processes;
-using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 

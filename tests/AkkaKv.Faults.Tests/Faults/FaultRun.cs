@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Processes;
-using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 

@@ -1,5 +1,3 @@
-using AkkaKv.Simulation;
-
 namespace AkkaKv.Faults.Tests.Faults;
 
 /// <summary>Damages the files of a stopped server.</summary>

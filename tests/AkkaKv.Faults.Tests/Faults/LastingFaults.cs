@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using AkkaKv.Faults.Tests.Processes;
-using AkkaKv.Simulation;
 
 namespace AkkaKv.Faults.Tests.Faults;
 

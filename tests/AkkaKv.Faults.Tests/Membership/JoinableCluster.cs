@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using AkkaKv.Faults.Tests.Processes;
 using AkkaKv.Gateway.Members;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Faults.Tests.Membership;
 

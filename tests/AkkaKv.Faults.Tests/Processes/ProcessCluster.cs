@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Faults.Tests.Processes;
 

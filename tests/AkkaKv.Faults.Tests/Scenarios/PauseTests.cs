@@ -1,6 +1,5 @@
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
-using AkkaKv.TestSupport;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;

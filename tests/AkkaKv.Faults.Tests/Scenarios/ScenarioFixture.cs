@@ -1,6 +1,5 @@
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
-using AkkaKv.TestSupport;
 using Xunit.Abstractions;
 
 [assembly: CollectionBehavior(DisableTestParallelization = true)]

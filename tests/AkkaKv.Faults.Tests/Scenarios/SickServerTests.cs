@@ -1,7 +1,6 @@
 using AkkaKv.Faults.Tests.Clients;
 using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
-using AkkaKv.Simulation;
 using Xunit.Abstractions;
 
 namespace AkkaKv.Faults.Tests.Scenarios;

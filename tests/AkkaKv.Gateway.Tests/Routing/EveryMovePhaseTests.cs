@@ -3,7 +3,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 

@@ -5,7 +5,6 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 

@@ -1,7 +1,6 @@
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Cluster;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 

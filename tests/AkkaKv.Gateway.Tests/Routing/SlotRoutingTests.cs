@@ -3,7 +3,6 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sessions;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Routing;
 

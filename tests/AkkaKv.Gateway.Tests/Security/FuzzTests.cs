@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Security;
 

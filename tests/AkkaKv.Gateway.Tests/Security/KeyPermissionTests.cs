@@ -2,7 +2,6 @@ using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Gateway.Tests.Security;
 

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using AkkaKv.TestSupport;
 using StackExchange.Redis;
 
 namespace AkkaKv.Gateway.Tests.Security;

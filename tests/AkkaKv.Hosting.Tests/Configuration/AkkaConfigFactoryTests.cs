@@ -1,6 +1,5 @@
 using Akka.Configuration;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 

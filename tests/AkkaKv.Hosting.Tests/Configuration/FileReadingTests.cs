@@ -1,6 +1,5 @@
 using System.Text;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 

@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 

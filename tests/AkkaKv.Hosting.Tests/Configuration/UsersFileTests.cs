@@ -1,7 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 

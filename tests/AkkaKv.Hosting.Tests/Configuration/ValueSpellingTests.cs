@@ -1,6 +1,5 @@
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
 

@@ -3,7 +3,6 @@ using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using Akka.Hosting;
 using AkkaKv.Hosting.Configuration;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Hosting.Tests.Guest;

@@ -4,7 +4,6 @@ using Akka.Cluster;
 using Akka.Cluster.SBR;
 using Akka.Hosting;
 using Akka.Persistence;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using static AkkaKv.Hosting.Tests.Guest.ShopApplication;

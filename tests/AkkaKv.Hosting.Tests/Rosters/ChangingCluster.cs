@@ -4,7 +4,6 @@ using Akka.Cluster;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

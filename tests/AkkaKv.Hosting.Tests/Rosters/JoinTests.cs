@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using Akka.Cluster;
 using AkkaKv.Core.Replication;
-using AkkaKv.TestSupport;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;

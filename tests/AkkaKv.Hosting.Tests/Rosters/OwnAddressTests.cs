@@ -3,7 +3,6 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Tests.Shards;
-using AkkaKv.TestSupport;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;

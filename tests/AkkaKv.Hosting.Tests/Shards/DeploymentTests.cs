@@ -1,7 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Shards;
 

@@ -5,7 +5,6 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Hosting.Tests.Shards;
 

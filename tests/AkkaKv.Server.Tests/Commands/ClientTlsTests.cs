@@ -3,7 +3,6 @@ using System.Net.Security;
 using System.Net.Sockets;
 using AkkaKv.Cli;
 using AkkaKv.Polling;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Commands;
 

@@ -4,7 +4,6 @@ using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Storage;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Commands;
 

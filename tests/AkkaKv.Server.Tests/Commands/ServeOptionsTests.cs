@@ -3,7 +3,6 @@ using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Hosting;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Commands;
 

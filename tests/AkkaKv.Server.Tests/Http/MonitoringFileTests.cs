@@ -4,7 +4,6 @@ using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Http;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Http;
 

@@ -3,7 +3,6 @@ using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
-using AkkaKv.TestSupport;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;

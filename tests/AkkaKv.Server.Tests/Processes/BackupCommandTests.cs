@@ -1,7 +1,6 @@
 using System.Globalization;
 using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

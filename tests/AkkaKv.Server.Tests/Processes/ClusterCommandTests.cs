@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

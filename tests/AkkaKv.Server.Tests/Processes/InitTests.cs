@@ -1,5 +1,4 @@
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

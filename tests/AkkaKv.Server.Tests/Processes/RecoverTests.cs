@@ -6,7 +6,6 @@ using AkkaKv.Hosting;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Recovery;
 using AkkaKv.Storage;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

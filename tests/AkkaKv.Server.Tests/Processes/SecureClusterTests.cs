@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

@@ -6,7 +6,6 @@ using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

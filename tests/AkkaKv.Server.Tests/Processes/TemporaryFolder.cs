@@ -1,5 +1,3 @@
-using AkkaKv.TestSupport;
-
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>A directory that is deleted after the test.</summary>

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text;
 using AkkaKv.Server.Commands;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Processes;
 

@@ -5,7 +5,6 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Server.Tests.Processes;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Transfer;
 

@@ -2,7 +2,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.World;
 using AkkaKv.Storage;
 

@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 

@@ -1,5 +1,3 @@
-using AkkaKv.SimulatedStorage;
-
 namespace AkkaKv.Simulation.World;
 
 /// <summary>The file operations of a server that take several file system calls.</summary>

@@ -1,5 +1,3 @@
-using AkkaKv.SimulatedStorage;
-
 namespace AkkaKv.Simulation.World;
 
 /// <summary>

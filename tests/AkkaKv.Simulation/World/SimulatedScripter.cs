@@ -4,7 +4,6 @@ using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Simulation.World;
 

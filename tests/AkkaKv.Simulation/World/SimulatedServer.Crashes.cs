@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
 

@@ -3,7 +3,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Snapshots;

@@ -1,7 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
-using AkkaKv.SimulatedStorage;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Storage;
 

@@ -4,8 +4,6 @@ using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
-using AkkaKv.Differential;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.State;
 

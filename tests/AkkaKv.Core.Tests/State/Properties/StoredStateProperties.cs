@@ -2,7 +2,6 @@ using System.Buffers;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.State;
 

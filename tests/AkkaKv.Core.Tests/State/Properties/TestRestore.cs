@@ -3,7 +3,6 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Core.Tests.State;
 

@@ -2,7 +2,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
-using AkkaKv.TestSupport;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;
 

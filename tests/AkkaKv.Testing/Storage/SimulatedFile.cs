@@ -1,4 +1,4 @@
-namespace AkkaKv.SimulatedStorage;
+namespace AkkaKv.Testing;
 
 /// <summary>A file on a simulated disk: its page cache, its durable content and its dirty sectors.</summary>
 internal sealed class SimulatedFile

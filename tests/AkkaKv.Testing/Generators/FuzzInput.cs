@@ -3,7 +3,7 @@ using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Resp;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// Generates fuzz input: commands with ill-fitting arguments, and occasional malformed requests. Arguments are derived from each command's

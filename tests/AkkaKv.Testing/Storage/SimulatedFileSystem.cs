@@ -1,6 +1,6 @@
 using AkkaKv.Storage;
 
-namespace AkkaKv.SimulatedStorage;
+namespace AkkaKv.Testing;
 
 /// <summary>The <see cref="IFileSystem"/> and <see cref="IFile"/> calls that access the disk.</summary>
 public enum FileCall

@@ -1,7 +1,6 @@
 using System.Text;
-using AkkaKv.Simulation;
 
-namespace AkkaKv;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// Generates plausible random Lua programs: variables of all types, loops that usually terminate, closures, metatables, coroutines, caught

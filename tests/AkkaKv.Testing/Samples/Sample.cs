@@ -1,4 +1,4 @@
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>Sample HOCON configurations.</summary>
 internal static class Sample

@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>A temporary folder with a test CA and PEM files for the certificates it issues.</summary>
 internal sealed class CertificateFolder : IDisposable

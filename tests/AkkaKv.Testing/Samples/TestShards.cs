@@ -1,7 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>Listings and directories for tests.</summary>
 internal static class TestShards

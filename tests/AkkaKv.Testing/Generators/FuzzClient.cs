@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// Sends <see cref="FuzzInput"/> to a server and drains the replies. Over TLS it sometimes also corrupts the encrypted stream.

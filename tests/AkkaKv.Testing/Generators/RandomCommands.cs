@@ -3,9 +3,8 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
-using AkkaKv.Differential;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// Generates valid commands from the whole command table: those of the differential test, often with extreme numbers, and those that change

@@ -1,4 +1,4 @@
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>Ends a <c>[SkippableFact]</c> or <c>[SkippableTheory]</c> that cannot run on this machine.</summary>
 internal static class Prerequisite

@@ -1,7 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Sharding;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>Example commands, with arguments separated by spaces.</summary>
 internal static class OneOfEach

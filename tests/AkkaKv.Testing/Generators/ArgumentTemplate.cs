@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace AkkaKv.Differential;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// Generates arguments from a pattern. <c>&lt;pool&gt;</c> is a value of <see cref="Values"/>, <c>(a|b)</c> one alternative, <c>[a]</c>

@@ -1,4 +1,4 @@
-namespace AkkaKv.Simulation;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// SplitMix64 (Steele, Lea and Flood 2014): the same seed gives the same numbers on every machine and in every version of

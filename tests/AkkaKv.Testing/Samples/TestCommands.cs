@@ -2,7 +2,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 
-namespace AkkaKv;
+namespace AkkaKv.Testing;
 
 /// <summary>Helpers that build commands by name, from strings or bytes.</summary>
 internal static class TestCommands

@@ -1,6 +1,6 @@
 using System.Net.NetworkInformation;
 
-namespace AkkaKv.TestSupport;
+namespace AkkaKv.Testing;
 
 /// <summary>Allocates ports for the servers that tests start.</summary>
 internal static class FreePorts

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace AkkaKv.Differential;
+namespace AkkaKv.Testing;
 
 /// <summary>The pools that templates draw from. They are small, so that commands meet each other's keys, members and ids.</summary>
 internal static class Values

@@ -1,4 +1,6 @@
-namespace AkkaKv.Core.Replication;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Testing;
 
 /// <summary>Creates rosters for tests that need no addresses.</summary>
 internal static class TestRosters
