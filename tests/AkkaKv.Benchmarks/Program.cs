@@ -32,7 +32,7 @@ try
     if (command.Name is not null && !wantsHelp)
     {
         var flags = new Flags(args.AsSpan(1));
-        await using var spinners = flags.Has("--awake") ? new IdleSpinners() : null;
+        using var spinners = flags.Has("--awake") ? new IdleSpinners() : null;
         return await command.Run(flags);
     }
 

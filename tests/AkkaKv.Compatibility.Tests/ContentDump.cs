@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
@@ -22,10 +21,10 @@ internal static class ContentDump
     private delegate RespValue Query(params string[] command);
 
     /// <summary>One line for each key of a running server.</summary>
-    public static List<string> Keys(RespClient client)
+    public static List<string> Keys(RawClient client)
     {
         var lines = new List<string>();
-        for (var database = 0; database < Limits.DatabasesMax && !client.Send("SELECT", $"{database}").IsError; database++)
+        for (var database = 0; database < Limits.DatabasesMax && !client.Request("SELECT", $"{database}").IsError; database++)
             lines.AddRange(client.Require("KEYS", "*").Items.Select(key => Line(database, Latin1(key.Bytes.Span), client.Require)));
         client.Require("SELECT", "0");
         return Sorted(lines);
@@ -47,10 +46,10 @@ internal static class ContentDump
     }
 
     /// <summary>One line for each user.</summary>
-    public static List<string> Users(RespClient client) => Sorted(client.Require("ACL", "LIST").Items.Select(Render));
+    public static List<string> Users(RawClient client) => Sorted(client.Require("ACL", "LIST").Items.Select(Render));
 
     /// <summary>One line for each function library.</summary>
-    public static List<string> Functions(RespClient client) =>
+    public static List<string> Functions(RawClient client) =>
         Sorted(client.Require("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => Render(library.Items[^1])));
 
     private static string Line(int database, string key, Query query)
@@ -92,10 +91,9 @@ internal static class ContentDump
 
     private static RespValue Read(KeyValueState state, Item item, string[] command)
     {
-        var request = new OwnedRequest(command[0], RespClient.Encode(command[1..]));
         using var reply = new ReplyWriter();
         var operation = OperationTable.Named(command[0] == "XINFO" ? "xinfo|stream" : command[0].ToLowerInvariant());
-        operation.Read(request.Arguments, item, reply, new ReadEnvironment(int.MaxValue, state.Timestamp));
+        operation.Read(RandomCommands.ArgumentsOf(command), item, reply, new ReadEnvironment(int.MaxValue, state.Timestamp));
         new ReplyReader().Read(reply.Written.Span, out var value, out _);
         return value!;
     }

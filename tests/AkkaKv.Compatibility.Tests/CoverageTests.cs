@@ -13,7 +13,7 @@ namespace AkkaKv.Compatibility.Tests;
 /// </summary>
 public sealed class CoverageTests : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("akkakv-coverage-").FullName;
+    private readonly TemporaryFolder _folder = new();
 
     public static TheoryData<string> Releases => [.. Fixture.ReleasesWithMaintenance];
 
@@ -29,10 +29,10 @@ public sealed class CoverageTests : IDisposable
     [MemberData(nameof(Releases))]
     public void Logs_contain_every_operation_that_changes_the_state(string release)
     {
-        var commands = Fixture.Extract(release, Path.Combine(_root, "commands"));
+        var commands = Fixture.Extract(release, _folder.At("commands"));
         var level = Fixture.Load(commands.Backup).Level;
 
-        var logged = Fixture.ExtractWithSnapshots(release, _root).Append(commands).SelectMany(OperationsIn).ToHashSet();
+        var logged = Fixture.ExtractWithSnapshots(release, _folder.Root).Append(commands).SelectMany(OperationsIn).ToHashSet();
 
         var missing = OperationTable.All.Where(operation => operation.Level <= level && ChangesState(operation)).Except(logged);
         Assert.Empty(missing.Select(static operation => operation.Name));
@@ -42,7 +42,7 @@ public sealed class CoverageTests : IDisposable
     [MemberData(nameof(Releases))]
     public void Snapshots_contain_every_situation_and_every_kind_of_block(string release)
     {
-        var snapshots = Fixture.ExtractWithSnapshots(release, _root).SelectMany(static store => store.Snapshots).ToList();
+        var snapshots = Fixture.ExtractWithSnapshots(release, _folder.Root).SelectMany(static store => store.Snapshots).ToList();
         var states = snapshots.ConvertAll(Fixture.Load);
         var level = states.Max(static state => state.Level);
 
@@ -56,7 +56,7 @@ public sealed class CoverageTests : IDisposable
     [MemberData(nameof(Releases))]
     public void Snapshot_of_the_server_holds_a_roster_settings_and_an_open_staging_area(string release)
     {
-        using var store = StoppedStore.Open(LocalFiles.In(Fixture.ExtractMaintenance(release, _root).DataDirectory));
+        using var store = StoppedStore.Open(LocalFiles.In(Fixture.ExtractMaintenance(release, _folder.Root).DataDirectory));
 
         var state = store.LoadSnapshot();
 
@@ -65,7 +65,7 @@ public sealed class CoverageTests : IDisposable
         Assert.True(state.Staging.Area?.ToImage() is { OpenItem: not null, Pending.Count: > 0 });
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     /// <summary>The numbers of <see cref="SnapshotBlock"/>, without the block for users, whose encoding depends on the level.</summary>
     private static HashSet<int> BlocksOfLevel5() => [1, 2, 3, 4, 5, 6, 7, 8, 11, 12, 13, 14, 15, 17, 18];

@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Compatibility.Tests;
@@ -65,7 +64,7 @@ internal sealed class Fixture(string root)
     }
 
     /// <summary>Asserts that a server has the keys of this fixture, and its users and functions if it has any.</summary>
-    public void AssertIsContentOf(RespClient client)
+    public void AssertIsContentOf(RawClient client)
     {
         Lines.AssertEqual(File.ReadAllLines(Keys), ContentDump.Keys(client), "Keys");
         if (!File.Exists(Users)) return;

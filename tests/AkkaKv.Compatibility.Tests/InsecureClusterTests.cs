@@ -1,4 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Compatibility.Tests;
@@ -13,7 +12,7 @@ public sealed class InsecureClusterTests : IDisposable
     {
         Servers = [new(1, "192.0.2.1", 4050, 6379), new(2, "192.0.2.2", 4050, 6379), new(3, "192.0.2.3", 4050, 6379)],
         ServerId = 1,
-        DataDirectory = _cluster.DataDirectory(1),
+        DataDirectory = _cluster[1].DataDirectory,
     };
 
     [Fact]
@@ -22,10 +21,8 @@ public sealed class InsecureClusterTests : IDisposable
         Install(Fixture.FirstRelease);
         Assert.Contains("akkakv.insecure-cluster", WarningOf(Exposed), StringComparison.Ordinal);
 
-        _cluster.Start(1, ServerBuild.Current);
-        _cluster.WaitUntilReady(1);
-        using (var client = _cluster.Connect(1)) client.Require("SET", "written-after-the-upgrade", "1");
-        _cluster.Kill(1);
+        using (var client = _cluster.StartAndConnect(ServerBuild.Current)) client.Require("SET", "written-after-the-upgrade", "1");
+        _cluster[1].Kill();
 
         Assert.Contains("akkakv.insecure-cluster", WarningOf(Exposed), StringComparison.Ordinal);
         Assert.Null(WarningOf(Exposed with { InsecureCluster = true }));
@@ -58,7 +55,7 @@ public sealed class InsecureClusterTests : IDisposable
     }
 
     private void Install(string release) =>
-        Directory.Move(Fixture.Extract(release, _cluster.PathOf("fixture")).DataDirectory, _cluster.DataDirectory(1));
+        Directory.Move(Fixture.Extract(release, _cluster.At("fixture")).DataDirectory, _cluster[1].DataDirectory);
 
     private void AssertRefused() => Assert.Contains(
         "insecure-cluster", Assert.Throws<ConfigurationProblemException>(() => WarningOf(Exposed)).Message, StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Compatibility.Tests;
@@ -17,7 +16,7 @@ public sealed class MaintainedDataTests : IDisposable
     [MemberData(nameof(Releases))]
     public void Logs_replay_alike_from_the_start_and_from_every_snapshot(string release)
     {
-        foreach (var store in Fixture.ExtractWithSnapshots(release, _cluster.PathOf("fixture")))
+        foreach (var store in Fixture.ExtractWithSnapshots(release, _cluster.At("fixture")))
         {
             var (results, keys) = (File.ReadAllLines(store.Results), File.ReadAllLines(store.Keys));
             var whole = LogReplayer.Replay(store.DataDirectory);
@@ -56,9 +55,9 @@ public sealed class MaintainedDataTests : IDisposable
     public void Recovered_server_has_the_keys_users_and_settings(string release)
     {
         var fixture = Extract(release);
-        Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
+        Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run(["recover", "--data", _cluster.DataDirectory(1), "--yes", .. _cluster.AddressOptions(1)]);
+        ServerBuild.Current.Run(["recover", "--data", _cluster[1].DataDirectory, "--yes", .. _cluster[1].AddressOptions]);
 
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
         fixture.AssertIsContentOf(client);
@@ -73,12 +72,12 @@ public sealed class MaintainedDataTests : IDisposable
         Assert.NotNull(Fixture.Load(fixture.Backup).Staging.Area);
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
 
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster[1].Address);
 
         fixture.AssertIsContentOf(client);
     }
 
     public void Dispose() => _cluster.Dispose();
 
-    private Fixture Extract(string release) => Fixture.ExtractMaintenance(release, _cluster.PathOf("fixture"));
+    private Fixture Extract(string release) => Fixture.ExtractMaintenance(release, _cluster.At("fixture"));
 }

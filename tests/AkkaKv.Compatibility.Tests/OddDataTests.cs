@@ -1,4 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Shards;
 
@@ -10,22 +9,22 @@ public sealed class OddDataTests : IDisposable
     private readonly MixedBuildCluster _cluster = new(1);
     private readonly Fixture _fixture;
 
-    public OddDataTests() => _fixture = Fixture.Extract(Fixture.SecondVersion, _cluster.PathOf("fixture"), "Odd");
+    public OddDataTests() => _fixture = Fixture.Extract(Fixture.SecondVersion, _cluster.At("fixture"), "Odd");
 
     [Fact]
     public void Store_starts_and_survives_a_backup_and_a_restore()
     {
-        Directory.Move(_fixture.DataDirectory, _cluster.DataDirectory(1));
-        ServerBuild.Current.Run("backup", _cluster.PathOf("offline"), "--data", _cluster.DataDirectory(1));
+        Directory.Move(_fixture.DataDirectory, _cluster[1].DataDirectory);
+        ServerBuild.Current.Run("backup", _cluster.At("offline"), "--data", _cluster[1].DataDirectory);
         using var client = StartAtCurrentLevel();
         _fixture.AssertIsContentOf(client);
         Assert.Equal("OK", client.Require("ACL", "DRYRUN", "on", "GET", "a)").Text);
 
-        ServerBuild.Current.Run("backup", _cluster.PathOf("online"), "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("backup", _cluster.At("online"), "--servers", _cluster[1].Address);
         foreach (var backup in new[] { "offline", "online" })
         {
             client.Require("ACL", "DELUSER", "app", "on");
-            ServerBuild.Current.Run("restore", _cluster.PathOf(backup), "--force", "--users", "--servers", _cluster.Address(1));
+            ServerBuild.Current.Run("restore", _cluster.At(backup), "--force", "--users", "--servers", _cluster[1].Address);
             _fixture.AssertIsContentOf(client);
         }
     }
@@ -33,9 +32,9 @@ public sealed class OddDataTests : IDisposable
     [Fact]
     public void Store_is_recovered()
     {
-        Directory.Move(_fixture.DataDirectory, _cluster.DataDirectory(1));
+        Directory.Move(_fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run("recover", "--data", _cluster.DataDirectory(1), "--config", _cluster.Configure(1), "--yes");
+        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
 
         using var client = StartAtCurrentLevel();
         _fixture.AssertIsContentOf(client);
@@ -46,7 +45,7 @@ public sealed class OddDataTests : IDisposable
     {
         using var client = StartAtCurrentLevel();
 
-        ServerBuild.Current.Run("restore", _fixture.Backup, "--users", "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("restore", _fixture.Backup, "--users", "--servers", _cluster[1].Address);
 
         Assert.Equal(File.ReadAllLines(_fixture.Keys).Where(IsStream), ContentDump.Keys(client));
         Assert.Contains(ContentDump.Users(client), static user => user.Contains("~app:* ~*", StringComparison.Ordinal));
@@ -56,10 +55,10 @@ public sealed class OddDataTests : IDisposable
 
     public void Dispose() => _cluster.Dispose();
 
-    private RespClient StartAtCurrentLevel()
+    private RawClient StartAtCurrentLevel()
     {
         var client = _cluster.StartAndConnect(ServerBuild.Current);
-        _cluster[1].WaitUntil(
+        _cluster[1].Process.WaitUntil(
             () => ShardReport.Parse(client.Require("SHARD", "STATE")).Level == FeatureLevel.Current, "the level is raised");
         return client;
     }

@@ -1,5 +1,4 @@
 using AkkaKv.Compatibility.Tests.Recording;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Compatibility.Tests.Upgrade;
 
 switch (args)

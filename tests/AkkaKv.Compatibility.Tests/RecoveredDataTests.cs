@@ -1,5 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
-
 namespace AkkaKv.Compatibility.Tests;
 
 /// <summary>Checks that <c>recover</c> keeps everything in the data of earlier releases, which have no roster and a lower level.</summary>
@@ -12,11 +10,11 @@ public sealed class RecoveredDataTests : IDisposable
     [InlineData("7fc61d9")]
     public void Recovered_data_of_a_release_is_complete(string release)
     {
-        var fixture = Fixture.Extract(release, _cluster.PathOf("fixture"));
-        Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
+        var fixture = Fixture.Extract(release, _cluster.At("fixture"));
+        Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        ServerBuild.Current.Run("recover", "--data", _cluster.DataDirectory(1), "--config", _cluster.Configure(1), "--yes");
-        Assert.Equal(release == Fixture.FirstRelease, File.Exists(Path.Combine(_cluster.DataDirectory(1), "insecure-cluster")));
+        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
+        Assert.Equal(release == Fixture.FirstRelease, File.Exists(Path.Combine(_cluster[1].DataDirectory, "insecure-cluster")));
 
         using var client = _cluster.StartAndConnect(ServerBuild.Current);
         fixture.AssertIsContentOf(client);

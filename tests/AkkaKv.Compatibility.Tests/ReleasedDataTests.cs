@@ -1,5 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
-
 namespace AkkaKv.Compatibility.Tests;
 
 /// <summary>
@@ -47,7 +45,7 @@ public sealed class ReleasedDataTests : IDisposable
     {
         var fixture = Extract(release);
         Assert.NotEmpty(Directory.GetFiles(fixture.DataDirectory, "snapshot-*"));
-        Directory.Move(fixture.DataDirectory, _cluster.DataDirectory(1));
+        Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
         using var client = StartServer();
 
@@ -62,7 +60,7 @@ public sealed class ReleasedDataTests : IDisposable
         var fixture = Extract(release);
         using var client = StartServer();
 
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster[1].Address);
 
         fixture.AssertIsContentOf(client);
     }
@@ -71,17 +69,17 @@ public sealed class ReleasedDataTests : IDisposable
     [MemberData(nameof(ReleasesWithShards))]
     public void Backup_of_a_deployment_is_restored_completely(string release)
     {
-        var fixture = DeploymentFixture.Extract(release, _cluster.PathOf("fixture"));
+        var fixture = DeploymentFixture.Extract(release, _cluster.At("fixture"));
         using var client = StartServer();
 
-        ServerBuild.Current.Run("restore", fixture.Whole.Backup, "--users", "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("restore", fixture.Whole.Backup, "--users", "--servers", _cluster[1].Address);
 
         fixture.Whole.AssertIsContentOf(client);
     }
 
     public void Dispose() => _cluster.Dispose();
 
-    private Fixture Extract(string release) => Fixture.Extract(release, _cluster.PathOf("fixture"));
+    private Fixture Extract(string release) => Fixture.Extract(release, _cluster.At("fixture"));
 
-    private RespClient StartServer() => _cluster.StartAndConnect(ServerBuild.Current);
+    private RawClient StartServer() => _cluster.StartAndConnect(ServerBuild.Current);
 }

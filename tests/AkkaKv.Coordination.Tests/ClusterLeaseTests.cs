@@ -57,20 +57,22 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
     [InlineData(false)]
     public async Task Singleton_and_shards_move_to_the_side_that_acquires_the_lease(bool isEmbedded)
     {
-        var lease = isEmbedded ? new() { HeartbeatTimeout = TimeSpan.FromSeconds(8), OperationTimeout = WaitMax } : separate.LeaseOptions();
+        var lease = isEmbedded
+            ? new() { HeartbeatTimeout = TimeSpan.FromSeconds(8), OperationTimeout = Wait.Timeout }
+            : separate.LeaseOptions();
         var stores = StoreOptions(_folder);
         if (isEmbedded)
             _embedded.AddRange(stores.Select(options => new KeyValueStore(options)));
         foreach (var node in stores.Select(options => options.Self))
             await StartNodeAsync(lease, node.ClusterPort, seedPort: stores[0].Self.ClusterPort);
-        await EventuallyAsync(() => _history.NodesOf(Singleton) is [0]);
+        await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0]);
         Assert.Contains(0, await LocateEntitiesAsync());
 
         if (!isEmbedded)
             await separate.CrashFirstServerAsync();
         await IsolateAsync(_nodes[0]);
-        await _nodes[0].System.WhenTerminated.WaitAsync(WaitMax);
-        await EventuallyAsync(() => _history.NodesOf(Singleton) is [0, .., 1]);
+        await _nodes[0].System.WhenTerminated.WaitAsync(Wait.Timeout);
+        await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0, .., 1]);
 
         Assert.DoesNotContain(0, await LocateEntitiesAsync());
         _history.AssertExclusive();
@@ -88,14 +90,14 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
             var user = $"node{_nodes.Count}";
             await separate.Store.ExecuteAsync("ACL", ["SETUSER", user, "on", ">x", .. DocumentedRules.Split(' ')]);
             await StartNodeAsync(separate.LeaseOptions($"user={user},password=x", heartbeatSeconds: 3), port, seedPort: port);
-            await EventuallyAsync(() => _history.NodesOf(Singleton) is [0, ..]);
+            await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0, ..]);
         }
 
         await separate.Store.ExecuteAsync("ACL", ["SETUSER", "node0", "-eval"]);
-        await EventuallyAsync(() => _history.NodesOf(Singleton) is [0, .., 1]);
+        await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0, .., 1]);
         await separate.Store.ExecuteAsync("ACL", ["SETUSER", "node0", "+eval"]);
         await _nodes[1].DisposeAsync();
-        await EventuallyAsync(() => _history.NodesOf(Singleton) is [0, .., 1, 0]);
+        await Wait.UntilAsync(() => _history.NodesOf(Singleton) is [0, .., 1, 0]);
 
         _history.AssertExclusive();
     }
@@ -126,14 +128,14 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
                 akka.WithKeyValueStore(_embedded[number]);
         });
         _nodes.Add(node);
-        await EventuallyAsync(() => ClusterOf(node).SelfMember.Status == MemberStatus.Up);
+        await Wait.UntilAsync(() => ClusterOf(node).SelfMember.Status == MemberStatus.Up);
     }
 
     /// <summary>Returns the node of each entity. Sharding drops messages during a failover, so requests are repeated.</summary>
     private async Task<int[]> LocateEntitiesAsync()
     {
         var region = ActorRegistry.For(_nodes[^1].System).Get<HolderHistory>();
-        using var timeout = new CancellationTokenSource(WaitMax);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         while (true)
         {
             try
@@ -157,7 +159,7 @@ public sealed class ClusterLeaseTests(SeparateStore separate) : IAsyncLifetime
         var transport = ((IRemoteActorRefProvider)isolated.System.Provider).Transport;
         foreach (var other in others.Select(other => other.SelfAddress))
             await transport.ManagementCommand(new SetThrottle(other, ThrottleTransportAdapter.Direction.Both, Blackhole.Instance));
-        await EventuallyAsync(() =>
+        await Wait.UntilAsync(() =>
         {
             others.ForEach(other => cluster.FailureDetector.Heartbeat(other.SelfAddress));
             return others.All(other => other.State.Members.All(member => member.Address != cluster.SelfAddress));

@@ -40,7 +40,7 @@ public sealed class LeaseTests(SeparateStore separate)
 
         Assert.True(await separate.Store.DeleteAsync("custom/deleted"));
 
-        Assert.Contains("was deleted", (await lost.Task.WaitAsync(TestNode.WaitMax))!.InnerException!.Message, StringComparison.Ordinal);
+        Assert.Contains("was deleted", (await lost.Task.WaitAsync(Wait.Timeout))!.InnerException!.Message, StringComparison.Ordinal);
         Assert.False(lease.CheckLease());
         Assert.True(await lease.Acquire());
     }
@@ -56,10 +56,10 @@ public sealed class LeaseTests(SeparateStore separate)
         Assert.True(await silent.Acquire(null!) && await failing.Acquire(_ => throw new InvalidOperationException("on purpose")));
 
         await separate.Store.DeleteAsync("akkakv:lease:silent");
-        await TestNode.EventuallyAsync(() => !silent.CheckLease());
+        await Wait.UntilAsync(() => !silent.CheckLease());
         await separate.Store.DeleteAsync("akkakv:lease:failing");
 
-        Assert.Equal("on purpose", (await logged.Task.WaitAsync(TestNode.WaitMax)).Cause.Message);
+        Assert.Equal("on purpose", (await logged.Task.WaitAsync(Wait.Timeout)).Cause.Message);
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class LeaseTests(SeparateStore separate)
             ConnectionString = $"{source.Address},{primary.Address},{replica.Address}",
             HeartbeatTimeout = TimeSpan.FromMinutes(10),
             HeartbeatInterval = TimeSpan.FromMilliseconds(20),
-            OperationTimeout = TestNode.WaitMax,
+            OperationTimeout = Wait.Timeout,
         };
         await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(options));
         var lease = LeaseOf(node, "moving", "me");
@@ -80,9 +80,9 @@ public sealed class LeaseTests(SeparateStore separate)
 
         // The source still names the frozen primary.
         (primary.Reply, replica.Reply) = (null, ":1");
-        await TestNode.EventuallyAsync(() => replica.Requests > 5);
+        await Wait.UntilAsync(() => replica.Requests > 5);
         replica.Reply = $"-MOVED 1 {unlisted.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal)}";
-        await TestNode.EventuallyAsync(() => unlisted.Requests > 5);
+        await Wait.UntilAsync(() => unlisted.Requests > 5);
 
         Assert.True(lease.CheckLease());
     }
@@ -105,7 +105,7 @@ public sealed class LeaseTests(SeparateStore separate)
         await using var node = await TestNode.StartAsync(akka => akka.WithAkkaKvLease(options));
 
         // The cause is known once a handshake has failed, which may take longer than one acquisition.
-        using var timeout = new CancellationTokenSource(TestNode.WaitMax);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         LeaseTimeoutException failure;
         do failure = await Assert.ThrowsAsync<LeaseTimeoutException>(LeaseOf(node, "refused", "me").Acquire).WaitAsync(timeout.Token);
         while (!failure.Message.Contains("password", StringComparison.Ordinal));

@@ -23,7 +23,7 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
                 .Select(options => new KeyValueStore(options with { Tls = tls, Requirepass = "secret" })),
         ];
         _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
-        await TestNode.EventuallyAsync(() => _servers.All(server => server.View.Status.Ready));
+        await Wait.UntilAsync(() => _servers.All(server => server.View.Status.Ready));
     }
 
     public async Task DisposeAsync()

@@ -11,8 +11,6 @@ internal sealed class TestNode(IHost host) : IAsyncDisposable
 {
     public const string SystemName = "shop";
 
-    public static TimeSpan WaitMax { get; } = TimeSpan.FromSeconds(90);
-
     public ExtendedActorSystem System { get; } = (ExtendedActorSystem)host.Services.GetRequiredService<ActorSystem>();
 
     public static async Task<TestNode> StartAsync(Action<AkkaConfigurationBuilder> configure)
@@ -37,24 +35,17 @@ internal sealed class TestNode(IHost host) : IAsyncDisposable
             BootstrapDelay = TimeSpan.Zero,
             MaxValueSize = 64 * 1024,
             LogSegmentSize = 8 * 1024 * 1024,
-            StartupTimeout = WaitMax,
+            StartupTimeout = Wait.Timeout,
             InsecureCluster = true,
         };
         return [.. Enumerable.Range(1, 3).Select(id => options with { ServerId = id, DataDirectory = Path.Combine(folder, $"{id}") })];
-    }
-
-    public static async Task EventuallyAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(WaitMax);
-        while (!condition())
-            await Task.Delay(20, timeout.Token);
     }
 
     /// <summary>Stops the node as a crash does: it does not leave its cluster, and hands nothing over.</summary>
     public async ValueTask DisposeAsync()
     {
         System.Abort();
-        await System.WhenTerminated.WaitAsync(WaitMax);
+        await System.WhenTerminated.WaitAsync(Wait.Timeout);
         host.Dispose();
         Environment.ExitCode = 0; // Akka.Hosting reports the termination as a failure of the process.
     }

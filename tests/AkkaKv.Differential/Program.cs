@@ -22,7 +22,7 @@ root.SetAction(options =>
     {
         return Run(options);
     }
-    catch (Exception error) when (error is IOException or SocketException or Win32Exception)
+    catch (Exception error) when (error is IOException or SocketException or TimeoutException or Win32Exception)
     {
         Console.Error.WriteLine(error.Message);
         return 2;
@@ -32,9 +32,9 @@ return root.Parse(args).Invoke();
 
 int Run(ParseResult options)
 {
-    using var servers = new Servers();
-    using var redis = servers.StartRedis(options.GetValue(redisPath)!, options.GetValue(port));
-    using var akkaKv = servers.StartAkkaKv(options.GetValue(port) + 1);
+    using var servers = new Servers(options.GetValue(port));
+    using var redis = servers.StartRedis(options.GetValue(redisPath)!);
+    using var akkaKv = servers.StartAkkaKv();
     foreach (var command in (string[])["SET k abc", "RPUSH k a 1", "SADD k 1 2", "SADD k a", "HSET k a 1", "ZADD k 1 a", "XADD k 1-1 a 1"])
         Values.Dumps.Add(redis.Pipeline([command.Split(' '), ["DUMP", "k"], ["DEL", "k"]])[1].Text);
 

@@ -70,8 +70,8 @@ var seed = ulong.Parse(options["--seed"], CultureInfo.InvariantCulture);
 var minutes = double.Parse(options["--minutes"], CultureInfo.InvariantCulture);
 var faultsMax = int.Parse(options.GetValueOrDefault("--strikes", $"{int.MaxValue}"), CultureInfo.InvariantCulture);
 var only = options.TryGetValue("--only", out var names) ? names.Split(',').Select(Enum.Parse<ClusterFault>).ToList() : null;
-await using var cluster = await ProcessCluster.StartAsync(
-    new ProcessClusterOptions(Network: true, SmallDisks: ProcessCluster.ServerCount, Setting: options["--setting"]));
+using var cluster = await FaultCluster.StartAsync(
+    new FaultClusterOptions(Network: true, SmallDisks: FaultCluster.ServerCount, Setting: options["--setting"]));
 cluster.HasFailed = options.ContainsKey("--keep");
 Console.WriteLine($"seed {seed}; data and logs of the servers are in {cluster.Folder}");
 var byReason = Enum.GetValues<ClusterFault>().GroupBy(kind => kind.UnavailableReason(cluster));

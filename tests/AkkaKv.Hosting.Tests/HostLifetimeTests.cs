@@ -10,20 +10,20 @@ public sealed class HostLifetimeTests : IDisposable
 {
     private const int ServerId = 77;
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkakv-lifetime-");
+    private readonly TemporaryFolder _folder = new();
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Store_serves_early_steps_ends_waits_when_its_host_stops_and_works_in_the_next_host()
     {
-        var options = ApplicationFixture.OptionsFor(_folder.FullName);
+        var options = EmbeddedServers.OptionsFor(_folder.Root);
         using var store = new KeyValueStore(options with
         {
             Servers = [options.Servers[0] with { Id = ServerId }],
             ServerId = ServerId,
-            StartupTimeout = ApplicationFixture.Timeout,
-            RequestTimeout = ApplicationFixture.Timeout,
+            StartupTimeout = Wait.Timeout,
+            RequestTimeout = Wait.Timeout,
         });
 
         for (var run = 1; run <= 2; run++)
@@ -36,7 +36,7 @@ public sealed class HostLifetimeTests : IDisposable
             await using var watch = store.WatchAsync("watched").GetAsyncEnumerator();
             await watch.MoveNextAsync();
             await store.IncrementAsync("watched");
-            Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(ApplicationFixture.Timeout));
+            Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(Wait.Timeout));
             await using var held = await store.LockAsync($"lock:{run}");
             Task[] waits = [watch.MoveNextAsync().AsTask(), store.LockAsync(held.Key)];
             var blocked = store.ExecuteAsync("BLPOP", ["jobs", 0]);
@@ -44,8 +44,8 @@ public sealed class HostLifetimeTests : IDisposable
             // The application's services stop before the actor system does.
             host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
             foreach (var wait in waits)
-                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(ApplicationFixture.Timeout));
-            await Assert.ThrowsAsync<KeyValueStoreException>(() => blocked.WaitAsync(ApplicationFixture.Timeout));
+                await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(Wait.Timeout));
+            await Assert.ThrowsAsync<KeyValueStoreException>(() => blocked.WaitAsync(Wait.Timeout));
             Assert.True(await store.DeleteAsync(held.Key));
             await host.StopAsync();
             await store.WhenClosed;
@@ -54,15 +54,9 @@ public sealed class HostLifetimeTests : IDisposable
         Assert.False(HasMetrics());
     }
 
-    private static IHost Build(KeyValueStore store)
-    {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
-        builder.Services.AddAkka("shop", akka => akka
-            .WithActors(async (system, _) => await system.GetKeyValueStore().IncrementAsync("starts"))
-            .WithKeyValueStore(store));
-        builder.Services.AddKeyValueStore();
-        return builder.Build();
-    }
+    private static IHost Build(KeyValueStore store) => EmbeddedServers.Build(akka => akka
+        .WithActors(async (system, _) => await system.GetKeyValueStore().IncrementAsync("starts"))
+        .WithKeyValueStore(store));
 
     private static bool HasMetrics()
     {

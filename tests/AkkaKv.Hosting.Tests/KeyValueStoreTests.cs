@@ -42,7 +42,7 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     [Fact]
     public async Task Key_expires_and_its_watcher_is_notified()
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         await _store.PutAsync("session", Bytes("1"), TimeSpan.FromMilliseconds(50));
         await foreach (var value in _store.WatchAsync("session", timeout.Token))
         {
@@ -53,14 +53,13 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
         Assert.False(await _store.ExpireAsync("session", TimeSpan.FromSeconds(1)));
         await _store.PutAsync("session", Bytes("2"));
         Assert.True(await _store.ExpireAsync("session", TimeSpan.FromMilliseconds(1)));
-        while (await _store.GetAsync("session", timeout.Token) is not null)
-            await Task.Delay(5, timeout.Token);
+        await Wait.UntilAsync(async () => await _store.GetAsync("session") is null);
     }
 
     [Fact]
     public async Task Watcher_receives_the_current_value_and_always_the_latest()
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         await using var seen = _store.WatchAsync("count", timeout.Token).GetAsyncEnumerator(timeout.Token);
         Assert.True(await seen.MoveNextAsync());
         Assert.Null(seen.Current);
@@ -144,12 +143,11 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
     [Fact]
     public async Task Fatal_error_is_reported_and_stops_the_application()
     {
-        var folder = Directory.CreateTempSubdirectory("akkakv-hosting-");
-        var options = ApplicationFixture.OptionsFor(Path.Combine(folder.FullName, "data"));
-        Directory.CreateDirectory(options.DataDirectory);
-        await File.WriteAllTextAsync(Path.Combine(options.DataDirectory, "identity"), "of something else");
+        using var folder = new TemporaryFolder();
+        var options = EmbeddedServers.OptionsFor(folder.At("data"));
+        folder.Write("data/identity", "of something else");
         var fatal = new TaskCompletionSource<Exception>();
-        using var host = ApplicationFixture.Build(options, reason =>
+        using var host = EmbeddedServers.Build(options, reason =>
         {
             fatal.TrySetResult(reason);
             throw new InvalidOperationException("A callback that fails must not keep the application running.");
@@ -159,10 +157,9 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
 
         await host.StartAsync();
 
-        Assert.Contains("identity", (await fatal.Task.WaitAsync(ApplicationFixture.Timeout)).Message, StringComparison.Ordinal);
-        await stopping.Task.WaitAsync(ApplicationFixture.Timeout);
+        Assert.Contains("identity", (await fatal.Task.WaitAsync(Wait.Timeout)).Message, StringComparison.Ordinal);
+        await stopping.Task.WaitAsync(Wait.Timeout);
         await host.StopAsync();
-        folder.Delete(recursive: true);
     }
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);

@@ -1,4 +1,3 @@
-using AkkaKv.Faults.Tests.Processes;
 using StackExchange.Redis;
 using static AkkaKv.Libraries.Tests.LibraryTestsBase;
 
@@ -10,12 +9,12 @@ public sealed class ClusterModeTests
     [Fact]
     public async Task Store_enters_cluster_mode_by_a_rolling_restart_and_its_clients_survive_the_leader()
     {
-        await using var cluster = await ProcessCluster.StartAsync();
-        cluster.HasFailed = true;
+        using var cluster = new ProcessCluster(3, LibraryFixture.Settings) { HasFailed = true };
+        await cluster.StartAllAsync();
         await using (var standalone = await ConnectAsync(cluster.Servers[0], "resp2"))
             await standalone.GetDatabase().StringSetAsync([new("a", 1), new("b", 2)]);
 
-        await File.AppendAllTextAsync(Directory.GetFiles(cluster.Folder, "*.conf").Single(), "\nakkakv.redis-cluster = on\n");
+        cluster.Configure($"{LibraryFixture.Settings}, redis-cluster = on");
         foreach (var server in cluster.Servers)
         {
             await server.StopCleanlyAsync();

@@ -1,4 +1,3 @@
-using AkkaKv.Faults.Tests.Processes;
 using StackExchange.Redis;
 
 // The tests spend most of their time waiting for a failover, so all classes run in parallel.
@@ -12,6 +11,8 @@ namespace AkkaKv.Libraries.Tests;
 /// </summary>
 public sealed class LibraryFixture : IAsyncLifetime
 {
+    internal const string Settings = "log-kept = 8MiB, snapshot-after = 4MiB";
+
     /// <summary>The variable that names a Redis server to use instead of the cluster, to validate the tests themselves.</summary>
     private const string ExternalRedisVariable = "AKKAKV_TESTS_REDIS";
 
@@ -35,7 +36,7 @@ public sealed class LibraryFixture : IAsyncLifetime
 
     /// <summary>The options by which StackExchange.Redis finds the cluster through its sentinels. A single Redis server has none.</summary>
     public static string SentinelConfiguration => ExternalRedis
-        ?? $"{string.Join(',', _cluster!.Servers.Select(static server => $"{server.Host}:{server.SentinelPort}"))},serviceName=mymaster";
+        ?? $"{string.Join(',', _cluster!.Servers.Select(static server => $"{server.Host}:{server.Ports.Sentinel}"))},serviceName=mymaster";
 
     public async Task InitializeAsync()
     {
@@ -45,7 +46,9 @@ public sealed class LibraryFixture : IAsyncLifetime
         {
             if (Servers.Count == 0)
             {
-                _cluster = ExternalRedis is null ? await ProcessCluster.StartAsync(new ProcessClusterOptions(Sentinel: true)) : null;
+                var options = new ProcessClusterOptions { PortsOf = static _ => ServerPorts.Free(hasSentinel: true) };
+                _cluster = ExternalRedis is null ? new ProcessCluster(3, Settings, options) : null;
+                await (_cluster?.StartAllAsync() ?? Task.CompletedTask);
                 await FindServersAsync();
             }
         }
@@ -64,7 +67,7 @@ public sealed class LibraryFixture : IAsyncLifetime
         await SetupLock.WaitAsync();
         if (ClassBarrier.ParticipantCount == 0 && _cluster is not null)
         {
-            await _cluster.DisposeAsync();
+            _cluster.Dispose();
             Servers = [];
         }
 
@@ -113,7 +116,7 @@ public sealed class LibraryFixture : IAsyncLifetime
         }
 
         await _cluster.WaitUntilReadyAsync();
-        _cluster.Servers.Single(static server => Address(server) == Servers[0]).Kill();
+        _cluster.Servers.Single(static server => server.Address == Servers[0]).Kill();
     }
 
     private static Task RestartAsync()
@@ -132,10 +135,8 @@ public sealed class LibraryFixture : IAsyncLifetime
         }
 
         var leader = await _cluster.LeaderAsync();
-        Servers = [Address(leader), .. _cluster.Others(leader).Select(Address)];
+        Servers = [leader.Address, .. _cluster.Others(leader).Select(static server => server.Address)];
     }
-
-    private static string Address(ServerUnderTest server) => $"{server.Host}:{server.ClientPort}";
 
     /// <summary>Disconnects all clients. This replaces the kill for a single Redis server, which cannot fail over.</summary>
     private static async Task DisconnectClientsAsync()

@@ -66,8 +66,7 @@ public sealed partial class DocumentationTests(DocumentationTests.SharedServer s
             Assert.Equal(1, await store.IncrementAsync("starts"));
         else if (host.Services.GetService<HealthCheckService>() is { } health)
             Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(timeout.Token)).Status);
-        while (output.Count < snippet.ExpectedOutput.Count)
-            await Task.Delay(20, timeout.Token);
+        await Wait.UntilAsync(() => output.Count >= snippet.ExpectedOutput.Count);
         await host.StopAsync(timeout.Token);
 
         Assert.Equal(snippet.ExpectedOutput.Count, output.Count);

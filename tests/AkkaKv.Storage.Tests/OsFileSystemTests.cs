@@ -9,16 +9,16 @@ namespace AkkaKv.Storage.Tests;
 /// <summary>Runs the store on a real file system.</summary>
 public sealed class OsFileSystemTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-storage-").FullName;
+    private readonly TemporaryFolder _folder = new();
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void Store_on_a_real_disk_is_recovered(bool isPortable)
     {
-        var files = OpenFileSystem(Path.Combine(_directory, "1"), isPortable);
+        var files = OpenFileSystem(_folder.At("1"), isPortable);
         using (var store = DurableStore.Open(files, Records.Options with { PrepareInBackground = true }))
         {
             store.WriteAll([Records.Join(), Records.Promise(2), .. Records.Appends(1, 1, 100)]);
@@ -36,7 +36,7 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Urgent_segment_is_preallocated_without_pauses_and_is_usable()
     {
-        var files = new OsFileSystem(_directory);
+        var files = new OsFileSystem(_folder.Root);
         var pauses = 0;
         using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll([Records.Join(), Records.Promise(2)]);
         using (var factory = new SegmentFactory(files, new DiskReserve(files), Records.Options.SegmentBytes))
@@ -54,7 +54,7 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Large_file_is_unlinked_before_its_blocks_are_freed()
     {
-        var files = new OsFileSystem(_directory);
+        var files = new OsFileSystem(_folder.Root);
         using (var file = files.Create("large")) file.Write(0, new byte[10_000_000]);
         var pauses = 0;
 
@@ -73,7 +73,7 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(false, true)]
     public void Deleting_a_missing_file_fails(bool isThrottled, bool isPortable)
     {
-        var files = OpenFileSystem(_directory, isPortable);
+        var files = OpenFileSystem(_folder.Root, isPortable);
         var failure = Assert.Throws<StorageFailureException>(() => files.DeleteDurably("none", isThrottled ? _ => { } : null));
         Assert.Equal(NativeFile.NoEntry, failure.ErrorNumber);
     }
@@ -83,9 +83,9 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(true)]
     public void A_directory_in_use_is_refused(bool isPortable)
     {
-        using var store = DurableStore.Open(OpenFileSystem(_directory, isPortable), Records.Options);
+        using var store = DurableStore.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options);
         var refused = Assert.Throws<StoreRefusedException>(
-            () => DurableStore.Open(OpenFileSystem(_directory, isPortable), Records.Options));
+            () => DurableStore.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options));
         Assert.Contains("in use by another process", refused.Message, StringComparison.Ordinal);
     }
 
@@ -93,9 +93,9 @@ public sealed class OsFileSystemTests : IDisposable
     [Fact]
     public void Lock_is_released_even_while_a_duplicate_handle_is_open()
     {
-        var files = new OsFileSystem(_directory);
+        var files = new OsFileSystem(_folder.Root);
         var directoryLock = files.Lock("lock");
-        var path = Path.Combine(_directory, "lock");
+        var path = _folder.At("lock");
         var handle = Directory.GetFiles("/proc/self/fd").Single(link => new FileInfo(link).LinkTarget == path);
         using var copy = new SafeFileHandle(Duplicate(int.Parse(Path.GetFileName(handle))), ownsHandle: true);
         Assert.False(copy.IsInvalid);
@@ -110,7 +110,7 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(true)]
     public void Path_that_is_not_a_directory_is_refused(bool isPortable)
     {
-        var file = Path.Combine(_directory, "file");
+        var file = _folder.At("file");
         File.WriteAllText(file, "");
         Assert.Throws<StoreRefusedException>(() => OpenFileSystem(file, isPortable));
     }
@@ -120,13 +120,13 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(true)]
     public void Damaged_files_are_reported_and_quarantined(bool isPortable)
     {
-        var files = OpenFileSystem(_directory, isPortable);
+        var files = OpenFileSystem(_folder.Root, isPortable);
         DurableStore.Open(files, Records.Options).Dispose();
-        File.WriteAllText(Path.Combine(_directory, "identity"), "nonsense");
+        File.WriteAllText(_folder.At("identity"), "nonsense");
         var damage = Assert.Throws<DamagedDataException>(() => DurableStore.Open(files, Records.Options));
-        Assert.Equal(Path.Combine(_directory, "identity"), damage.File);
+        Assert.Equal(_folder.At("identity"), damage.File);
         using var store = DurableStore.Open(files, Records.Options with { DiscardDamagedInto = "damaged-now" });
-        Assert.Equal("nonsense", File.ReadAllText(Path.Combine(_directory, "damaged-now", "identity")));
+        Assert.Equal("nonsense", File.ReadAllText(Path.Combine(_folder.Root, "damaged-now", "identity")));
     }
 
     [DllImport("libc", EntryPoint = "dup")]
@@ -146,7 +146,7 @@ public sealed class OsFileSystemTests : IDisposable
     public void An_fdatasync_that_fails_is_reported(bool isPortable, string call)
     {
         Prerequisite.Require(FailingDevice.UnavailableReason);
-        using var device = new FailingDevice(_directory);
+        using var device = new FailingDevice(_folder.Root);
         var files = OpenFileSystem(device.MountPoint, isPortable);
         using var file = files.Create("file");
         var failure = Assert.Throws<StorageFailureException>(() =>

@@ -9,13 +9,13 @@ public sealed class SnapshotPreloadTests : IDisposable
 {
     private const int SnapshotBytes = 100_000;
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-storage-").FullName;
+    private readonly TemporaryFolder _folder = new();
     private readonly OsFileSystem _files;
     private readonly KeyValueState _preloaded = new(Records.Cluster);
 
-    public SnapshotPreloadTests() => _files = new OsFileSystem(_directory);
+    public SnapshotPreloadTests() => _files = new OsFileSystem(_folder.Root);
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public void Replica_starts_from_the_preloaded_state()
@@ -62,7 +62,7 @@ public sealed class SnapshotPreloadTests : IDisposable
     public void Damage_in_the_current_snapshot_is_reported_with_its_file_name()
     {
         WriteHundredEntries(isCheckpointed: true);
-        var file = Assert.Single(Directory.GetFiles(_directory, "snapshot-*"));
+        var file = Assert.Single(Directory.GetFiles(_folder.Root, "snapshot-*"));
         var bytes = File.ReadAllBytes(file);
         bytes[^1] ^= 1;
         File.WriteAllBytes(file, bytes);

@@ -8,7 +8,7 @@ namespace AkkaKv.Testing;
 /// <summary>A temporary folder with a test CA and PEM files for the certificates it issues.</summary>
 internal sealed class CertificateFolder : IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("akkakv-certificates-");
+    private readonly TemporaryFolder _folder = new();
     private readonly X509Certificate2 _authority;
 
     public CertificateFolder()
@@ -23,7 +23,7 @@ internal sealed class CertificateFolder : IDisposable
     /// <summary>The path of the CA's certificate.</summary>
     public string AuthorityFile => At("authority.pem");
 
-    public string At(string file) => Path.Combine(_folder.FullName, file);
+    public string At(string file) => _folder.At(file);
 
     /// <summary>Writes <c>NAME.pem</c> and <c>NAME.key</c>, valid for localhost and one IP address.</summary>
     /// <param name="name">The file name and the default subject.</param>
@@ -83,6 +83,6 @@ internal sealed class CertificateFolder : IDisposable
     public void Dispose()
     {
         _authority.Dispose();
-        _folder.Delete(recursive: true);
+        _folder.Dispose();
     }
 }

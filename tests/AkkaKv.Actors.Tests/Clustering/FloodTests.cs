@@ -13,7 +13,7 @@ public sealed class FloodTests
     public async Task Cluster_forms_despite_silent_and_garbage_connections_which_are_closed()
     {
         await using var nodes = new BareCluster(2);
-        var first = nodes.Start(0);
+        var first = nodes.StartSeeded(0);
         var random = new Random(1);
         var connections = new List<Socket>();
         for (var i = 0; i < 1000; i++)
@@ -25,7 +25,7 @@ public sealed class FloodTests
                 socket.Shutdown(SocketShutdown.Send);
         }
 
-        await BareCluster.AllUpAsync(first, nodes.Start(1));
+        await BareCluster.AllUpAsync(first, nodes.StartSeeded(1));
 
         await Task.WhenAll(connections.Select(IsClosedAsync));
     }
@@ -78,7 +78,7 @@ public sealed class FloodTests
 
     private static async Task IsClosedAsync(Socket socket)
     {
-        using var timeout = new CancellationTokenSource(InProcessCluster.Timeout);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         try
         {
             var answer = new byte[256];

@@ -19,7 +19,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
 {
     private const string SystemName = "AkkaKv";
 
-    private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-actors-").FullName;
+    private readonly TemporaryFolder _folder = new();
     private readonly ImmutableArray<Address> _addresses;
     private readonly ImmutableArray<DnsEndPoint> _streams;
 
@@ -34,9 +34,6 @@ internal sealed class InProcessCluster : IAsyncDisposable
     public static Config ShippedConfig { get; } =
         ConfigurationFactory.ParseString(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "hocon", "akka.conf")));
 
-    /// <summary>A generous timeout, for heavily loaded machines.</summary>
-    public static TimeSpan Timeout { get; } = TimeSpan.FromSeconds(60);
-
     public ImmutableArray<Server> All { get; }
 
     public static async Task<InProcessCluster> StartedAsync(int count)
@@ -44,8 +41,8 @@ internal sealed class InProcessCluster : IAsyncDisposable
         var servers = new InProcessCluster(count);
         foreach (var server in servers.All)
             server.Start();
-        await Eventually(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
-        await Eventually(
+        await Wait.UntilAsync(() => servers.All.All(server => server.View.Status.Ready), "all servers are ready");
+        await Wait.UntilAsync(
             () => servers.All.All(server => Akka.Cluster.Cluster.Get(server.System).SelfMember.Status == Akka.Cluster.MemberStatus.Up),
             "all servers are members of the Akka.NET cluster");
         return servers;
@@ -55,7 +52,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     public async Task<Server> LeaderAsync()
     {
         Server? leader = null;
-        await Eventually(
+        await Wait.UntilAsync(
             () =>
             {
                 var statuses = All.Where(server => server.IsRunning).Select(server => server.View.Status).ToList();
@@ -68,20 +65,10 @@ internal sealed class InProcessCluster : IAsyncDisposable
         return leader!;
     }
 
-    public static async Task Eventually(Func<bool> condition, string what)
-    {
-        var deadline = Environment.TickCount64 + (long)Timeout.TotalMilliseconds;
-        while (!condition())
-        {
-            Assert.True(Environment.TickCount64 < deadline, $"Timed out waiting until {what}.");
-            await Task.Delay(20);
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(All.Select(server => server.EndAsync()));
-        Directory.Delete(_folder, recursive: true);
+        _folder.Dispose();
     }
 
     /// <summary>One server: the replica, the leader and the singleton's manager, without a gateway or HTTP.</summary>
@@ -125,18 +112,18 @@ internal sealed class InProcessCluster : IAsyncDisposable
             var replica = KeyValue;
             shutdown.AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-replica", async () =>
             {
-                await _leader.GracefulStop(Timeout, LeaderActor.StandDown.Instance);
-                await replica.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, Timeout);
+                await _leader.GracefulStop(Wait.Timeout, LeaderActor.StandDown.Instance);
+                await replica.Ask<KeyValueActor.Stop.Done>(KeyValueActor.Stop.Instance, Wait.Timeout);
                 return Akka.Done.Instance;
             });
-            await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Timeout);
+            await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Wait.Timeout);
             await CloseStoresAsync();
         }
 
         public async Task EndAsync()
         {
             if (_system is not null)
-                await _system.Terminate().WaitAsync(Timeout);
+                await _system.Terminate().WaitAsync(Wait.Timeout);
             await CloseStoresAsync();
         }
 
@@ -166,7 +153,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             write(writer);
             var sink = new ReplySink();
             KeyValue.Tell(new ClientRequest(writer.Written.ToArray(), writer.Count, sink), ActorRefs.NoSender);
-            return sink.Reply.WaitAsync(Timeout);
+            return sink.Reply.WaitAsync(Wait.Timeout);
         }
 
         /// <summary>Reads a key through the replica actor, as a client session does without a lease.</summary>
@@ -174,7 +161,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         {
             var sink = new ReadSink(Bytes(key));
             KeyValue.Tell(new ClientRead(ReadScope.Key, Bytes(key), sink), ActorRefs.NoSender);
-            return sink.Result.WaitAsync(Timeout);
+            return sink.Result.WaitAsync(Wait.Timeout);
         }
 
         /// <summary>Returns options with a newly opened store, for use by one replica.</summary>
@@ -203,7 +190,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         private StoreLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
         {
             var store = StoreLoader.Begin(
-                wrap(new OsFileSystem(Path.Combine(servers._folder, $"{id.Slot}"))),
+                wrap(new OsFileSystem(servers._folder.At($"{id.Slot}"))),
                 new StoreOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
             _stores.Add(store);
             return store;

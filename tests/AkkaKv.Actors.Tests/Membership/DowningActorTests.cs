@@ -1,5 +1,4 @@
 using Akka.Cluster;
-using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
 
@@ -40,10 +39,10 @@ public sealed class DowningActorTests
         var downing = first.ActorOf(DowningActor.Props(SetupOf(first)));
 
         downing.Tell(new ClusterEvent.UnreachableMember(member), null);
-        await InProcessCluster.Eventually(() => Volatile.Read(ref polls) >= 5, "the actor has polled for longer than down-after");
+        await Wait.UntilAsync(() => Volatile.Read(ref polls) >= 5, "the actor has polled for longer than down-after");
         Assert.Equal(MemberStatus.Up, Cluster.Get(second).SelfMember.Status);
 
         Volatile.Write(ref isSilent, true);
-        await second.WhenTerminated.WaitAsync(InProcessCluster.Timeout);
+        await second.WhenTerminated.WaitAsync(Wait.Timeout);
     }
 }

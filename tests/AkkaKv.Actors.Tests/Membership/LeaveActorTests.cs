@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Remote;
-using AkkaKv.Actors.Tests.Clustering;
 using static AkkaKv.Actors.Tests.Membership.MembershipCluster;
 
 namespace AkkaKv.Actors.Tests.Membership;
@@ -20,6 +19,6 @@ public sealed class LeaveActorTests
 
         var shutdown = CoordinatedShutdown.Get(leaving).Run(CoordinatedShutdown.ClrExitReason.Instance);
 
-        Assert.Same(shutdown, await Task.WhenAny(shutdown, Task.Delay(InProcessCluster.Timeout)));
+        Assert.Same(shutdown, await Task.WhenAny(shutdown, Task.Delay(Wait.Timeout)));
     }
 }

@@ -40,7 +40,7 @@ public sealed class PresenceTests
         foreach (var system in systems)
             system.ActorOf(PresenceActor.Props(SetupOf(system)), PresenceActor.Name);
 
-        await systems[0].WhenTerminated.WaitAsync(InProcessCluster.Timeout);
+        await systems[0].WhenTerminated.WaitAsync(Wait.Timeout);
         Assert.IsType<CoordinatedShutdown.ClusterDowningReason>(shutdown.ShutdownReason);
         await BareCluster.AllUpAsync(systems[1], systems[2]);
     }

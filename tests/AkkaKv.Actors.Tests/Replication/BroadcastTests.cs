@@ -19,7 +19,7 @@ public sealed class BroadcastTests
         }
 
         // The first messages open the streams and may be lost.
-        await InProcessCluster.Eventually(
+        await Wait.UntilAsync(
             () =>
             {
                 BroadcastFromAll(servers, 0);
@@ -29,7 +29,7 @@ public sealed class BroadcastTests
         for (byte number = 1; number < 80; number++)
             BroadcastFromAll(servers, number);
 
-        await InProcessCluster.Eventually(
+        await Wait.UntilAsync(
             () => received.All(bytes => bytes.Count(value => value % 80 == 79) == 2), "the last broadcast arrives");
         for (var slot = 0; slot < 3; slot++)
         {

@@ -18,7 +18,7 @@ public sealed class KeyValueActorTests
         Assert.Equal(server.Id, server.View.Status.Leader);
         await server.LeaveAsync();
         server.Start();
-        await InProcessCluster.Eventually(() => server.View.Status.Ready, "it is ready again");
+        await Wait.UntilAsync(() => server.View.Status.Ready, "it is ready again");
     }
 
     [Fact]
@@ -29,11 +29,11 @@ public sealed class KeyValueActorTests
         var value = new string('x', 10_000);
         for (var i = 0; i < 20; i++)
             await server.PutAsync($"key {i}", $"{i} {value}");
-        await InProcessCluster.Eventually(() => server.View.Status.Snapshot > LogIndex.Zero, "a snapshot was written");
+        await Wait.UntilAsync(() => server.View.Status.Snapshot > LogIndex.Zero, "a snapshot was written");
 
         await server.EndAsync();
         server.Start();
-        await InProcessCluster.Eventually(() => server.View.Status.Ready, "it is ready again");
+        await Wait.UntilAsync(() => server.View.Status.Ready, "it is ready again");
 
         Assert.Equal(20, server.View.State.Count);
         Assert.Equal((ReplyStatus.Committed, $"19 {value}"), await server.ReadAsync("key 19"));

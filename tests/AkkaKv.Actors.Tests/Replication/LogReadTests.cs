@@ -9,12 +9,12 @@ public sealed class LogReadTests : IDisposable
 {
     private static readonly Epoch Epoch = new(1, 0, 7);
 
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-read-").FullName;
+    private readonly TemporaryFolder _folder = new();
     private readonly DurableStore _store;
 
     public LogReadTests()
     {
-        _store = DurableStore.Open(new OsFileSystem(_directory), new StoreOptions
+        _store = DurableStore.Open(new OsFileSystem(_folder.Root), new StoreOptions
         {
             Server = new ReplicaId(0),
             NewStoreId = new StoreId(Guid.NewGuid()),
@@ -27,7 +27,7 @@ public sealed class LogReadTests : IDisposable
     public void Dispose()
     {
         _store.Dispose();
-        Directory.Delete(_directory, recursive: true);
+        _folder.Dispose();
     }
 
     [Theory]

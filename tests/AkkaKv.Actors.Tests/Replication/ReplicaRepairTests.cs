@@ -17,23 +17,23 @@ public sealed class ReplicaRepairTests
         var leader = await servers.LeaderAsync();
         var victim = servers.All.First(server => server.Id != leader.Id);
         await leader.PutAsync("counter", "10");
-        await InProcessCluster.Eventually(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
+        await Wait.UntilAsync(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
         var corrupted = victim.View.State;
 
         Unsafe.AsRef(in corrupted.Find("counter"u8)!.Value[0]) = (byte)'7';
         for (var i = 0; i < 10; i++)
             await leader.PutAsync("filler", new string('x', 10_000));
-        await InProcessCluster.Eventually(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");
+        await Wait.UntilAsync(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");
         var reply = await leader.SubmitAsync(writer => writer.IncrementBy("counter"u8, 1));
 
         Assert.Equal(":11\r\n", Encoding.ASCII.GetString(reply.Results.Span));
-        await InProcessCluster.Eventually(() => IsRepaired(victim.View, corrupted), "the server is repaired");
+        await Wait.UntilAsync(() => IsRepaired(victim.View, corrupted), "the server is repaired");
         Assert.Equal((ReplyStatus.Committed, "11"), await victim.ReadAsync("counter"));
 
         var repairedAt = victim.View.Status.Snapshot;
         await victim.LeaveAsync();
         victim.Start();
-        await InProcessCluster.Eventually(() => victim.View.Status.Ready, "the server is back");
+        await Wait.UntilAsync(() => victim.View.Status.Ready, "the server is back");
         Assert.Equal((ReplyStatus.Committed, "11"), await victim.ReadAsync("counter"));
         Assert.Equal(repairedAt, victim.View.Status.Snapshot);
         Assert.All(servers.All, server => Assert.Null(server.Fatal));

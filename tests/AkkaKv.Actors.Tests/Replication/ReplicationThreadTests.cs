@@ -28,7 +28,7 @@ public sealed class ReplicationThreadTests
             var reference = ReplicationThread.Of(here).Peers(options)[other.Replication.Self, Part.Replica];
 
             (int, string?) first = default;
-            await InProcessCluster.Eventually(
+            await Wait.UntilAsync(
                 () =>
                 {
                     reference.Tell(NumberedMessages.Small(options.Replication.Self, incarnation), ActorRefs.NoSender);
@@ -37,7 +37,7 @@ public sealed class ReplicationThreadTests
                 "the other server receives the message");
 
             Assert.Equal((incarnation, "replication"), first);
-            await Task.WhenAll(here.Terminate(), there.Terminate()).WaitAsync(InProcessCluster.Timeout);
+            await Task.WhenAll(here.Terminate(), there.Terminate()).WaitAsync(Wait.Timeout);
         }
     }
 

@@ -7,9 +7,9 @@ namespace AkkaKv.Actors.Tests.Replication;
 
 public sealed class StoreLoaderTests : IDisposable
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-opening-").FullName;
+    private readonly TemporaryFolder _folder = new();
 
-    public void Dispose() => Directory.Delete(_directory, recursive: true);
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Dispose_closes_a_store_that_no_replica_has_taken()
@@ -34,7 +34,7 @@ public sealed class StoreLoaderTests : IDisposable
     public async Task Recovery_failure_is_thrown_by_take_but_not_by_dispose()
     {
         await Begin().DisposeAsync();
-        await File.WriteAllTextAsync(Path.Combine(_directory, "identity"), "nonsense");
+        await File.WriteAllTextAsync(_folder.At("identity"), "nonsense");
 
         var opening = Begin();
         await Assert.ThrowsAsync<DamagedDataException>(() => opening.Take(CreateReplica));
@@ -45,6 +45,6 @@ public sealed class StoreLoaderTests : IDisposable
         new(new() { Self = store.Identity.Server, Roster = Roster.Configured(1), Configuration = 1 }, recovered, nonce: 1, new BootClock());
 
     private StoreLoader Begin() => StoreLoader.Begin(
-        new OsFileSystem(_directory),
+        new OsFileSystem(_folder.Root),
         new StoreOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
 }

@@ -40,12 +40,12 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
         replica.Tell(Put());
         replica.Tell(Get());
 
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(InProcessCluster.Timeout).Status);
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(InProcessCluster.Timeout));
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(Wait.Timeout).Status);
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(Wait.Timeout));
         Assert.False(options.View.Status.Ready);
 
         gate.Set();
-        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
+        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
     }
 
     [Fact]
@@ -53,16 +53,16 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     {
         var options = _servers.All[0].Options();
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
+        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
 
         replica.Tell(KeyValueActor.Stop.Instance);
-        ExpectMsg<KeyValueActor.Stop.Done>(InProcessCluster.Timeout);
+        ExpectMsg<KeyValueActor.Stop.Done>(Wait.Timeout);
         Assert.Null(options.View.DiskCounters);
 
         replica.Tell(Put());
         replica.Tell(Get());
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(InProcessCluster.Timeout).Status);
-        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(InProcessCluster.Timeout));
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ClientReply>(Wait.Timeout).Status);
+        Assert.Equal(ReplyStatus.Loading, ExpectMsg<ReplyStatus>(Wait.Timeout));
     }
 
     [Fact]
@@ -70,18 +70,18 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     {
         var options = _servers.All[0].Options();
         var first = Sys.ActorOf(KeyValueActor.Props(options));
-        AwaitCondition(() => options.View.DiskCounters is not null, InProcessCluster.Timeout);
+        AwaitCondition(() => options.View.DiskCounters is not null, Wait.Timeout);
         Watch(first);
         Sys.Stop(first);
-        ExpectTerminated(first, InProcessCluster.Timeout);
+        ExpectTerminated(first, Wait.Timeout);
         await _servers.All[0].CloseStoresAsync();
 
         options = _servers.All[0].Options(new ReplicaId(2), files => files) with { OnFatal = failure => TestActor.Tell(failure) };
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
         Watch(replica);
 
-        ExpectMsg<StoreRefusedException>(InProcessCluster.Timeout);
-        ExpectTerminated(replica, InProcessCluster.Timeout);
+        ExpectMsg<StoreRefusedException>(Wait.Timeout);
+        ExpectTerminated(replica, Wait.Timeout);
         Assert.False(options.View.Status.Ready);
     }
 
@@ -101,7 +101,7 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
 
         public IDisposable Lock(string name)
         {
-            gate.Wait(InProcessCluster.Timeout);
+            gate.Wait(Wait.Timeout);
             return files.Lock(name);
         }
 

@@ -76,11 +76,11 @@ public sealed class ClusterScenarioTests : ClusterTestKit
     public async Task Gateway_serves_several_TCP_clients_concurrently()
     {
         var gateway = await StartGatewayAsync(Followers[0]);
-        var clients = await ConnectAsync(gateway, count: 8);
+        RawClient[] clients = [.. Enumerable.Range(0, 8).Select(_ => Connect(gateway))];
 
-        var sets = await Task.WhenAll(clients.Select((client, i) => client.SendAsync($"SET key{i} value{i}")));
-        var increments = await Task.WhenAll(clients.Select(client => client.SendAsync("INCR counter")));
-        var gets = await Task.WhenAll(clients.Select((client, i) => client.SendAsync($"GET key{7 - i}")));
+        var sets = await AskAllAsync(i => $"SET key{i} value{i}");
+        var increments = await AskAllAsync(_ => "INCR counter");
+        var gets = await AskAllAsync(i => $"GET key{7 - i}");
 
         // The increments are serialized, and each client reads what another one wrote.
         Assert.All(sets, reply => Assert.Equal("+OK", reply));
@@ -88,5 +88,8 @@ public sealed class ClusterScenarioTests : ClusterTestKit
         Assert.Equal(["value7", "value6", "value5", "value4", "value3", "value2", "value1", "value0"], gets);
         Leader.KeyValue.Tell(Get("counter"));
         await ExpectMsgAsync(new Value("8"));
+
+        Task<string[]> AskAllAsync(Func<int, string> command) => Task.WhenAll(clients.Select((client, i) => Task.Factory.StartNew(
+            () => client.Ask(command(i))[0], CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)));
     }
 }

@@ -17,7 +17,7 @@ namespace AkkaKv.Actors.Tests.Scenarios;
 /// </summary>
 public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.single-expect-default = 60s"), IAsyncLifetime
 {
-    private readonly List<InlineCommandClient> _clients = [];
+    private readonly List<RawClient> _clients = [];
     private InProcessCluster _cluster = null!;
 
     private protected static WriteResult Ok { get; } = new("+OK\r\n");
@@ -61,7 +61,7 @@ public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.
     private protected async Task<Server> FindSingletonAsync()
     {
         var server = await _cluster.LeaderAsync();
-        await server.System.ActorSelection($"/user/{ActorPaths.LeaderName}/{ActorPaths.LeaderName}").ResolveOne(InProcessCluster.Timeout);
+        await server.System.ActorSelection($"/user/{ActorPaths.LeaderName}/{ActorPaths.LeaderName}").ResolveOne(Wait.Timeout);
         return server;
     }
 
@@ -70,23 +70,22 @@ public abstract class ClusterTestKit() : Akka.TestKit.Xunit2.TestKit("akka.test.
     private protected Task RestartAsync(Server server)
     {
         server.Start();
-        return AwaitConditionAsync(() => Task.FromResult(server.View.Status.Ready), InProcessCluster.Timeout);
+        return AwaitConditionAsync(() => Task.FromResult(server.View.Status.Ready), Wait.Timeout);
     }
 
     /// <summary>Starts a <see cref="TcpGatewayActor"/> on a free loopback port, and returns its endpoint.</summary>
     private protected async Task<IPEndPoint> StartGatewayAsync(Server server)
     {
-        var settings = new GatewaySettings { Endpoint = new IPEndPoint(IPAddress.Loopback, 0), RequestTimeout = InProcessCluster.Timeout };
+        var settings = new GatewaySettings { Endpoint = new IPEndPoint(IPAddress.Loopback, 0), RequestTimeout = Wait.Timeout };
         var gateway = server.System.ActorOf(TcpGatewayActor.Props(settings, server.View, server.KeyValue), "gateway");
         gateway.Tell(new GatewayMessage.GetBound(), TestActor);
         return (await ExpectMsgAsync<GatewayMessage.Bound>()).Endpoint;
     }
 
-    private protected async Task<InlineCommandClient[]> ConnectAsync(IPEndPoint gateway, int count)
+    private protected RawClient Connect(IPEndPoint gateway)
     {
-        var clients = await Task.WhenAll(Enumerable.Range(0, count).Select(_ => InlineCommandClient.ConnectAsync(gateway)));
-        _clients.AddRange(clients);
-        return clients;
+        _clients.Add(new RawClient(gateway, timeout: Wait.Timeout));
+        return _clients[^1];
     }
 
     /// <summary>The RESP reply to a committed write.</summary>

@@ -54,12 +54,12 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
     public async Task Types_named_by_a_remote_sender_are_not_instantiated(string what)
     {
         await using var nodes = new BareCluster(1);
-        var server = nodes.Start(0);
+        var server = nodes.StartSeeded(0);
         var refusals = Refusals(server);
         _instantiations = 0;
 
         Send(what, _control);
-        await InProcessCluster.Eventually(() => _instantiations == 1, $"{what} springs the trap");
+        await Wait.UntilAsync(() => _instantiations == 1, $"{what} springs the trap");
         Send(what, server);
 
         await NextAsync(refusals);
@@ -73,7 +73,7 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
     public async Task Deeply_nested_message_is_rejected(int serializer, string manifest)
     {
         await using var nodes = new BareCluster(1);
-        var server = nodes.Start(0);
+        var server = nodes.StartSeeded(0);
         var refusals = Refusals(server);
         byte[] content = [];
         for (var i = 0; i < 1000; i++)
@@ -89,7 +89,7 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
     public async Task Only_cluster_singleton_and_byte_array_serializers_are_enabled()
     {
         await using var nodes = new BareCluster(1);
-        var server = nodes.Start(0);
+        var server = nodes.StartSeeded(0);
         ClusterSingletonManagerSettings.Create(server);
 
         var read = server.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable()
@@ -121,7 +121,7 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
     }
 
     private static Task<string> NextAsync(ChannelReader<string> refusals) =>
-        refusals.ReadAsync().AsTask().WaitAsync(InProcessCluster.Timeout);
+        refusals.ReadAsync().AsTask().WaitAsync(Wait.Timeout);
 
     /// <summary>Wraps an envelope in another actor selection envelope with an empty path.</summary>
     private static byte[] EnvelopeOf(byte[] envelope) => Protobuf.Field(1, [.. Protobuf.Field(1, envelope), 0x10, 6]);

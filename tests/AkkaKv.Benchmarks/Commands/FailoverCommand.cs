@@ -81,7 +81,7 @@ internal static class FailoverCommand
         if (freezes)
             target[leader].Freeze();
         else
-            await target[leader].KillAsync().ConfigureAwait(false);
+            target[leader].Kill();
 
         var results = await Task.WhenAll(writers).ConfigureAwait(false);
         await target.RestartAsync(leader).ConfigureAwait(false);

@@ -104,7 +104,7 @@ internal static class LatencyCommand
     {
         await Task.Delay(options.WarmUp + (0.4 * options.Duration)).ConfigureAwait(false);
         var killed = monitor.Record($"server {victim + 1} killed");
-        await cluster.KillAsync(victim).ConfigureAwait(false);
+        cluster.Kill(victim);
         await Task.Delay(0.1 * options.Duration).ConfigureAwait(false);
         var started = monitor.Record($"server {victim + 1} restarted");
         await cluster.StartAndCatchUpAsync(victim).ConfigureAwait(false);

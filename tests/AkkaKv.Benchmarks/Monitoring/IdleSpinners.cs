@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using AkkaKv.Benchmarks.Targets;
 
 namespace AkkaKv.Benchmarks.Monitoring;
 
@@ -9,7 +8,7 @@ namespace AkkaKv.Benchmarks.Monitoring;
 /// milliseconds to resume it, so servers that wait for each other would measure the host. Each CPU gets a busy loop in the SCHED_IDLE
 /// class, which yields to all other work. The loops are processes because the GC would have to wait for a starved thread.
 /// </summary>
-internal sealed class IdleSpinners : IAsyncDisposable
+internal sealed class IdleSpinners : IDisposable
 {
     public const string Help = """
         Every command except parts accepts --awake, for virtual machines: it stops idle vCPUs from halting, which reduces steal time.
@@ -28,7 +27,7 @@ internal sealed class IdleSpinners : IAsyncDisposable
         foreach (var core in Enumerable.Range(0, 64).Where(core => ((cores >> core) & 1) != 0))
         {
             var number = core.ToString(CultureInfo.InvariantCulture);
-            _loops.Add(new ChildProcess(taskset, ["-c", number, chrt, "--idle", "0", "sh", "-c", "while kill -0 $PPID; do :; done"]));
+            _loops.Add(new ChildProcess([taskset, "-c", number, chrt, "--idle", "0", "sh", "-c", "while kill -0 $PPID; do :; done"]));
         }
 
         IsEnabled = true;
@@ -37,9 +36,5 @@ internal sealed class IdleSpinners : IAsyncDisposable
     /// <summary>Whether the busy loops were started for this run.</summary>
     public static bool IsEnabled { get; private set; }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var loop in _loops)
-            await loop.DisposeAsync().ConfigureAwait(false);
-    }
+    public void Dispose() => _loops.ForEach(static loop => loop.Dispose());
 }

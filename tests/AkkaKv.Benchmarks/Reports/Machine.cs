@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Core;
 
@@ -20,6 +21,10 @@ internal static class Machine
         FileVersionInfo.GetVersionInfo(assembly).ProductVersion?.Split('+') is [var version, var commit]
             ? $"{version} ({commit[..Math.Min(8, commit.Length)]})"
             : "unknown";
+
+    /// <summary>Returns the version number that a program prints for <c>--version</c>.</summary>
+    public static string VersionOfProgram(string program) =>
+        Regex.Match(ChildProcess.TryRun(program, "--version").Output, @"\d+(\.\d+)+") is { Success: true } match ? match.Value : "unknown";
 
     /// <summary>Describes the hardware for a benchmark that runs servers and a load generator.</summary>
     public static string Describe() =>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Monitoring;
+using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
@@ -62,11 +63,11 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             values[$"{write.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(writes.All, 50);
             values[$"{read.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(reads.All, 50);
 
-            await cluster.KillAsync(follower).ConfigureAwait(false);
+            cluster.Kill(follower);
             cluster.Start(follower);
             values["Restart (s)"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
             var loads = await MeasureStallsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
-            var redisVersion = ChildProcess.Find("redis-server") is { } program ? ChildProcess.VersionOf(program) : null;
+            var redisVersion = ChildProcess.Find("redis-server") is { } program ? Machine.VersionOfProgram(program) : null;
             onResult(Result(elements, values, writes, reads, loads) with { RedisVersion = redisVersion });
         }
     }

@@ -33,13 +33,13 @@ internal sealed class RestartSweep : Sweep
             data.Grow(keys);
             var fill = await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
             var follower = await cluster.FindFollowerAsync().ConfigureAwait(false);
-            await cluster.KillAsync(follower).ConfigureAwait(false);
+            cluster.Kill(follower);
             cluster.Start(follower);
             var one = await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false);
             var memory = cluster[follower].Memory / 1e6;
 
             for (var i = 0; i < cluster.Servers.Length; i++)
-                await cluster.KillAsync(i).ConfigureAwait(false);
+                cluster.Kill(i);
             for (var i = 0; i < cluster.Servers.Length; i++)
                 cluster.Start(i);
             var all = TimeSpan.Zero;

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
+using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
@@ -10,13 +11,12 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
 {
     private const int Count = 3;
 
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
     private static readonly HttpClient Writer = new() { Timeout = IFailoverTarget.WriteTimeout };
 
     private readonly List<ChildProcess> _children = [];
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-etcd-").FullName;
+    private readonly TemporaryFolder _folder = new();
     private readonly string _program;
     private readonly int _port;
 
@@ -24,7 +24,7 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
     {
         _program = program;
         _port = port;
-        Version = ChildProcess.VersionOf(program);
+        Version = Machine.VersionOfProgram(program);
     }
 
     public override string Name => "etcd, 3 servers";
@@ -52,8 +52,8 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
         {
             for (var i = 0; i < Count; i++)
                 target._children.Add(target.Start(i));
-            foreach (var server in target.Servers)
-                await target.WaitUntilHealthyAsync(server).ConfigureAwait(false);
+            for (var i = 0; i < Count; i++)
+                await target.WaitUntilHealthyAsync(i).ConfigureAwait(false);
             return target;
         }
         catch
@@ -78,10 +78,9 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
 
     public async Task RestartAsync(int server)
     {
-        await _children[server].KillAsync().ConfigureAwait(false);
-        await _children[server].DisposeAsync().ConfigureAwait(false);
+        _children[server].Dispose();
         _children[server] = Start(server);
-        await WaitUntilHealthyAsync(Servers[server]).ConfigureAwait(false);
+        await WaitUntilHealthyAsync(server).ConfigureAwait(false);
     }
 
     /// <summary>Writes through etcd's JSON gateway, which takes keys and values in Base64.</summary>
@@ -101,21 +100,19 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
 
     public override WireProtocol Wire(Dataset data) => new EtcdWire(data);
 
-    public override async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_children.Select(child => child.StopAsync())).ConfigureAwait(false);
-        foreach (var child in _children)
-            await child.DisposeAsync().ConfigureAwait(false);
-        Directory.Delete(_directory, recursive: true);
+        _children.ForEach(static child => child.Dispose());
+        _folder.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     private ChildProcess Start(int number)
     {
         var (client, peer) = (Url(_port + number), PeerUrl(number));
         return new ChildProcess(
-            _program,
             [
-                "--name", Name(number), "--data-dir", Path.Combine(_directory, Name(number)),
+                _program, "--name", Name(number), "--data-dir", _folder.At(Name(number)),
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", string.Join(',', Enumerable.Range(0, Count).Select(i => $"{Name(i)}={PeerUrl(i)}")),
@@ -125,32 +122,8 @@ internal sealed class EtcdTarget : Target, IFailoverTarget
         static string Name(int number) => string.Create(CultureInfo.InvariantCulture, $"server{number}");
     }
 
-    private async Task WaitUntilHealthyAsync(IPEndPoint server)
-    {
-        for (var waited = TimeSpan.Zero; !await IsHealthyAsync(server).ConfigureAwait(false); waited += PollInterval)
-        {
-            if (waited > ReadyTimeout)
-            {
-                var lines = string.Join('\n', _children.Select(child => child.LastLines));
-                throw new InvalidOperationException($"etcd did not become healthy:\n{lines}");
-            }
-
-            await Task.Delay(PollInterval).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task<bool> IsHealthyAsync(IPEndPoint server)
-    {
-        try
-        {
-            using var response = await Http.GetAsync(new Uri($"http://{server}/health")).ConfigureAwait(false);
-            return response.IsSuccessStatusCode;
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-        {
-            return false;
-        }
-    }
+    private Task WaitUntilHealthyAsync(int server) => _children[server].EventuallyAsync(
+        async () => await Http.TryGetStringAsync(new Uri($"http://{Servers[server]}/health")) is not null, "etcd is healthy");
 
     private string PeerUrl(int number) => Url(_port + 10 + number);
 

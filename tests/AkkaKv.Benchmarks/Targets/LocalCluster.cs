@@ -16,56 +16,43 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     public const string OtherBuildName = "AkkaKv, other build";
 
     private const string CommitIndex = "akkakv_commit_index";
-    private const string SupervisedVariable = "AKKAKV_SUPERVISED";
 
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(2) };
 
-    private readonly ChildProcess?[] _children;
+    private readonly ProcessCluster _cluster;
     private readonly ConcurrentBag<KvClient>[] _idleClients;
-    private readonly string _config;
-    private readonly int _basePort;
-    private readonly string? _build;
+    private readonly ServerBuild _build;
 
     /// <summary>The cached follower index. Finding it costs server CPU time, which would be charged to the next time slice.</summary>
     private int? _follower;
 
     private LocalCluster(int basePort, string settings, int count, string? build)
     {
-        _build = build;
-        _children = new ChildProcess?[count];
-        _idleClients = [.. _children.Select(static _ => new ConcurrentBag<KvClient>())];
-        _basePort = basePort;
-        Root = Directory.CreateTempSubdirectory("akkakv-benchmark-").FullName;
-        _config = Path.Combine(Root, "cluster.conf");
-        var servers = Enumerable.Range(0, Count).Select(i => string.Create(
-            CultureInfo.InvariantCulture,
-            $"{{ id = {i + 1}, host = \"127.0.0.1\", cluster-port = {basePort + i}, "
-                + $"client-port = {ClientPort(i)}, http-port = {HttpPort(i)} }}"));
-        File.WriteAllText(_config, $"akkakv {{\n  servers = [\n    {string.Join("\n    ", servers)}\n  ]\n  {settings}\n}}\n");
+        _build = ServerBuild.In(build);
+        _cluster = new ProcessCluster(count, settings, new()
+        {
+            BaseSettings = "",
+            PortsOf = id => new(Cluster: basePort + id - 1, Client: basePort + id + 9, Http: basePort + id + 19),
+        });
+        _idleClients = [.. _cluster.Servers.Select(static _ => new ConcurrentBag<KvClient>())];
+        foreach (var server in _cluster.Servers)
+            server.Build = _build;
     }
 
     /// <summary>The parent directory of all data directories.</summary>
-    public string Root { get; }
+    public string Root => _cluster.Folder;
 
-    public override string Name => _build is null ? ThisBuildName : OtherBuildName;
+    public override string Name => _build == ServerBuild.Current ? ThisBuildName : OtherBuildName;
 
-    public override string Version => _build is null ? Machine.Version : Machine.VersionOf(Program);
+    public override string Version => Machine.VersionOf(_build.Assembly);
 
     public override string Guarantees => "writes are fsynced on 2 of 3 servers; reads are linearizable on every server";
 
     public override ImmutableArray<IPEndPoint> Servers =>
-        [.. Enumerable.Range(0, Count).Select(i => new IPEndPoint(IPAddress.Loopback, ClientPort(i)))];
+        [.. _cluster.Servers.Select(static server => new IPEndPoint(IPAddress.Loopback, server.ClientPort))];
 
-    public override IEnumerable<ChildProcess> Processes => _children.OfType<ChildProcess>();
-
-    private static string DotNet =>
-        Environment.ProcessPath is { } host && Path.GetFileNameWithoutExtension(host) == "dotnet" ? host : "dotnet";
-
-    private int Count => _children.Length;
-
-    private string Program => Path.Combine(_build ?? AppContext.BaseDirectory, "AkkaKv.Server.dll");
+    public override IEnumerable<ChildProcess> Processes =>
+        _cluster.Servers.Where(static server => server.ShouldRun).Select(static server => server.Process);
 
     /// <summary>Starts the servers and waits until all are ready.</summary>
     /// <param name="basePort">The first of 30 consecutive ports.</param>
@@ -77,10 +64,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget
         var cluster = new LocalCluster(basePort, settings, count, build);
         try
         {
-            for (var i = 0; i < count; i++)
-                cluster.Start(i);
-            for (var i = 0; i < count; i++)
-                await cluster.WaitUntilReadyAsync(i).ConfigureAwait(false);
+            await cluster._cluster.StartAllAsync().ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -90,25 +74,19 @@ internal sealed class LocalCluster : Target, IFailoverTarget
         }
     }
 
-    public ChildProcess this[int server] => _children[server] ?? throw new InvalidOperationException("The server is not running.");
+    public ChildProcess this[int server] => _cluster.Servers[server].Process;
 
-    public void Start(int server) => _children[server] = new ChildProcess(
-        DotNet,
-        [
-            Program, "--config", _config, "--server", (server + 1).ToString(CultureInfo.InvariantCulture), "--data", DataDirectory(server),
-        ],
-        (SupervisedVariable, "1"));
+    public void Start(int server) => _cluster.Servers[server].Start();
 
-    /// <summary>Runs a subcommand of the server program against this cluster.</summary>
-    /// <exception cref="InvalidOperationException">The subcommand failed.</exception>
-    public async Task RunSubcommandAsync(params string[] arguments)
-    {
-        await using var command = new ChildProcess(DotNet, [Program, .. arguments, "--servers", string.Join(',', Servers)]);
-        if (await command.WaitForExitAsync().ConfigureAwait(false) != 0)
-            throw new InvalidOperationException($"'{string.Join(' ', arguments)}' failed:\n{command.LastLines}");
-    }
+    public void Kill(int server) => _cluster.Servers[server].Kill();
 
-    public string DataDirectory(int server) => Path.Combine(Root, (server + 1).ToString(CultureInfo.InvariantCulture));
+    public Task StopAsync(int server) => _cluster.Servers[server].StopAsync();
+
+    /// <summary>Runs a subcommand of the server program against this cluster. It must succeed, and may take any time.</summary>
+    public Task RunSubcommandAsync(params string[] arguments) =>
+        _build.RunAsync([.. arguments, "--servers", string.Join(',', Servers)], timeout: Timeout.InfiniteTimeSpan);
+
+    public string DataDirectory(int server) => _cluster.Servers[server].DataDirectory;
 
     /// <summary>Returns the total length of a server's files, including preallocated space.</summary>
     public long DiskBytes(int server) => new DirectoryInfo(DataDirectory(server)).EnumerateFiles().Sum(file => file.Length);
@@ -116,15 +94,9 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     /// <summary>Deletes the data directory of a stopped server.</summary>
     public void DeleteData(int server) => Directory.Delete(DataDirectory(server), recursive: true);
 
-    public async Task KillAsync(int server)
-    {
-        await this[server].KillAsync().ConfigureAwait(false);
-        _children[server] = null;
-    }
-
     public async Task RestartAsync(int server)
     {
-        await KillAsync(server).ConfigureAwait(false);
+        Kill(server);
         CloseIdleClients(server);
         Start(server);
         await WaitUntilReadyAsync(server).ConfigureAwait(false);
@@ -133,16 +105,10 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     public async Task<bool> TryWriteAsync(int server)
     {
         if (!_idleClients[server].TryTake(out var client))
-            client = new KvClient("127.0.0.1", ClientPort(server), IFailoverTarget.WriteTimeout);
+            client = new KvClient("127.0.0.1", Servers[server].Port, IFailoverTarget.WriteTimeout);
         var outcome = await client.ExecuteAsync("SET", "failover", "1").ConfigureAwait(false);
         _idleClients[server].Add(client);
         return outcome.IsDone;
-    }
-
-    public async Task StopAsync(int server)
-    {
-        await this[server].StopAsync().ConfigureAwait(false);
-        _children[server] = null;
     }
 
     /// <summary>Waits until the server serves reads and writes.</summary>
@@ -150,13 +116,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     public async Task<TimeSpan> WaitUntilReadyAsync(int server)
     {
         var start = Stopwatch.GetTimestamp();
-        while (!await IsReadyAsync(server).ConfigureAwait(false))
-        {
-            if (this[server].HasExited || Stopwatch.GetElapsedTime(start) > ReadyTimeout)
-                throw new InvalidOperationException($"Server {server + 1} did not become ready:\n{this[server].LastLines}");
-            await Task.Delay(PollInterval).ConfigureAwait(false);
-        }
-
+        await _cluster.Servers[server].WaitUntilReadyAsync().ConfigureAwait(false);
         return Stopwatch.GetElapsedTime(start);
     }
 
@@ -169,36 +129,23 @@ internal sealed class LocalCluster : Target, IFailoverTarget
         var start = Stopwatch.GetTimestamp();
         Start(server);
         var ready = await WaitUntilReadyAsync(server).ConfigureAwait(false);
-        while ((await MetricsAsync(server).ConfigureAwait(false))[CommitIndex] < targetIndex)
-            await Task.Delay(PollInterval).ConfigureAwait(false);
+        await Wait.UntilAsync(async () => (await MetricsAsync(server))[CommitIndex] >= targetIndex, timeout: TimeSpan.MaxValue);
         return (ready, Stopwatch.GetElapsedTime(start));
     }
 
     /// <summary>Returns the index of a follower.</summary>
-    public async Task<int> FindFollowerAsync() => (await FindLeaderAsync().ConfigureAwait(false) + 1) % Count;
+    public async Task<int> FindFollowerAsync() => (await FindLeaderAsync().ConfigureAwait(false) + 1) % Servers.Length;
 
     /// <summary>Returns a follower, because every server serves reads without contacting the leader.</summary>
     public override async Task<IPEndPoint> SingleServerAsync() => Servers[_follower ??= await FindFollowerAsync().ConfigureAwait(false)];
 
     /// <summary>Waits for a leader and returns its index.</summary>
-    public async Task<int> FindLeaderAsync()
-    {
-        while (true)
-        {
-            for (var i = 0; i < Count; i++)
-            {
-                if (_children[i] is not null && (await MetricsAsync(i).ConfigureAwait(false)).GetValueOrDefault("akkakv_leader") == 1)
-                    return i;
-            }
-
-            await Task.Delay(PollInterval).ConfigureAwait(false);
-        }
-    }
+    public async Task<int> FindLeaderAsync() => (await _cluster.LeaderAsync().ConfigureAwait(false)).Id - 1;
 
     /// <summary>Reads a server's Prometheus metrics.</summary>
     public async Task<Dictionary<string, double>> MetricsAsync(int server)
     {
-        var text = await Http.GetStringAsync(Address(server, "metrics")).ConfigureAwait(false);
+        var text = await Http.GetStringAsync(_cluster.Servers[server].UriOf("metrics")).ConfigureAwait(false);
         var metrics = new Dictionary<string, double>();
         foreach (var line in text.Split('\n'))
         {
@@ -213,14 +160,12 @@ internal sealed class LocalCluster : Target, IFailoverTarget
 
     public override WireProtocol Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands);
 
-    public override async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
-        for (var i = 0; i < Count; i++)
+        for (var i = 0; i < _idleClients.Length; i++)
             CloseIdleClients(i);
-        await Task.WhenAll(Processes.Select(child => child.StopAsync())).ConfigureAwait(false);
-        foreach (var child in Processes)
-            await child.DisposeAsync().ConfigureAwait(false);
-        Directory.Delete(Root, recursive: true);
+        _cluster.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     private void CloseIdleClients(int server)
@@ -228,23 +173,4 @@ internal sealed class LocalCluster : Target, IFailoverTarget
         while (_idleClients[server].TryTake(out var client))
             client.Dispose();
     }
-
-    private async Task<bool> IsReadyAsync(int server)
-    {
-        try
-        {
-            using var response = await Http.GetAsync(Address(server, "readyz")).ConfigureAwait(false);
-            return response.IsSuccessStatusCode;
-        }
-        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-        {
-            return false;
-        }
-    }
-
-    private Uri Address(int server, string path) => new($"http://127.0.0.1:{HttpPort(server)}/{path}");
-
-    private int ClientPort(int server) => _basePort + 10 + server;
-
-    private int HttpPort(int server) => _basePort + 20 + server;
 }

@@ -2,8 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
-using System.Text;
+using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
@@ -20,20 +19,15 @@ internal sealed class RedisTarget : Target
 
     private const int Replicas = 2;
 
-    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly byte[] DrainRequest = Encoding.ASCII.GetBytes($"SET drain 1\r\nWAIT {Replicas} 0\r\nQUIT\r\n");
-
     private readonly List<ChildProcess> _children = [];
-    private readonly string _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-redis-").FullName;
+    private readonly TemporaryFolder _folder = new();
     private readonly string _program;
     private readonly bool _isDurable;
     private readonly int _port;
 
     private RedisTarget(string program, int port, bool isDurable)
     {
-        Version = ChildProcess.VersionOf(program);
+        Version = Machine.VersionOfProgram(program);
         _program = program;
         _port = port;
         _isDurable = isDurable;
@@ -76,43 +70,35 @@ internal sealed class RedisTarget : Target
     public override WireProtocol BulkWire(Dataset data, CollectionCommands? commands) =>
         commands is null ? new RespWire(data) : new CollectionWire(data, commands);
 
-    public override async Task DrainAsync()
+    public override Task DrainAsync() => !_isDurable ? Task.CompletedTask : Task.Run(() =>
     {
-        if (!_isDurable)
-            return;
-
         // WAIT covers the connection's own last write, and with it all earlier writes in the replication stream.
-        using var timeout = new CancellationTokenSource(DrainTimeout);
-        using var client = new TcpClient();
-        await client.ConnectAsync(Servers[0], timeout.Token).ConfigureAwait(false);
-        await client.GetStream().WriteAsync(DrainRequest, timeout.Token).ConfigureAwait(false);
-        using var reader = new StreamReader(client.GetStream());
-        var replies = await reader.ReadToEndAsync(timeout.Token).ConfigureAwait(false);
-        if (replies != $"+OK\r\n:{Replicas}\r\n+OK\r\n")
+        using var client = new RawClient(_port);
+        var replies = string.Join(' ', client.Ask("SET drain 1", $"WAIT {Replicas} 0"));
+        if (replies != $"+OK :{Replicas}")
             throw new InvalidOperationException($"The Redis replicas did not catch up: {replies}");
-    }
+    });
 
     /// <summary>Kills the primary, and returns the time from its new start until it has loaded its data.</summary>
     public async Task<TimeSpan> RestartPrimaryAsync()
     {
-        await _children[0].KillAsync().ConfigureAwait(false);
-        await _children[0].DisposeAsync().ConfigureAwait(false);
+        _children[0].Dispose();
         _children.RemoveAt(0);
         var began = Stopwatch.GetTimestamp();
         await StartAsync(0).ConfigureAwait(false);
         return Stopwatch.GetElapsedTime(began);
     }
 
-    public override async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
-        foreach (var child in _children)
-            await child.DisposeAsync().ConfigureAwait(false);
-        Directory.Delete(_directory, recursive: true);
+        _children.ForEach(static child => child.Dispose());
+        _folder.Dispose();
+        return ValueTask.CompletedTask;
     }
 
     private async Task StartAsync(int number)
     {
-        var directory = Directory.CreateDirectory(Path.Combine(_directory, Text(number))).FullName;
+        var directory = Directory.CreateDirectory(_folder.At(Text(number))).FullName;
         List<string> arguments =
         [
             "--port", Text(_port + number), "--bind", "127.0.0.1", "--dir", directory, "--save", string.Empty,
@@ -121,32 +107,11 @@ internal sealed class RedisTarget : Target
         arguments.AddRange(_isDurable ? ["--appendonly", "yes", "--appendfsync", "always"] : ["--appendonly", "no"]);
         if (number > 0)
             arguments.AddRange(["--replicaof", "127.0.0.1", Text(_port)]);
-        _children.Insert(number, new ChildProcess(_program, arguments));
+        _children.Insert(number, new ChildProcess([_program, .. arguments]));
 
         // The replica does not have to be in sync yet: DrainAsync waits for that before any measurement.
-        for (var waited = TimeSpan.Zero; !await IsLoadedAsync(_port + number).ConfigureAwait(false); waited += PollInterval)
-        {
-            if (waited > ReadyTimeout)
-                throw new InvalidOperationException($"redis-server did not start:\n{_children[number].LastLines}");
-            await Task.Delay(PollInterval).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task<bool> IsLoadedAsync(int port)
-    {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            var reply = new byte[1];
-            await socket.ConnectAsync(IPAddress.Loopback, port).ConfigureAwait(false);
-            await socket.SendAsync("DBSIZE\r\n"u8.ToArray()).ConfigureAwait(false);
-            await socket.ReceiveAsync(reply).ConfigureAwait(false);
-            return reply[0] == ':';
-        }
-        catch (SocketException)
-        {
-            return false;
-        }
+        var endpoint = new IPEndPoint(IPAddress.Loopback, _port + number);
+        await _children[number].EventuallyAsync(() => RawClient.TryAsk(endpoint, "DBSIZE") is [':', ..], "Redis has loaded its data");
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

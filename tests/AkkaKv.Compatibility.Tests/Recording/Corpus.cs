@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using AkkaKv.Compatibility.Tests.Servers;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
@@ -37,7 +36,7 @@ internal static partial class Corpus
     /// Runs each command directly and in a transaction, each time followed by a SPOP in the same request, and then from probe.lua with
     /// damaged arguments. Each line has its own keys, so its effect is part of the final state.
     /// </summary>
-    public static void RunCommands(RespClient client)
+    public static void RunCommands(RawClient client)
     {
         var commands = Parse(Read("commands.txt"));
         var probe = client.Require("SCRIPT", "LOAD", Read("probe.lua")).Text;
@@ -55,7 +54,7 @@ internal static partial class Corpus
     }
 
     /// <summary>Runs each script so that its outcome is stored in a list, and again so that an error reaches the client.</summary>
-    public static void RunScripts(RespClient client)
+    public static void RunScripts(RawClient client)
     {
         const string Store = """
             local chunk, problem = loadstring(ARGV[1])
@@ -68,7 +67,7 @@ internal static partial class Corpus
             client.Require("EVAL", Read("libraries.lua"), "0", library);
     }
 
-    private static void RequireEveryCommand(RespClient client, List<string[]> commands)
+    private static void RequireEveryCommand(RawClient client, List<string[]> commands)
     {
         var missing = client.Require("COMMAND").Items
             .Where(static info => info.Items[2].Items.Any(static flag => flag.Text is "write" or "readonly"))

@@ -1,5 +1,4 @@
 using System.IO.Compression;
-using AkkaKv.Compatibility.Tests.Servers;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
@@ -11,7 +10,7 @@ internal static class FixtureRecorder
     public static void Record(ServerBuild release, string archive)
     {
         using var cluster = new MixedBuildCluster(1);
-        var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
+        var fixture = new Fixture(Directory.CreateDirectory(cluster.At("fixture")).FullName);
 
         using (var client = cluster.StartAndConnect(release, "max-memory = 2MiB, max-memory-policy = volatile-random"))
             RecordingWorkload.ExhaustMemory(client);
@@ -31,10 +30,10 @@ internal static class FixtureRecorder
             RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client);
             Corpus.RunScripts(client);
-            using var restricted = cluster.Connect(1);
+            using var restricted = cluster[1].Connect();
             RecordingWorkload.RunAsRestrictedUser(restricted);
             Describe(fixture, client);
-            release.Run("backup", fixture.Backup, "--servers", cluster.Address(1));
+            release.Run("backup", fixture.Backup, "--servers", cluster[1].Address);
         }
 
         TakeData(cluster, release, fixture, takesSnapshots: false);
@@ -42,7 +41,7 @@ internal static class FixtureRecorder
     }
 
     /// <summary>Writes the content that a server reports.</summary>
-    public static void Describe(Fixture fixture, RespClient client)
+    public static void Describe(Fixture fixture, RawClient client)
     {
         File.WriteAllLines(fixture.Keys, ContentDump.Keys(client));
         File.WriteAllLines(fixture.Users, ContentDump.Users(client));
@@ -53,8 +52,8 @@ internal static class FixtureRecorder
     /// <param name="takesSnapshots">See <see cref="LogReplayer.Record"/>.</param>
     public static void TakeData(MixedBuildCluster cluster, ServerBuild release, Fixture fixture, bool takesSnapshots)
     {
-        cluster.Kill(1);
-        Directory.Move(cluster.DataDirectory(1), fixture.DataDirectory);
+        cluster[1].Kill();
+        Directory.Move(cluster[1].DataDirectory, fixture.DataDirectory);
         new ReleaseLoadContext(release).Record(fixture, takesSnapshots);
 
         // The reserve is only preallocated space, which a server creates again.
@@ -71,13 +70,13 @@ internal static class FixtureRecorder
     }
 
     /// <summary>Writes until a snapshot holds all earlier data. The first new one may have been started too early for that.</summary>
-    public static void ForceSnapshot(MixedBuildCluster cluster, RespClient client)
+    public static void ForceSnapshot(MixedBuildCluster cluster, RawClient client)
     {
-        string[] Snapshots() => Directory.GetFiles(cluster.DataDirectory(1), "snapshot-*.kv");
+        string[] Snapshots() => Directory.GetFiles(cluster[1].DataDirectory, "snapshot-*.kv");
         for (var round = 0; round < 2; round++)
         {
             var before = Snapshots();
-            cluster[1].WaitUntil(
+            cluster[1].Process.WaitUntil(
                 () => !client.Require("SET", "filler", new string('f', 16 * 1024)).IsNull && Snapshots().Except(before).Any(),
                 "a snapshot is written");
         }

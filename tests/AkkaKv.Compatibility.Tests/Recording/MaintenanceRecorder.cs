@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
@@ -16,15 +15,15 @@ internal static class MaintenanceRecorder
     public static void Record(ServerBuild release, string archive)
     {
         using var cluster = new MixedBuildCluster(3, configured: 1);
-        var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
-        var (source, usersFile) = (cluster.PathOf("source"), cluster.PathOf("users.acl"));
+        var fixture = new Fixture(Directory.CreateDirectory(cluster.At("fixture")).FullName);
+        var (source, usersFile) = (cluster.At("source"), cluster.At("users.acl"));
         File.WriteAllText(usersFile, "user default on nopass ~* &* +@all\nuser configured on nopass ~own:* &news +@all\n");
         var users = $"users-file = \"{usersFile}\"";
 
         using (var client = cluster.StartAndConnect(release, $"snapshot-after = 64KiB, {users}"))
         {
             // A new store serves clients shortly before it has raised its feature level.
-            cluster[1].WaitUntil(() => !client.Send("STAGE", "END", "1").IsError, "the feature level is raised");
+            cluster[1].Process.WaitUntil(() => !client.Request("STAGE", "END", "1").IsError, "the feature level is raised");
             RunScriptInContext(cluster);
             ChangeSettings(client);
             ChangeServers(cluster, release, users);
@@ -61,10 +60,10 @@ internal static class MaintenanceRecorder
         FixtureRecorder.TakeData(cluster, release, fixture, takesSnapshots: true);
         FixtureRecorder.Archive(fixture, archive);
 
-        void Run(params string[] arguments) => release.Run([.. arguments, "--servers", cluster.Address(1)]);
+        void Run(params string[] arguments) => release.Run([.. arguments, "--servers", cluster[1].Address]);
     }
 
-    private static void ChangeSettings(RespClient client) => Corpus.Parse("""
+    private static void ChangeSettings(RawClient client) => Corpus.Parse("""
         CONFIG SET maxmemory 1gb maxmemory-policy volatile-ttl
         CONFIG SET hash-max-ziplist-entries 1 list-max-listpack-size -1
         HSET settings a 1 b 2
@@ -72,13 +71,13 @@ internal static class MaintenanceRecorder
         """).ForEach(command => client.Require(command));
 
     /// <summary>The store has cluster mode off, so its deployment ends with the removal of the only other shard.</summary>
-    private static void FoundAndDissolveDeployment(MixedBuildCluster cluster, RespClient client)
+    private static void FoundAndDissolveDeployment(MixedBuildCluster cluster, RawClient client)
     {
         var own = Report().Listing!;
         client.Require("SHARD", "CREATE", Encoding.Latin1.GetString(ShardEncoder.Encode(own)));
         client.Require("SHARD", "ADD", Encoding.Latin1.GetString(ShardEncoder.Encode(own with { Cluster = new(Guid.NewGuid()) })));
         client.Require("SHARD", "REMOVE", "1");
-        cluster[1].WaitUntil(() => Report().State is null, "the deployment is dissolved");
+        cluster[1].Process.WaitUntil(() => Report().State is null, "the deployment is dissolved");
 
         ShardReport Report() => ShardReport.Parse(client.Require("SHARD", "STATE"));
     }
@@ -86,20 +85,27 @@ internal static class MaintenanceRecorder
     /// <summary>Ends with server 1 as the only voter, so that it can go on alone.</summary>
     private static void ChangeServers(MixedBuildCluster cluster, ServerBuild release, string settings)
     {
-        Member(["add", "2", .. cluster.AddressOptions(2), "--no-wait"]);
-        cluster.Join(2, release, settings);
-        Member(["add", "2", .. cluster.AddressOptions(2)]);
-        cluster.Join(3, release, settings);
-        Member(["add", "3", .. cluster.AddressOptions(3), "--read-replica"]);
+        cluster.Configure(settings);
+        Member(["add", "2", .. cluster[2].AddressOptions, "--no-wait"]);
+        Join(2);
+        Member(["add", "2", .. cluster[2].AddressOptions]);
+        Join(3);
+        Member(["add", "3", .. cluster[3].AddressOptions, "--read-replica"]);
         Member(["remove", "2"]);
-        cluster.Kill(2);
+        cluster[2].Kill();
         cluster.Stop(3);
 
-        void Member(string[] arguments) => release.Run(["member", .. arguments, "--servers", cluster.Address(1)]);
+        void Join(int id)
+        {
+            cluster[id].Join = cluster[1].Address;
+            cluster.Start(id, release);
+        }
+
+        void Member(string[] arguments) => release.Run(["member", .. arguments, "--servers", cluster[1].Address]);
     }
 
     /// <summary>Finishes area 1. The key that expires meanwhile stays readable until the hold ends.</summary>
-    private static void CommitWithHold(RespClient client, string source)
+    private static void CommitWithHold(RawClient client, string source)
     {
         new StagedData(client, id: 1, source).Commit("HOLD");
         client.Require("SET", "held", "1", "PX", "1");
@@ -111,7 +117,7 @@ internal static class MaintenanceRecorder
     }
 
     /// <summary>Merges a restore's code with changes made meanwhile, and logs users and counters that earlier levels refuse.</summary>
-    private static void UseLevel6(RespClient client, string source)
+    private static void UseLevel6(RawClient client, string source)
     {
         var area = new StagedData(client, id: 5, source, "REPLACEKEYS");
         client.Require("FUNCTION", "LOAD", "#!lua name=meanwhile\nredis.register_function('meanwhile', function() return 1 end)");
@@ -131,14 +137,14 @@ internal static class MaintenanceRecorder
     /// <summary>Logs a script with the permissions of a user from the configuration, and with the subscribers of its channel.</summary>
     private static void RunScriptInContext(MixedBuildCluster cluster)
     {
-        using RespClient subscriber = cluster.Connect(1), client = cluster.Connect(1);
+        using RawClient subscriber = cluster[1].Connect(), client = cluster[1].Connect();
         subscriber.Require("SUBSCRIBE", "news");
         client.Require("AUTH", "configured", "any");
         client.Require("EVAL", "return {redis.call('PUBLISH', ARGV[1], 1), redis.pcall('SET', 'other', 1)}", "0", "news");
     }
 
     /// <summary>Sends a command and a transaction that are too long for one entry.</summary>
-    private static void Upload(RespClient client)
+    private static void Upload(RawClient client)
     {
         string[] values = [.. "abc".Select(static letter => new string(letter, 600_000))];
         client.Require(["RPUSH", "uploaded", .. values]);
@@ -148,10 +154,10 @@ internal static class MaintenanceRecorder
     }
 
     /// <summary>Leaves an area to its timeout, at which the idle leader logs an entry.</summary>
-    private static void AbandonArea(RespClient client)
+    private static void AbandonArea(RawClient client)
     {
         client.Require("STAGE", "BEGIN", "3", "REPLACE");
         Thread.Sleep(TimeSpan.FromMilliseconds(StagingState.TimeoutMilliseconds) + TimeSpan.FromSeconds(3));
-        Assert.True(client.Send("STAGE", "RENEW", "3").IsError);
+        Assert.True(client.Request("STAGE", "RENEW", "3").IsError);
     }
 }

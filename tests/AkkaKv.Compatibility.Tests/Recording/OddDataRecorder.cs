@@ -1,5 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
-
 namespace AkkaKv.Compatibility.Tests.Recording;
 
 /// <summary>Archives a store whose snapshot and backup 0.2.0 writes, but cannot read back correctly itself.</summary>
@@ -10,10 +8,10 @@ internal static class OddDataRecorder
     public static void Record(ServerBuild release, string archive)
     {
         using var cluster = new MixedBuildCluster(1);
-        var fixture = new Fixture(Directory.CreateDirectory(cluster.PathOf("fixture")).FullName);
+        var fixture = new Fixture(Directory.CreateDirectory(cluster.At("fixture")).FullName);
         using (var client = cluster.StartAndConnect(release, "snapshot-after = 64KiB, log-retention = 0"))
         {
-            cluster[1].WaitUntil(() => !client.Send("STAGE", "END", "1").IsError, "the feature level is raised");
+            cluster[1].Process.WaitUntil(() => !client.Request("STAGE", "END", "1").IsError, "the feature level is raised");
             string[][] commands =
             [
                 ["XADD", "overflowed", "1-1", "f", "v"], ["XSETID", "overflowed", "1-1", "ENTRIESADDED", Max],
@@ -28,7 +26,7 @@ internal static class OddDataRecorder
 
             // The release verifies a backup by reading it, so the backup must precede the users that it refuses altogether.
             client.Require("ACL", "DELUSER", "on", "line-break");
-            release.Run("backup", fixture.Backup, "--servers", cluster.Address(1));
+            release.Run("backup", fixture.Backup, "--servers", cluster[1].Address);
             Array.ForEach(commands[^2..], command => client.Require(command));
             client.Require("ACL", "SETUSER", "app", "on", "nopass", "+@all", "%R~*", "~app:*");
             client.Require("ACL", "SETUSER", "app", "%W~*");
@@ -37,7 +35,7 @@ internal static class OddDataRecorder
         }
 
         cluster.Stop(1);
-        Directory.Move(cluster.DataDirectory(1), fixture.DataDirectory);
+        Directory.Move(cluster[1].DataDirectory, fixture.DataDirectory);
         File.Delete(Path.Combine(fixture.DataDirectory, "reserve"));
         FixtureRecorder.Archive(fixture, archive);
     }

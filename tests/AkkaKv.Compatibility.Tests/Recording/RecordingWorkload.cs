@@ -1,5 +1,3 @@
-using AkkaKv.Compatibility.Tests.Servers;
-
 namespace AkkaKv.Compatibility.Tests.Recording;
 
 /// <summary>Data of every kind, and the requests whose effect depends on budgets, users and random seeds.</summary>
@@ -14,16 +12,16 @@ internal static class RecordingWorkload
     private static readonly string AllBytes = new([.. Enumerable.Range(0, 256).Select(static value => (char)value)]);
 
     /// <summary>Fills a server that has a memory limit, so that it first evicts the keys that expire and then refuses writes.</summary>
-    public static void ExhaustMemory(RespClient client)
+    public static void ExhaustMemory(RawClient client)
     {
         var value = new string('m', 64 * 1024);
         for (var i = 0; i < 8; i++) client.Require("SET", $"evictable:{i}", value, "PXAT", FarFuture);
-        for (var i = 0; !client.Send("SET", $"ballast:{i}", value).IsError; i++) Thread.Sleep(20);
-        client.Send("EVAL", "return redis.pcall('SET', KEYS[1], 1)", "1", "refused");
+        for (var i = 0; !client.Request("SET", $"ballast:{i}", value).IsError; i++) Thread.Sleep(20);
+        client.Request("EVAL", "return redis.pcall('SET', KEYS[1], 1)", "1", "refused");
     }
 
     /// <summary>Runs the commands that remove everything, which therefore cannot be part of the corpus.</summary>
-    public static void Flush(RespClient client) => client.Pipeline(Corpus.Parse("""
+    public static void Flush(RawClient client) => client.Pipeline(Corpus.Parse("""
         SET flushed 1
         FLUSHDB
         SET flushed 2
@@ -36,14 +34,14 @@ internal static class RecordingWorkload
         """));
 
     /// <summary>Writes keys, users, functions and scripts.</summary>
-    public static void Fill(RespClient client, string prefix)
+    public static void Fill(RawClient client, string prefix)
     {
         FillKeys(client, prefix);
         Define(client, prefix);
     }
 
     /// <summary>Creates users, a script and a library, and calls a function.</summary>
-    public static void Define(RespClient client, string prefix)
+    public static void Define(RawClient client, string prefix)
     {
         client.Require("ACL", "SETUSER", $"{prefix}-user", "on", ">secret", "~own:*", "%R~shared:*", "&news", "+@all", "-incr");
         client.Require("ACL", "SETUSER", $"{prefix}-selector", "off", "(+get ~a*)", "+config|get");
@@ -57,7 +55,7 @@ internal static class RecordingWorkload
     }
 
     /// <summary>Writes every type at a small size and at one that needs several pages, with expiry.</summary>
-    public static void FillKeys(RespClient client, string prefix)
+    public static void FillKeys(RawClient client, string prefix)
     {
         client.Require("MSET", $"{prefix}:empty", "", $"{prefix}:{AllBytes}", AllBytes, $"{prefix}:long", new string('v', 100_000));
         client.Require("SET", $"{prefix}:expiring", "v", "PXAT", FarFuture);
@@ -78,7 +76,7 @@ internal static class RecordingWorkload
     /// <summary>
     /// Sends requests that the work budget cuts short, and a transaction and a script that exceed their budgets and are rolled back.
     /// </summary>
-    public static void ExhaustBudgets(RespClient client)
+    public static void ExhaustBudgets(RawClient client)
     {
         string[][] heavy = [.. Enumerable.Range(0, 40).SelectMany(static i => new string[][]
         {
@@ -93,10 +91,10 @@ internal static class RecordingWorkload
             client.Pipeline([["EVAL", "redis.call('INCR', KEYS[1]) while true do end", "1", "rolled-back"], ["SPOP", Pool]]);
         }
 
-        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $">{i}")]);
-        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"(~{i})")]);
-        client.Send(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"~{i}")]);
-        client.Send("ACL", "DELUSER", "limits");
+        client.Request(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $">{i}")]);
+        client.Request(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"(~{i})")]);
+        client.Request(["ACL", "SETUSER", "limits", .. Enumerable.Range(0, 1000).Select(static i => $"~{i}")]);
+        client.Request("ACL", "DELUSER", "limits");
         client.Pipeline(Corpus.Parse("""
             WATCH order
             APPEND order watched
@@ -115,18 +113,18 @@ internal static class RecordingWorkload
             """));
     }
 
-    public static void RunAsRestrictedUser(RespClient client)
+    public static void RunAsRestrictedUser(RawClient client)
     {
         client.Require("AUTH", "log-user", "secret");
         foreach (var call in new[] { "'INCR', 'own:n'", "'GET', 'other'", "'SET', 'shared:k', 1", "'PUBLISH', 'other', 1",
             "'SORT', 'own:errors', 'BY', 'w*'", "'SORT', 'own:errors', 'GET', 'w*'" })
         {
             client.Require("EVAL", $"return redis.call('RPUSH', KEYS[1], cjson.encode(redis.pcall({call})))", "1", "own:errors");
-            client.Send("EVAL", $"return {{redis.acl_check_cmd({call}), redis.call({call})}}", "1", "own:errors");
+            client.Request("EVAL", $"return {{redis.acl_check_cmd({call}), redis.call({call})}}", "1", "own:errors");
         }
     }
 
-    private static void FillCollections(RespClient client, string prefix, int size)
+    private static void FillCollections(RawClient client, string prefix, int size)
     {
         var numbers = Enumerable.Range(1, size).ToList();
         var (hash, stream) = ($"{prefix}:hash", $"{prefix}:stream");

@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Runtime.Loader;
-using AkkaKv.Compatibility.Tests.Servers;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 

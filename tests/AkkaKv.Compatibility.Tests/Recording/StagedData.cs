@@ -1,12 +1,10 @@
 using System.Buffers;
 using System.Text;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
-using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
@@ -16,7 +14,7 @@ internal sealed class StagedData
     private const int ChunkBytes = 64 * 1024;
 
     private readonly ArrayBufferWriter<byte> _records = new();
-    private readonly RespClient _client;
+    private readonly RawClient _client;
     private readonly string _id;
 
     /// <summary>An offset inside the second fragment of a collection.</summary>
@@ -24,7 +22,7 @@ internal sealed class StagedData
     private int _sent;
 
     /// <summary>Opens an area that replaces the store's data.</summary>
-    public StagedData(RespClient client, int id, string backup, string mode = "REPLACE")
+    public StagedData(RawClient client, int id, string backup, string mode = "REPLACE")
     {
         (_client, _id) = (client, $"{id}");
         var writer = new RecordWriter((record, _) =>
@@ -42,8 +40,7 @@ internal sealed class StagedData
         });
         reader.Append(File.ReadAllBytes(backup));
         reader.Complete();
-        var command = new OwnedRequest("RPUSH", RespClient.Encode(["staged-by-a-command", _id]));
-        writer.Write(database: 2, OperationTable.Named("rpush"), command.Arguments);
+        writer.Write(database: 2, OperationTable.Named("rpush"), RandomCommands.ArgumentsOf(["RPUSH", "staged-by-a-command", _id]));
         client.Require("STAGE", "BEGIN", _id, mode);
     }
 

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Upgrade;
@@ -28,7 +27,7 @@ internal sealed class AuditedClient : IDisposable
     {
         (_cluster, _server) = (cluster, server);
         (_counter, _members, _ledger) = ($"audit:{server}:counter", $"audit:{server}:members", $"audit:{server}:ledger");
-        using (var client = cluster.Connect(server))
+        using (var client = cluster[server].Connect())
             client.Require(["SADD", _members, .. Enumerable.Range(0, 1000).Select(static i => $"initial-{i}")]);
         _writer = Task.Factory.StartNew(Write, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
@@ -39,7 +38,7 @@ internal sealed class AuditedClient : IDisposable
     public void AwaitProgress(int increments)
     {
         var target = Increments + increments;
-        SpinWait.SpinUntil(() => Increments >= target || _writer.IsCompleted, ServerProcess.Timeout);
+        SpinWait.SpinUntil(() => Increments >= target || _writer.IsCompleted, Wait.Timeout);
         if (_writer.IsCompleted) _writer.GetAwaiter().GetResult();
         Assert.True(Increments >= target, "Writes did not resume.");
     }
@@ -49,7 +48,7 @@ internal sealed class AuditedClient : IDisposable
     public void Resume() => _roundLock.Release();
 
     /// <summary>Checks that a server has every acknowledged write, and none twice. The client must be paused.</summary>
-    public void Audit(RespClient server)
+    public void Audit(RawClient server)
     {
         Assert.InRange(server.Require("INCRBY", _counter, "0").Integer, Math.Max(_count, _increments), _increments + _uncertain);
         Assert.DoesNotContain(server.Require("SMEMBERS", _members).Items, member => _drawn.Contains(member.Text));
@@ -70,7 +69,7 @@ internal sealed class AuditedClient : IDisposable
         {
             try
             {
-                using var client = _cluster.Connect(_server);
+                using var client = _cluster[_server].Connect();
                 while (!_isStopping && WriteRound(client)) Thread.Sleep(2);
             }
             catch (Exception e) when (e is SocketException or IOException)
@@ -78,12 +77,12 @@ internal sealed class AuditedClient : IDisposable
                 // The server is down. WriteRound has counted the request in flight as uncertain.
             }
 
-            _server = (_server % _cluster.Ids.Count()) + 1;
+            _server = (_server % _cluster.Servers.Count) + 1;
             Thread.Sleep(20);
         }
     }
 
-    private bool WriteRound(RespClient client)
+    private bool WriteRound(RawClient client)
     {
         _roundLock.Wait();
         try

@@ -1,5 +1,4 @@
 using AkkaKv.Compatibility.Tests.Recording;
-using AkkaKv.Compatibility.Tests.Servers;
 using AkkaKv.Core;
 
 namespace AkkaKv.Compatibility.Tests.Upgrade;
@@ -9,8 +8,9 @@ internal sealed class RollingUpgrade : IDisposable
 {
     private const int IncrementsPerStep = 100;
 
-    private readonly MixedBuildCluster _cluster = new(3);
-    private readonly Dictionary<int, ServerBuild> _builds = [];
+    private static readonly int[] Ids = [1, 2, 3];
+
+    private readonly MixedBuildCluster _cluster = new(Ids.Length);
     private readonly List<AuditedClient> _clients = [];
 
     public static void Run(ServerBuild release)
@@ -27,31 +27,32 @@ internal sealed class RollingUpgrade : IDisposable
 
     private void RunFrom(ServerBuild release)
     {
-        foreach (var id in _cluster.Ids) Start(id, release);
+        _cluster.Configure("snapshot-after = 1MiB");
+        foreach (var id in Ids) _cluster.Start(id, release);
         WaitUntilReady();
-        using (var client = _cluster.Connect(1)) RecordingWorkload.Fill(client, "log");
-        _clients.AddRange(_cluster.Ids.Select(id => new AuditedClient(_cluster, id)));
+        using (var client = _cluster[1].Connect()) RecordingWorkload.Fill(client, "log");
+        _clients.AddRange(Ids.Select(id => new AuditedClient(_cluster, id)));
         var releasedLevel = Level();
         Verify($"three old servers at level {releasedLevel}");
 
         // The old leader goes last, so that it replicates to a new follower before a new leader replicates to an old one.
         var leader = Leader();
-        var order = _cluster.Ids.OrderBy(id => id == leader).ToList();
+        var order = Ids.OrderBy(id => id == leader).ToList();
         Upgrade(order[0]);
         RunCorpus(order[0]);
         KillLeader();
         Upgrade(order[1]);
         do KillLeader();
-        while (_builds[Leader()] == release);
+        while (_cluster[Leader()].Build == release);
         RunCorpus(order[2]);
         Assert.Equal(releasedLevel, Level());
 
         Upgrade(order[2]);
-        _cluster[1].WaitUntil(() => Level() == FeatureLevel.Current, $"level {FeatureLevel.Current} is committed");
+        _cluster[1].Process.WaitUntil(() => Level() == FeatureLevel.Current, $"level {FeatureLevel.Current} is committed");
         Verify($"level {FeatureLevel.Current} is committed");
 
-        foreach (var id in _cluster.Ids) _cluster.Kill(id);
-        foreach (var id in _cluster.Ids) Start(id, ServerBuild.Current);
+        foreach (var id in Ids) _cluster[id].Kill();
+        foreach (var id in Ids) _cluster.Start(id, ServerBuild.Current);
         Verify("killed and restarted all servers");
         Console.WriteLine("The rolling upgrade passed.");
     }
@@ -59,23 +60,23 @@ internal sealed class RollingUpgrade : IDisposable
     private void Upgrade(int id)
     {
         _cluster.Stop(id);
-        Start(id, ServerBuild.Current);
+        _cluster.Start(id, ServerBuild.Current);
         Verify($"upgraded server {id}");
     }
 
     private void KillLeader()
     {
         var leader = Leader();
-        _cluster.Kill(leader);
+        _cluster[leader].Kill();
         foreach (var client in _clients) client.AwaitProgress(IncrementsPerStep);
-        Start(leader, _builds[leader]);
+        _cluster[leader].Start();
         Verify($"killed the leader, {Describe(leader)}");
     }
 
     /// <summary>Makes old and new servers apply every command and produce most errors.</summary>
     private void RunCorpus(int id)
     {
-        using (var client = _cluster.Connect(id))
+        using (var client = _cluster[id].Connect())
         {
             RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client);
@@ -92,8 +93,8 @@ internal sealed class RollingUpgrade : IDisposable
         foreach (var client in _clients) client.Pause();
         try
         {
-            var contents = _cluster.Ids.Select(AuditAndDump).ToList();
-            foreach (var id in _cluster.Ids.Skip(1)) Lines.AssertEqual(contents[0], contents[id - 1], $"Servers 1 and {id} ({step})");
+            var contents = Ids.Select(AuditAndDump).ToList();
+            foreach (var id in Ids.Skip(1)) Lines.AssertEqual(contents[0], contents[id - 1], $"Servers 1 and {id} ({step})");
             Console.WriteLine($"ok: {step} ({_clients.Sum(static client => client.Increments)} increments acknowledged so far)");
         }
         finally
@@ -104,40 +105,38 @@ internal sealed class RollingUpgrade : IDisposable
 
     private List<string> AuditAndDump(int id)
     {
-        using var server = _cluster.Connect(id);
+        using var server = _cluster[id].Connect();
         foreach (var client in _clients) client.Audit(server);
         return [.. ContentDump.Keys(server), .. ContentDump.Users(server), .. ContentDump.Functions(server)];
     }
 
     private int Level()
     {
-        var backup = _cluster.PathOf("backup");
+        var backup = _cluster.At("backup");
         File.Delete(backup);
-        ServerBuild.Current.Run("backup", backup, "--servers", _cluster.Address(1));
+        ServerBuild.Current.Run("backup", backup, "--servers", _cluster[1].Address);
         return Fixture.Load(backup).Level;
     }
 
     private int Leader()
     {
-        using var client = _cluster.Connect(1);
+        using var client = _cluster[1].Connect();
         var leader = 0;
-        _cluster[1].WaitUntil(
+        _cluster[1].Process.WaitUntil(
             () =>
             {
                 var info = client.Require("INFO", "all").Text.Split("\r\n");
-                leader = _cluster.Ids.FirstOrDefault(id => info.Contains($"leader:{_cluster.Address(id)}"));
+                leader = Ids.FirstOrDefault(id => info.Contains($"leader:{_cluster[id].Address}"));
                 return leader > 0;
             },
             "a leader is known");
         return leader;
     }
 
-    private void Start(int id, ServerBuild build) => _cluster.Start(id, _builds[id] = build, "snapshot-after = 1MiB");
-
     private void WaitUntilReady()
     {
-        foreach (var id in _cluster.Ids) _cluster.WaitUntilReady(id);
+        foreach (var id in Ids) _cluster.WaitUntilReady(id);
     }
 
-    private string Describe(int id) => $"{(_builds[id] == ServerBuild.Current ? "new" : "old")} server {id}";
+    private string Describe(int id) => $"{(_cluster[id].Build == ServerBuild.Current ? "new" : "old")} server {id}";
 }

@@ -17,7 +17,7 @@ internal sealed class CountingClient : IAsyncDisposable
 
     /// <summary>Counts at one server.</summary>
     public CountingClient(ServerUnderTest server)
-        : this($"counter-{server.Id}", new KvClient(server.Host, server.ClientPort, Timeout), TimeSpan.FromMilliseconds(10))
+        : this($"counter-{server.Id}", server.NewClient(Timeout), TimeSpan.FromMilliseconds(10))
     {
     }
 

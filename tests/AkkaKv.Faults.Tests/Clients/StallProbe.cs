@@ -71,7 +71,7 @@ internal sealed class StallProbe : IAsyncDisposable
         {
             while (tracker.Successes < target)
             {
-                if (Stopwatch.GetElapsedTime(start) > ProcessCluster.Timeout)
+                if (Stopwatch.GetElapsedTime(start) > FaultCluster.Timeout)
                     throw new TimeoutException($"A client of server {id} makes no progress; {tracker.Failures} of its requests failed.");
                 await Task.Delay(Interval);
             }
@@ -89,7 +89,7 @@ internal sealed class StallProbe : IAsyncDisposable
 
     private async Task RunAsync(ServerUnderTest server, ClientTracker tracker, Func<int, string[]> command)
     {
-        using var client = new KvClient(server.Host, server.ClientPort, Timeout);
+        using var client = server.NewClient(Timeout);
         for (var sequence = 0; !_stop.IsCancellationRequested; sequence++)
         {
             var outcome = await client.ExecuteAsync(command(sequence));

@@ -3,7 +3,7 @@ using AkkaKv.Faults.Tests.Processes;
 namespace AkkaKv.Faults.Tests.Faults;
 
 /// <summary>Injects faults one at a time, chosen by a seed. After each fault is undone, the cluster must recover by itself.</summary>
-internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
+internal sealed class FaultInjector(FaultCluster cluster, Prng random)
 {
     private const int ExitDamaged = 3;
     private const int ExitFailed = 1;
@@ -115,14 +115,14 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
         victim.Start();
         try
         {
-            await victim.WaitUntilReadyAsync(ProcessCluster.Timeout);
+            await victim.WaitUntilReadyAsync(FaultCluster.Timeout);
         }
-        catch (TimeoutException) when (victim.ExitCode == ExitDamaged)
+        catch (TimeoutException) when (victim.Process.ExitCode == ExitDamaged)
         {
-            if (FileFaults.Contains(kind) && !victim.Errors.Contains("offset", StringComparison.Ordinal))
-                throw new InvalidOperationException($"Server {victim.Id} did not report the offset of the damage: {victim.Errors}");
-            victim.Start(discardDamaged: true);
-            await victim.WaitUntilReadyAsync(ProcessCluster.Timeout);
+            if (FileFaults.Contains(kind) && !victim.Process.Errors.Contains("offset", StringComparison.Ordinal))
+                throw new InvalidOperationException($"Server {victim.Id} did not report the offset of the damage: {victim.Process.Errors}");
+            victim.Start("--discard-damaged");
+            await victim.WaitUntilReadyAsync(FaultCluster.Timeout);
 
             // Delete the quarantined files as an operator would, because a small disk holds only a few copies.
             foreach (var quarantined in Directory.GetDirectories(victim.DataDirectory, "damaged-*"))
@@ -137,7 +137,7 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
     {
         var filler = SmallDisk.Fill(victim.DataDirectory);
         var value = new string('x', 64 * 1024);
-        using var client = new KvClient(victim.Host, victim.ClientPort, ClientTimeout);
+        using var client = victim.NewClient(ClientTimeout);
         for (var i = 0; i < 300; i++)
         {
             if (!(await client.ExecuteAsync("SET", $"large-{i % 16}", value)).IsDone)
@@ -145,10 +145,10 @@ internal sealed class FaultInjector(ProcessCluster cluster, Prng random)
         }
 
         filler.Dispose();
-        if (!victim.IsRunning && victim.ExitCode != ExitFailed)
+        if (!victim.IsRunning && victim.Process.ExitCode != ExitFailed)
         {
             throw new InvalidOperationException(
-                $"On a full disk server {victim.Id} ended with exit code {victim.ExitCode}: {victim.Errors}");
+                $"On a full disk server {victim.Id} ended with exit code {victim.Process.ExitCode}: {victim.Process.Errors}");
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class FaultRecord
 /// Runs workloads, probes and faults in rounds. After each round the cluster is healed, and the history is checked and discarded, so that a
 /// run can last for days.
 /// </summary>
-internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, Action<string> log)
+internal sealed class FaultRun(FaultCluster cluster, ulong seed, int clients, Action<string> log)
 {
     private static readonly TimeSpan RoundDuration = TimeSpan.FromMinutes(3);
 
@@ -48,12 +48,13 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
     {
         var start = Stopwatch.GetTimestamp();
         var injector = new FaultInjector(cluster, _random.Fork());
+        var endpoints = cluster.Servers.Endpoints();
         var injected = 0;
         while (Violations.Count == 0 && Stopwatch.GetElapsedTime(start) < duration && injected < faultsMax)
         {
             var name = $"round{_rounds++}";
-            await using var workload = new RegisterWorkload(cluster.Endpoints(), name, clients, _random.Next(int.MaxValue));
-            await using var locks = new LockWorkload(KvClient.ForEach(cluster.Endpoints()), name, clients, _random.Next(int.MaxValue));
+            await using var workload = new RegisterWorkload(endpoints, name, clients, _random.Next(int.MaxValue));
+            await using var locks = new LockWorkload(KvClient.ForEach(endpoints), name, clients, _random.Next(int.MaxValue));
             await using var probe = new StallProbe(cluster.Servers);
             var roundStart = Stopwatch.GetTimestamp();
             try
@@ -133,7 +134,7 @@ internal sealed class FaultRun(ProcessCluster cluster, ulong seed, int clients, 
         {
             await cluster.HealAsync();
             await Task.Delay(LockWorkload.Lifetime); // Let unreleased locks expire before the key counts are compared.
-            Violations.AddRange((await HistoryCheck.CheckAsync(cluster.Endpoints(), workload)).Problems);
+            Violations.AddRange((await HistoryCheck.CheckAsync(cluster.Servers.Endpoints(), workload)).Problems);
         }
         catch (TimeoutException e)
         {

@@ -28,7 +28,7 @@ internal static class FaultTraits
     };
 
     /// <summary>Returns the reason why a fault cannot be injected into the cluster; null if it can.</summary>
-    public static string? UnavailableReason(this ClusterFault kind, ProcessCluster cluster) => kind switch
+    public static string? UnavailableReason(this ClusterFault kind, FaultCluster cluster) => kind switch
     {
         FillDisk when !cluster.HasSmallDisks => cluster.NoSmallDisksReason,
         IsolateLeader or IsolateFollower or VanishLeader or VanishFollower or CutPair or CutOneWay or CutLeaderFromFollower

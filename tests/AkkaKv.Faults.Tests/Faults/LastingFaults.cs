@@ -4,7 +4,7 @@ using AkkaKv.Faults.Tests.Processes;
 namespace AkkaKv.Faults.Tests.Faults;
 
 /// <summary>The faults of disks and networks that last until the cluster is healed. Each leaves a healthy majority.</summary>
-internal sealed class LastingFaults(ProcessCluster cluster, Prng random)
+internal sealed class LastingFaults(FaultCluster cluster, Prng random)
 {
     /// <summary>From a delay that only the lateness score notices to one that stalls every write (R10).</summary>
     private static readonly int[] SyncDelays = [10, 30, 50, 300];
@@ -39,7 +39,7 @@ internal sealed class LastingFaults(ProcessCluster cluster, Prng random)
                 await Task.Delay(SecondFaultDelay);
                 await leader.StopCleanlyAsync();
                 leader.Start();
-                await leader.WaitUntilReadyAsync(ProcessCluster.Timeout);
+                await leader.WaitUntilReadyAsync(FaultCluster.Timeout);
                 others.Remove(leader);
                 break;
             case ClusterFault.IsolateLeader or ClusterFault.IsolateFollower:
@@ -57,11 +57,11 @@ internal sealed class LastingFaults(ProcessCluster cluster, Prng random)
                 others.Remove(peer);
                 break;
             case ClusterFault.BlockLeaderPort or ClusterFault.BlockFollowerPort:
-                Block(victim, victim.StreamPort);
+                Block(victim, victim.Ports.Stream);
                 break;
             case ClusterFault.BlockAllPorts:
-                Block(victim, victim.StreamPort);
-                Block(victim, victim.ClusterPort);
+                Block(victim, victim.Ports.Stream);
+                Block(victim, victim.Ports.Cluster);
                 break;
             case ClusterFault.LosePackets:
                 LosePackets(victim, Choose(LossPercentages));

@@ -4,12 +4,12 @@ namespace AkkaKv.Faults.Tests.Faults;
 internal sealed class OlderCopy : IDisposable
 {
     private readonly string _directory;
-    private readonly string _copy = Directory.CreateTempSubdirectory("akkakv-copy-").FullName;
+    private readonly TemporaryFolder _copy = new();
 
     public OlderCopy(string directory)
     {
         _directory = directory;
-        CopyFiles(directory, _copy);
+        CopyFiles(directory, _copy.Root);
     }
 
     /// <summary>Replaces the server's current files with the copy. The server must be stopped.</summary>
@@ -19,10 +19,10 @@ internal sealed class OlderCopy : IDisposable
             File.Delete(file);
         foreach (var quarantined in Directory.GetDirectories(_directory))
             Directory.Delete(quarantined, recursive: true);
-        CopyFiles(_copy, _directory);
+        CopyFiles(_copy.Root, _directory);
     }
 
-    public void Dispose() => Directory.Delete(_copy, recursive: true);
+    public void Dispose() => _copy.Dispose();
 
     private static void CopyFiles(string from, string to)
     {

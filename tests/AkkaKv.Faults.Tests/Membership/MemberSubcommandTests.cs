@@ -6,6 +6,8 @@ namespace AkkaKv.Faults.Tests.Membership;
 /// <summary>Tests rules M1 to M10 and the <c>member</c> subcommands with real servers.</summary>
 public sealed class MemberSubcommandTests(ITestOutputHelper output)
 {
+    private static readonly ServerBuild Build = ServerBuild.Current;
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -15,34 +17,34 @@ public sealed class MemberSubcommandTests(ITestOutputHelper output)
     [Fact]
     public async Task Read_replica_serves_and_is_promoted_and_demoted_and_the_tools_follow_it()
     {
-        using var cluster = new JoinableCluster(configured: 1, total: 2);
+        using var cluster = new ProcessCluster(2, options: new() { Configured = 1 }) { HasFailed = true };
         output.WriteLine($"The logs of the servers are in {cluster.Folder}");
-        string[] servers = ["--servers", JoinableCluster.ClientAddresses(cluster[1])];
-        string[] add = ["member", "add", "2", .. JoinableCluster.AddressOptions(cluster[2]), "--read-replica", .. servers];
+        string[] servers = ["--servers", cluster[1].Address];
+        string[] add = ["member", "add", "2", .. cluster[2].AddressOptions, "--read-replica", .. servers];
         cluster[1].Start();
-        await cluster[1].WaitUntilReadyAsync(ProcessCluster.Timeout);
+        await cluster[1].WaitUntilReadyAsync(FaultCluster.Timeout);
 
-        Assert.Contains($"serve --join {servers[1]} --server 2", await JoinableCluster.RunAsync([.. add, "--no-wait"]));
+        Assert.Contains($"serve --join {servers[1]} --server 2", await Build.RunAsync([.. add, "--no-wait"]));
         cluster[2].Join = servers[1];
         cluster[2].Start();
-        Assert.Contains("Voters: 1. Read replicas: 2.", await JoinableCluster.RunAsync(add));
-        await cluster[2].WaitUntilReadyAsync(ProcessCluster.Timeout);
-        Assert.Matches("read replica .* via leader", await JoinableCluster.RunAsync(["status", .. servers]));
-        Assert.Contains("Linearizable", await JoinableCluster.RunAsync(["verify", "--seconds", "1", "--clients", "2", .. servers]));
+        Assert.Contains("Voters: 1. Read replicas: 2.", await Build.RunAsync(add));
+        await cluster[2].WaitUntilReadyAsync(FaultCluster.Timeout);
+        Assert.Matches("read replica .* via leader", await Build.RunAsync(["status", .. servers]));
+        Assert.Contains("Linearizable", await Build.RunAsync(["verify", "--seconds", "1", "--clients", "2", .. servers]));
 
         // A server that has joined needs no list of servers. The exit code of doctor also depends on the machine that runs the test.
-        var config = Path.Combine(cluster.Folder, "joined.conf");
+        var config = cluster.At("joined.conf");
         await File.WriteAllTextAsync(config, "akkakv.max-clients = 100");
         Assert.Contains(
-            $"{JoinableCluster.ClientAddresses(cluster[2])} serves reads and writes",
-            await JoinableCluster.RunAsync(["doctor", "--config", config, "--data", cluster[2].DataDirectory, .. servers], exitCode: null));
+            $"{cluster[2].Address} serves reads and writes",
+            await Build.RunAsync(["doctor", "--config", config, "--data", cluster[2].DataDirectory, .. servers], exitCode: null));
 
-        Assert.Matches(@"Voters: 1, 2\.\s+Warning: 2 voters", await JoinableCluster.RunAsync(["member", "add", "2", .. servers]));
-        await JoinableCluster.RunAsync(add);
+        Assert.Matches(@"Voters: 1, 2\.\s+Warning: 2 voters", await Build.RunAsync(["member", "add", "2", .. servers]));
+        await Build.RunAsync(add);
         cluster[2].Kill();
-        Assert.Contains("needs 1 to 7 voters", await JoinableCluster.RunAsync(["member", "remove", "1", .. servers], exitCode: 1));
-        await JoinableCluster.RunAsync(["member", "remove", "2", .. servers]);
-        Assert.Matches(@"^id .*\n1 +voter, leader .*\n$", await JoinableCluster.RunAsync([.. servers, "member", "list"]));
-        cluster.HasPassed = true;
+        Assert.Contains("needs 1 to 7 voters", await Build.RunAsync(["member", "remove", "1", .. servers], exitCode: 1));
+        await Build.RunAsync(["member", "remove", "2", .. servers]);
+        Assert.Matches(@"^id .*\n1 +voter, leader .*$", await Build.RunAsync([.. servers, "member", "list"]));
+        cluster.HasFailed = false;
     }
 }

@@ -14,7 +14,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
     private const int JoiningServers = 5;
     private const int IncrementsPerStep = 10;
 
-    private readonly JoinableCluster _cluster;
+    private readonly ProcessCluster _cluster;
     private readonly bool _killsLeader;
     private readonly Action<string> _log;
     private readonly Dictionary<int, CountingClient> _counters = [];
@@ -25,7 +25,8 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
     private MembershipJourney(int configured, bool killsLeader, Action<string> log)
     {
-        (_cluster, _killsLeader, _log) = (new JoinableCluster(configured, configured + JoiningServers), killsLeader, log);
+        _cluster = new ProcessCluster(configured + JoiningServers, options: new() { Configured = configured }) { HasFailed = true };
+        (_killsLeader, _log) = (killsLeader, log);
         (_voters, _spares) = ([.. _cluster.Servers.Take(configured)], new(_cluster.Servers.Skip(configured)));
     }
 
@@ -37,7 +38,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
         await using var journey = new MembershipJourney(release is null ? 1 : 3, killsLeader, log);
         log($"The logs of the servers are in {journey._cluster.Folder}");
         await journey.RunAsync(release);
-        journey._cluster.HasPassed = true;
+        journey._cluster.HasFailed = false;
     }
 
     public async ValueTask DisposeAsync()
@@ -47,19 +48,16 @@ internal sealed class MembershipJourney : IAsyncDisposable
         _cluster.Dispose();
     }
 
-    private static ClientEndpoint[] EndpointsOf(IEnumerable<ServerUnderTest> servers) =>
-        [.. servers.Select(static server => new ClientEndpoint(server.Id, server.Host, server.ClientPort))];
-
     private async Task RunAsync(string? release)
     {
         foreach (var server in _voters)
         {
-            server.Release = release;
+            server.Build = ServerBuild.In(release);
             server.Start();
         }
 
         await WaitUntilReadyAsync();
-        await using var workload = new RegisterWorkload(EndpointsOf(_cluster.Servers), "journey", clients: 4, seed: 1);
+        await using var workload = new RegisterWorkload(_cluster.Servers.Endpoints(), "journey", clients: 4, seed: 1);
         if (release is not null)
             await UpgradeAsync(workload);
         await SettleAsync();
@@ -74,7 +72,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
         await workload.StopAsync();
         await AuditCountersAsync();
-        Assert.Empty((await HistoryCheck.CheckAsync(EndpointsOf(_voters), workload)).Problems);
+        Assert.Empty((await HistoryCheck.CheckAsync(_voters.Endpoints(), workload)).Problems);
         _log($"{workload.Done} operations are linearizable");
     }
 
@@ -83,9 +81,9 @@ internal sealed class MembershipJourney : IAsyncDisposable
         foreach (var server in _voters)
         {
             var target = workload.Done + 100;
-            await WaitAsync(() => workload.Done >= target, "The workload makes no progress.");
+            await Wait.UntilAsync(() => workload.Done >= target, "the workload makes progress", FaultCluster.Timeout);
             await server.StopCleanlyAsync();
-            server.Release = null;
+            server.Build = ServerBuild.Current;
             server.Start();
             await WaitUntilReadyAsync();
             _log($"Upgraded server {server.Id}");
@@ -96,8 +94,8 @@ internal sealed class MembershipJourney : IAsyncDisposable
     private async Task AddTwoAsync()
     {
         var (first, second) = (_spares.Dequeue(), _spares.Dequeue());
-        await MemberAsync(["add", $"{first.Id}", .. JoinableCluster.AddressOptions(first), "--no-wait"]);
-        var command = MemberAsync(["add", $"{second.Id}", .. JoinableCluster.AddressOptions(second)]);
+        await MemberAsync(["add", $"{first.Id}", .. first.AddressOptions, "--no-wait"]);
+        var command = MemberAsync(["add", $"{second.Id}", .. second.AddressOptions]);
         await _cluster.WaitForAsync(listing => command.IsCompleted || listing.Find(second.Id) is not null);
         StartJoining(first);
         await KillLeaderAsync(static _ => true, leaving: null);
@@ -114,7 +112,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
         var successor = _spares.Dequeue();
         StartJoining(successor);
         _voters.Add(successor);
-        return RetireOldestAsync(["replace", $"{_voters[0].Id}", $"{successor.Id}", .. JoinableCluster.AddressOptions(successor)]);
+        return RetireOldestAsync(["replace", $"{_voters[0].Id}", $"{successor.Id}", .. successor.AddressOptions]);
     }
 
     /// <summary>The subcommand knows only the server that it removes. The kill follows as soon as the voters begin to change.</summary>
@@ -128,7 +126,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
         // A server that was killed and restarted may already know of its removal, and then refuses to start.
         if (oldest.ShouldRun)
-            Assert.Contains(await oldest.WaitForExitAsync(ProcessCluster.Timeout), (int[])(_killsLeader ? [0, 2] : [0]));
+            Assert.Contains(await oldest.WaitForExitAsync(FaultCluster.Timeout), (int[])(_killsLeader ? [0, 2] : [0]));
         _voters.Remove(oldest);
         await _counters[oldest.Id].StopAsync();
         await SettleAsync();
@@ -136,13 +134,13 @@ internal sealed class MembershipJourney : IAsyncDisposable
 
     private async Task MemberAsync(string[] arguments)
     {
-        var output = await JoinableCluster.RunAsync(["member", .. arguments, "--servers", JoinableCluster.ClientAddresses(_voters[0])]);
+        var output = await ServerBuild.Current.RunAsync(["member", .. arguments, "--servers", _voters[0].Address]);
         _log($"> member {string.Join(' ', arguments.TakeWhile(static argument => argument[0] != '-'))}\n{output.TrimEnd()}");
     }
 
     private void StartJoining(ServerUnderTest server)
     {
-        server.Join = JoinableCluster.ClientAddresses(_voters);
+        server.Join = ProcessCluster.AddressesOf(_voters);
         server.Start();
     }
 
@@ -168,7 +166,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
         foreach (var voter in _voters.Where(voter => !_counters.ContainsKey(voter.Id)))
             _counters.Add(voter.Id, new CountingClient(voter));
         var targets = _voters.Select(voter => _counters[voter.Id]).ToDictionary(c => c, static c => c.Acknowledged + IncrementsPerStep);
-        await WaitAsync(() => targets.All(static pair => pair.Key.Acknowledged >= pair.Value), "A counter makes no progress.");
+        await Wait.UntilAsync(() => targets.All(static pair => pair.Key.Acknowledged >= pair.Value), "all count", FaultCluster.Timeout);
     }
 
     private async Task AuditCountersAsync()
@@ -176,7 +174,7 @@ internal sealed class MembershipJourney : IAsyncDisposable
         await Task.WhenAll(_counters.Values.Select(static counter => counter.StopAsync()));
         foreach (var server in _voters)
         {
-            using var client = new KvClient(server.Host, server.ClientPort, ProcessCluster.Timeout);
+            using var client = server.NewClient(FaultCluster.Timeout);
             foreach (var counter in _counters.Values)
             {
                 var outcome = await client.ExecuteAsync("INCRBY", counter.Key, "0");
@@ -191,15 +189,5 @@ internal sealed class MembershipJourney : IAsyncDisposable
         Assert.True(_killsLeader || failures.Count == 0, string.Join('\n', failures.Take(20)));
     }
 
-    private Task WaitUntilReadyAsync() => Task.WhenAll(_voters.Select(static server => server.WaitUntilReadyAsync(ProcessCluster.Timeout)));
-
-    private static async Task WaitAsync(Func<bool> condition, string failure)
-    {
-        using var deadline = new CancellationTokenSource(ProcessCluster.Timeout);
-        while (!condition())
-        {
-            Assert.False(deadline.IsCancellationRequested, failure);
-            await Task.Delay(10, CancellationToken.None);
-        }
-    }
+    private Task WaitUntilReadyAsync() => Task.WhenAll(_voters.Select(static server => server.WaitUntilReadyAsync(FaultCluster.Timeout)));
 }

@@ -61,7 +61,7 @@ internal sealed class PacketFilter
 
     private string Nft(int server, string commands)
     {
-        var (succeeded, output) = HostSystem.TryRun("ip", "netns", "exec", _network.Namespace(server), "nft", commands);
+        var (succeeded, output) = ChildProcess.TryRun("ip", "netns", "exec", _network.Namespace(server), "nft", commands);
         return succeeded ? output : throw new InvalidOperationException($"`nft {commands}` failed: {output.Trim()}");
     }
 }

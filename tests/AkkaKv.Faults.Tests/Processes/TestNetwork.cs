@@ -20,7 +20,7 @@ internal sealed class TestNetwork : IDisposable
     public static TestNetwork? TryCreate(int servers, out string reason)
     {
         reason = "";
-        if (!HostSystem.IsRoot)
+        if (!Environment.IsPrivilegedProcess)
         {
             reason = "network namespaces need root";
             return null;
@@ -29,7 +29,7 @@ internal sealed class TestNetwork : IDisposable
         var network = new TestNetwork(servers);
         foreach (var command in network.Commands())
         {
-            var (succeeded, output) = HostSystem.TryRun("ip", command.Split(' '));
+            var (succeeded, output) = ChildProcess.TryRun("ip", command.Split(' '));
             if (succeeded)
                 continue;
             network.Dispose();
@@ -65,15 +65,15 @@ internal sealed class TestNetwork : IDisposable
         {
             // `neigh flush` skips permanent entries, so each one is deleted explicitly. Most do not exist.
             for (var to = 1; to <= _servers; to++)
-                HostSystem.TryRun("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
+                ChildProcess.TryRun("ip", $"-n {Namespace(from)} neigh del {Address(to)} dev eth0".Split(' '));
         }
     }
 
     public void Dispose()
     {
         for (var server = 1; server <= _servers; server++)
-            HostSystem.TryRun("ip", "netns", "del", Namespace(server));
-        HostSystem.TryRun("ip", "link", "del", $"{_name}br");
+            ChildProcess.TryRun("ip", "netns", "del", Namespace(server));
+        ChildProcess.TryRun("ip", "link", "del", $"{_name}br");
     }
 
     private IEnumerable<string> Commands()
@@ -94,7 +94,7 @@ internal sealed class TestNetwork : IDisposable
 
     private static void Ip(string command)
     {
-        var (succeeded, output) = HostSystem.TryRun("ip", command.Split(' '));
+        var (succeeded, output) = ChildProcess.TryRun("ip", command.Split(' '));
         if (!succeeded)
             throw new InvalidOperationException($"`ip {command}` failed: {output.Trim()}");
     }

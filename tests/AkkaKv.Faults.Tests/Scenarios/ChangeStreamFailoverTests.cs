@@ -79,18 +79,6 @@ public sealed class ChangeStreamFailoverTests(ScenarioFixture fixture, ITestOutp
         }
     }
 
-    private static async Task UntilAsync(List<string> received, int count)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (true)
-        {
-            lock (received)
-            {
-                if (received.Count >= count)
-                    return;
-            }
-
-            await Task.Delay(10, limit.Token);
-        }
-    }
+    private static Task UntilAsync(List<string> received, int count) =>
+        Wait.UntilAsync(() => received.Count >= count, timeout: FaultCluster.Timeout);
 }

@@ -11,7 +11,7 @@ public sealed class CountReceivedTests(ITestOutputHelper output)
     [Fact]
     public async Task History_is_linearizable_when_lease_holders_acknowledge_before_fsync()
     {
-        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Setting: "count-received = on"));
+        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "count-received = on"));
         var run = new FaultRun(cluster, seed: 8, clients: 4, output.WriteLine);
         await run.RunAsync(
             TimeSpan.FromMinutes(2), [ClusterFault.KillFollower, ClusterFault.KillLeader, ClusterFault.KillAll], faultsMax: 3);

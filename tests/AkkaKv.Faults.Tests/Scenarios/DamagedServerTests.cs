@@ -23,10 +23,10 @@ public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOut
         FileDamage.FlipBit(file, 0.5, 0);
         server.Start();
         Assert.Equal(ExitDamaged, await server.WaitForExitAsync(TimeSpan.FromSeconds(30)));
-        Assert.Contains(Path.GetFileName(file), server.Errors, StringComparison.Ordinal);
-        Assert.Contains("offset", server.Errors, StringComparison.Ordinal);
+        Assert.Contains(Path.GetFileName(file), server.Process.Errors, StringComparison.Ordinal);
+        Assert.Contains("offset", server.Process.Errors, StringComparison.Ordinal);
 
-        server.Start(discardDamaged: true);
+        server.Start("--discard-damaged");
         await Cluster.WaitUntilReadyAsync();
         foreach (var key in keys)
             await AssertValueAsync(server, key, "kept");
@@ -41,20 +41,20 @@ public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOut
     public Task Server_detects_that_its_files_were_rolled_back(bool isOlderThanTheEpoch) => RunScenarioAsync(async () =>
     {
         const string Reason = "an older copy of its files was put back";
-        await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 3, seed: 11);
+        await using var workload = new RegisterWorkload(Cluster.Servers.Endpoints(), NewKey(), clients: 3, seed: 11);
         ServerUnderTest? exited = null;
         for (var attempt = 0; attempt < 3 && exited is null; attempt++)
             exited = await RollBackFollowerAsync(isOlderThanTheEpoch);
         Assert.True(exited is not null, "The leader changed during every attempt.");
-        Assert.Contains(Reason, exited.Errors, StringComparison.Ordinal);
-        Assert.Contains(exited.DataDirectory, exited.Errors, StringComparison.Ordinal);
+        Assert.Contains(Reason, exited.Process.Errors, StringComparison.Ordinal);
+        Assert.Contains(exited.DataDirectory, exited.Process.Errors, StringComparison.Ordinal);
 
         // The server records the failure, so it exits with the same error on restart, without contacting the leader.
         exited.Start();
-        Assert.Equal(ExitDamaged, await exited.WaitForExitAsync(ProcessCluster.Timeout));
-        Assert.Contains(Reason, exited.Errors, StringComparison.Ordinal);
+        Assert.Equal(ExitDamaged, await exited.WaitForExitAsync(FaultCluster.Timeout));
+        Assert.Contains(Reason, exited.Process.Errors, StringComparison.Ordinal);
 
-        exited.Start(discardDamaged: true);
+        exited.Start("--discard-damaged");
         await Cluster.WaitUntilReadyAsync();
         var quarantined = Assert.Single(Directory.GetDirectories(exited.DataDirectory, "damaged-*"));
         Assert.NotEqual(IdentityIn(quarantined), IdentityIn(exited.DataDirectory));
@@ -72,12 +72,12 @@ public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOut
     {
         var leader = await Cluster.LeaderAsync();
         var server = Cluster.Others(leader).First();
-        Assert.Equal(0, await server.StopAsync(ProcessCluster.Timeout));
+        Assert.Equal(0, await server.StopAsync(FaultCluster.Timeout));
         using var copy = new OlderCopy(server.DataDirectory);
         await Cluster.HealAsync();
         if (isOlderThanTheEpoch)
         {
-            Assert.Equal(0, await leader.StopAsync(ProcessCluster.Timeout));
+            Assert.Equal(0, await leader.StopAsync(FaultCluster.Timeout));
             await Cluster.HealAsync();
         }
 
@@ -98,11 +98,11 @@ public sealed partial class DamagedServerTests(ScenarioFixture fixture, ITestOut
         server.Start();
         try
         {
-            await server.WaitUntilReadyAsync(ProcessCluster.Timeout);
+            await server.WaitUntilReadyAsync(FaultCluster.Timeout);
         }
         catch (TimeoutException) when (!server.IsRunning)
         {
-            Assert.Equal(ExitDamaged, await server.WaitForExitAsync(ProcessCluster.Timeout));
+            Assert.Equal(ExitDamaged, await server.WaitForExitAsync(FaultCluster.Timeout));
             return server;
         }
 

@@ -13,12 +13,12 @@ public sealed class MembershipTests
     [Fact]
     public async Task Leader_returns_to_the_singleton_and_a_downed_server_keeps_its_clients()
     {
-        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Setting: "down-after = 500ms"));
+        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Setting: "down-after = 500ms"));
         cluster.HasFailed = true;
 
         // A restarted server replaces its previous member, which moves the singleton.
         var first = await LeaderUnderSingletonAsync(cluster, starts: 1);
-        await EventuallyAsync(() => Task.FromResult(cluster.Servers.All(server => Count(server, Joined) == 1)));
+        await Wait.UntilAsync(() => cluster.Servers.All(server => Count(server, Joined) == 1));
 
         // Members that lose their seed before gossip has introduced them form separate clusters, and the singleton may then end anywhere.
         // No log line shows that, so the test leaves time for six rounds.
@@ -27,10 +27,10 @@ public sealed class MembershipTests
         await cluster.HealAsync();
         var second = await LeaderUnderSingletonAsync(cluster, starts: 2);
         Assert.NotSame(first, second);
-        await EventuallyAsync(() => Task.FromResult(Count(first, Joined) == 2));
+        await Wait.UntilAsync(() => Count(first, Joined) == 2);
 
         // A frozen server is downed like a dead one.
-        using var client = new KvClient(second.Host, second.ClientPort, ProcessCluster.Timeout);
+        using var client = second.NewClient(FaultCluster.Timeout);
         Assert.True((await client.ExecuteAsync("CLIENT", "SETNAME", "patient")).IsDone);
         var (starts, joins) = (CountStarts(cluster), Count(second, Joined));
         second.Freeze();
@@ -38,7 +38,7 @@ public sealed class MembershipTests
         Assert.Contains(cluster.Others(second), server => Count(server, Removed) > 0);
 
         second.Thaw();
-        await EventuallyAsync(() => Task.FromResult(Count(second, Joined) == joins + 1));
+        await Wait.UntilAsync(() => Count(second, Joined) == joins + 1);
         Assert.Equal("patient", (await client.ExecuteAsync("CLIENT", "GETNAME")).Reply!.Text);
         Assert.True((await client.ExecuteAsync("SET", "key", "value")).IsDone);
         Assert.Equal(1, Count(second, "Recovered "));
@@ -49,11 +49,11 @@ public sealed class MembershipTests
     /// Waits until the singleton has started a number of times, and the server of its latest start leads. It may start twice: members that
     /// lose their seed before they know each other each form a cluster, and those merge later.
     /// </summary>
-    private static async Task<ServerUnderTest> LeaderUnderSingletonAsync(ProcessCluster cluster, int starts)
+    private static async Task<ServerUnderTest> LeaderUnderSingletonAsync(FaultCluster cluster, int starts)
     {
-        await EventuallyAsync(() => Task.FromResult(CountStarts(cluster) >= starts));
+        await Wait.UntilAsync(() => CountStarts(cluster) >= starts);
         ServerUnderTest? host = null;
-        await EventuallyAsync(() => (host = LatestHost()).IsLeaderAsync());
+        await Wait.UntilAsync(() => (host = LatestHost()).IsLeaderAsync());
         return host!;
 
         // Log lines begin with their time.
@@ -61,14 +61,7 @@ public sealed class MembershipTests
             cluster.Servers.MaxBy(static server => server.LogLinesWith(SingletonStarted).LastOrDefault(), StringComparer.Ordinal)!;
     }
 
-    private static int CountStarts(ProcessCluster cluster) => cluster.Servers.Sum(static server => Count(server, SingletonStarted));
+    private static int CountStarts(FaultCluster cluster) => cluster.Servers.Sum(static server => Count(server, SingletonStarted));
 
     private static int Count(ServerUnderTest server, string text) => server.LogLinesWith(text).Length;
-
-    private static async Task EventuallyAsync(Func<Task<bool>> condition)
-    {
-        using var timeout = new CancellationTokenSource(ProcessCluster.Timeout);
-        while (!await condition())
-            await Task.Delay(100, timeout.Token);
-    }
 }

@@ -10,7 +10,7 @@ public sealed class MixedVersionTests
     [Fact]
     public async Task Mixed_versions_serve_under_either_leader_and_new_commands_work_once_all_are_upgraded()
     {
-        await using var cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(IsMixed: true));
+        using var cluster = await FaultCluster.StartAsync(new FaultClusterOptions(IsMixed: true));
         var upgraded = cluster.Servers[0];
         var first = await cluster.LeaderAsync();
         await CheckMixedAsync(cluster, "first");
@@ -20,7 +20,7 @@ public sealed class MixedVersionTests
         do
         {
             var leader = await cluster.LeaderAsync();
-            Assert.Equal(0, await leader.StopAsync(ProcessCluster.Timeout));
+            Assert.Equal(0, await leader.StopAsync(FaultCluster.Timeout));
             await cluster.HealAsync();
             second = await cluster.LeaderAsync();
         }
@@ -29,8 +29,8 @@ public sealed class MixedVersionTests
 
         foreach (var server in cluster.Others(upgraded))
         {
-            server.IsNextVersion = true;
-            Assert.Equal(0, await server.StopAsync(ProcessCluster.Timeout));
+            server.SimulateNextVersion();
+            Assert.Equal(0, await server.StopAsync(FaultCluster.Timeout));
         }
 
         await cluster.HealAsync();
@@ -47,7 +47,7 @@ public sealed class MixedVersionTests
     }
 
     /// <summary>Asserts that all servers accept a command that both versions know, and that none accepts the new command.</summary>
-    private static async Task CheckMixedAsync(ProcessCluster cluster, string value)
+    private static async Task CheckMixedAsync(FaultCluster cluster, string value)
     {
         foreach (var server in cluster.Servers)
         {
@@ -64,7 +64,7 @@ public sealed class MixedVersionTests
 
     private static async Task<Outcome> ExecuteAsync(ServerUnderTest server, params string[] command)
     {
-        using var client = new KvClient(server.Host, server.ClientPort, ClientTimeout);
+        using var client = server.NewClient(ClientTimeout);
         return await client.ExecuteAsync(command);
     }
 }

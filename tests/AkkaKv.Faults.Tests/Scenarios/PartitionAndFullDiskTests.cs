@@ -48,15 +48,13 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
         Assert.False(await isolated.IsReadyAsync());
         Assert.Equal(joins, CountJoins(isolated));
         await Cluster.HealAsync();
-        using var timeout = new CancellationTokenSource(ProcessCluster.Timeout);
-        while (CountJoins(isolated) == joins)
-            await Task.Delay(100, timeout.Token);
+        await Wait.UntilAsync(() => CountJoins(isolated) != joins, timeout: FaultCluster.Timeout);
 
         (await Cluster.LeaderAsync()).Kill();
         using var client = Connect(isolated);
         var start = Stopwatch.GetTimestamp();
         while (!(await client.ExecuteAsync("SET", NewKey(), "after")).IsDone)
-            Assert.True(Stopwatch.GetElapsedTime(start) < ProcessCluster.Timeout, "Writes fail although two of three servers are running.");
+            Assert.True(Stopwatch.GetElapsedTime(start) < FaultCluster.Timeout, "Writes fail although two of three servers are running.");
     });
 
     /// <summary>
@@ -107,6 +105,6 @@ public sealed class PartitionAndFullDiskTests(ScenarioFixture fixture, ITestOutp
     {
         var start = Stopwatch.GetTimestamp();
         while (await client.ExecuteAsync(command) is { IsDone: false } outcome)
-            Assert.True(Stopwatch.GetElapsedTime(start) < ProcessCluster.Timeout, $"{string.Join(' ', command)}: {outcome}");
+            Assert.True(Stopwatch.GetElapsedTime(start) < FaultCluster.Timeout, $"{string.Join(' ', command)}: {outcome}");
     }
 }

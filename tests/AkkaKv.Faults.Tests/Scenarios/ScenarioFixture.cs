@@ -12,12 +12,12 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 /// </summary>
 public sealed class ScenarioFixture : IAsyncLifetime
 {
-    internal ProcessCluster Cluster { get; private set; } = null!;
+    internal FaultCluster Cluster { get; private set; } = null!;
 
     public async Task InitializeAsync() =>
-        Cluster = await ProcessCluster.StartAsync(new ProcessClusterOptions(Network: true, SmallDisks: 2));
+        Cluster = await FaultCluster.StartAsync(new FaultClusterOptions(Network: true, SmallDisks: 2));
 
-    public async Task DisposeAsync() => await Cluster.DisposeAsync();
+    public Task DisposeAsync() => Task.Run(Cluster.Dispose);
 }
 
 /// <summary>The xUnit collection of the scenarios that share one cluster.</summary>
@@ -38,7 +38,7 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
 
     private static int _keys;
 
-    private protected ProcessCluster Cluster => fixture.Cluster;
+    private protected FaultCluster Cluster => fixture.Cluster;
 
     private protected ITestOutputHelper Output => output;
 
@@ -66,7 +66,7 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
         return RunScenarioAsync(scenario);
     }
 
-    private protected static KvClient Connect(ServerUnderTest server) => new(server.Host, server.ClientPort, ClientTimeout);
+    private protected static KvClient Connect(ServerUnderTest server) => server.NewClient(ClientTimeout);
 
     /// <summary>Returns a key that no other scenario uses.</summary>
     private protected static string NewKey() => $"scenario-{Interlocked.Increment(ref _keys)}";
@@ -98,6 +98,6 @@ public abstract class ScenarioBase(ScenarioFixture fixture, ITestOutputHelper ou
         await workload.StopAsync();
         await Cluster.HealAsync();
         Assert.True(workload.Done > 0, "The workload completed no operations.");
-        Assert.Empty((await HistoryCheck.CheckAsync(Cluster.Endpoints(), workload)).Problems);
+        Assert.Empty((await HistoryCheck.CheckAsync(Cluster.Servers.Endpoints(), workload)).Problems);
     }
 }

@@ -1,4 +1,3 @@
-using AkkaKv.Faults.Tests.Faults;
 using AkkaKv.Faults.Tests.Processes;
 using Xunit.Abstractions;
 
@@ -47,7 +46,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
     [Fact]
     public Task Killing_all_servers_under_load_loses_no_acknowledged_write() => RunScenarioAsync(async () =>
     {
-        await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 6, seed: 3);
+        await using var workload = new RegisterWorkload(Cluster.Servers.Endpoints(), NewKey(), clients: 6, seed: 3);
         await UntilDoneAsync(workload, 500);
         foreach (var server in Cluster.Servers)
             server.Kill();
@@ -70,8 +69,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
             server.Kill();
 
         // Until the server notices that it has lost its quorum, it may append a write to its log, and the outcome is then unknown.
-        while (await alone.IsReadyAsync())
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => !await alone.IsReadyAsync());
         using var writer = Connect(alone);
         using var reader = Connect(alone);
         var reading = reader.ExecuteAsync("GET", key);
@@ -100,11 +98,10 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
         await SetAsync(alive, key, "before");
         foreach (var server in Cluster.Others(alive))
             server.Kill();
-        while (await alive.IsReadyAsync())
-            await Task.Delay(10);
+        await Wait.UntilAsync(async () => !await alive.IsReadyAsync());
 
         returning.Start();
-        await Task.WhenAll(alive.WaitUntilReadyAsync(ProcessCluster.Timeout), returning.WaitUntilReadyAsync(ProcessCluster.Timeout));
+        await Task.WhenAll(alive.WaitUntilReadyAsync(FaultCluster.Timeout), returning.WaitUntilReadyAsync(FaultCluster.Timeout));
         await AssertValueAsync(returning, key, "before");
         await SetAsync(returning, key, "after");
         await AssertValueAsync(alive, key, "after");
@@ -127,7 +124,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
 
         foreach (var server in restarted)
             server.Start();
-        await Task.WhenAll(restarted.Select(server => server.WaitUntilReadyAsync(ProcessCluster.Timeout)));
+        await Task.WhenAll(restarted.Select(server => server.WaitUntilReadyAsync(FaultCluster.Timeout)));
         await AssertValueAsync(restarted[1], key, "before");
         await SetAsync(restarted[1], key, "after");
 
@@ -135,10 +132,6 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
         await AssertEverywhereAsync(key, "after");
     });
 
-    private static async Task UntilDoneAsync(RegisterWorkload workload, long operations)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (workload.Done < operations)
-            await Task.Delay(10, limit.Token);
-    }
+    private static Task UntilDoneAsync(RegisterWorkload workload, long operations) =>
+        Wait.UntilAsync(() => workload.Done >= operations, timeout: FaultCluster.Timeout);
 }

@@ -33,7 +33,7 @@ public sealed class SickServerTests(ScenarioFixture fixture, ITestOutputHelper o
     {
         var leader = await Cluster.LeaderAsync();
         var victim = kind.Victim() == VictimRole.Successor ? await ChooseSuccessorAsync(leader) : leader;
-        await using var workload = new RegisterWorkload(Cluster.Endpoints(), NewKey(), clients: 3, seed: (int)kind);
+        await using var workload = new RegisterWorkload(Cluster.Servers.Endpoints(), NewKey(), clients: 3, seed: (int)kind);
         await using var probe = new StallProbe([.. Cluster.Others(victim)]);
         await probe.WaitForProgressAsync(Cluster.Others(victim), requests: 5);
 

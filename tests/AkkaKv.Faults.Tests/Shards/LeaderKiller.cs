@@ -1,5 +1,4 @@
 using AkkaKv.Core.Sharding;
-using AkkaKv.Faults.Tests.Processes;
 
 namespace AkkaKv.Faults.Tests.Shards;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using AkkaKv.Cli;
-using AkkaKv.Faults.Tests.Membership;
 using AkkaKv.Faults.Tests.Processes;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands;
@@ -17,32 +16,27 @@ internal sealed class ProcessShard(int id) : IDisposable
 
     public int Id => id;
 
-    public JoinableCluster Cluster { get; } = new(ProcessCluster.ServerCount, ProcessCluster.ServerCount);
+    public ProcessCluster Cluster { get; } = new(3) { HasFailed = true };
 
     public IReadOnlyList<ServerUnderTest> Servers => Cluster.Servers;
 
     /// <summary>The value of <c>--servers</c> that names all servers.</summary>
-    public string Addresses => JoinableCluster.ClientAddresses(Servers);
+    public string Addresses => ProcessCluster.AddressesOf(Servers);
 
-    public IReadOnlyList<ClientEndpoint> Endpoints =>
-        [.. Servers.Select(static server => new ClientEndpoint(server.Id, server.Host, server.ClientPort))];
+    public IReadOnlyList<ClientEndpoint> Endpoints => Servers.Endpoints();
 
     /// <summary>Switches cluster mode on, for each server from its next start on.</summary>
-    public void EnableClusterMode() => File.AppendAllText(Cluster.ConfigFile, "\nakkakv.redis-cluster = on\n");
+    public void EnableClusterMode() => Cluster.Configure("redis-cluster = on");
 
     /// <param name="release">The directory of a release's build; null for this build.</param>
     public Task StartAsync(string? release = null)
     {
         foreach (var server in Servers)
-        {
-            server.Release = release;
-            server.Start();
-        }
-
-        return WaitUntilReadyAsync();
+            server.Build = ServerBuild.In(release);
+        return Cluster.StartAllAsync(ShardJourney.Timeout);
     }
 
-    public Task WaitUntilReadyAsync() => Task.WhenAll(Servers.Select(static server => server.WaitUntilReadyAsync(ShardJourney.Timeout)));
+    public Task WaitUntilReadyAsync() => Cluster.WaitUntilReadyAsync(ShardJourney.Timeout);
 
     public FailoverConnection Connect() => new([.. Servers.Select(static server => new ServerAddress(server.Host, server.ClientPort))]);
 
@@ -59,7 +53,7 @@ internal sealed class ProcessShard(int id) : IDisposable
     public async Task<ShardReport?> ReportAsync(ServerUnderTest server)
     {
         if (!_observers.TryGetValue(server, out var client))
-            _observers.Add(server, client = new KvClient(server.Host, server.ClientPort, ReportTimeout));
+            _observers.Add(server, client = server.NewClient(ReportTimeout));
         return await client.ExecuteAsync("SHARD", "STATE") is { IsDone: true } outcome ? ShardReport.Parse(outcome.Reply!) : null;
     }
 

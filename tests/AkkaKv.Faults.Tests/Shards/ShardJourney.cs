@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using AkkaKv.Faults.Tests.Membership;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Faults.Tests.Shards;
@@ -85,7 +84,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         await CheckSurvivorsAsync(first, third);
         await CheckToolsAsync(firstSlots);
         foreach (var shard in _shards)
-            shard.Cluster.HasPassed = true;
+            shard.Cluster.HasFailed = false;
         Log("The history is linearizable, and no key or write is lost or doubled");
     }
 
@@ -122,7 +121,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         foreach (var server in shard.Servers)
         {
             await server.StopCleanlyAsync();
-            server.Release = null;
+            server.Build = ServerBuild.Current;
             server.Start();
             await shard.WaitUntilReadyAsync();
             Log($"Restarted server {server.Id} {change}");
@@ -133,7 +132,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
     {
         shard.EnableClusterMode();
         await shard.StartAsync();
-        await RunSubcommandAsync("shard", "add", JoinableCluster.ClientAddresses(shard.Servers[0]));
+        await RunSubcommandAsync("shard", "add", shard.Servers[0].Address);
         _added.Add(shard);
     }
 
@@ -237,7 +236,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
     private async Task RunSubcommandAsync(params string[] arguments)
     {
         var timeout = Timeout * (2 + (options.Keys / 100_000));
-        var text = await JoinableCluster.RunAsync([.. arguments, "--servers", _shards[0].Addresses], timeout: timeout);
+        var text = await ServerBuild.Current.RunAsync([.. arguments, "--servers", _shards[0].Addresses], timeout: timeout);
         Log($"> {string.Join(' ', arguments)}\n{text.TrimEnd()}");
     }
 

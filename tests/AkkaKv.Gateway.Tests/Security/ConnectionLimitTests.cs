@@ -206,7 +206,7 @@ public sealed class ConnectionLimitTests
             client.Send(next);
             return !client.Socket.Poll(10_000, SelectMode.SelectError);
         }
-        catch (Exception failure) when (failure is SocketException or Xunit.Sdk.XunitException)
+        catch (Exception failure) when (failure is SocketException or EndOfStreamException)
         {
             return false;
         }

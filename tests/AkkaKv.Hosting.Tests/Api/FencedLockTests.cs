@@ -8,7 +8,7 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
     private static readonly LockOptions Lasting = new() { Duration = TimeSpan.FromHours(1), RenewalInterval = TimeSpan.FromSeconds(0.01) };
 
     private readonly IKeyValueStore _store = application.Store;
-    private readonly CancellationTokenSource _timeout = new(ApplicationFixture.Timeout);
+    private readonly CancellationTokenSource _timeout = new(Wait.Timeout);
 
     public void Dispose() => _timeout.Dispose();
 
@@ -62,7 +62,7 @@ public sealed class FencedLockTests(ApplicationFixture application) : IDisposabl
         await _store.ExecuteAsync("FLUSHALL", []);
         await using var second = await _store.LockAsync("flushed", Lasting);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(ApplicationFixture.Timeout, first.Lost));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(Wait.Timeout, first.Lost));
         Assert.Equal((false, true), (first.IsHeld, second.IsHeld));
         Assert.True(second.FencingToken > first.FencingToken);
     }

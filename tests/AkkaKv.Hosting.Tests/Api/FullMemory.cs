@@ -13,9 +13,7 @@ internal sealed class FullMemory(IKeyValueStore store) : IAsyncDisposable
 
     private static async Task SetLimitAsync(IKeyValueStore store, int bytes)
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
         await store.ExecuteAsync("CONFIG", ["SET", "maxmemory", bytes]);
-        while (((KeyValueStore)store).View.Status.IsOutOfMemory != (bytes > 0))
-            await Task.Delay(5, timeout.Token);
+        await Wait.UntilAsync(() => ((KeyValueStore)store).View.Status.IsOutOfMemory == (bytes > 0));
     }
 }

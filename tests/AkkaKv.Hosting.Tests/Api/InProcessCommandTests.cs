@@ -73,7 +73,7 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         await WaitForBlockedClientsAsync(1);
         await _store.ExecuteAsync("RPUSH", ["jobs", "first"]);
 
-        Assert.Equal("[jobs, first]", (await served.WaitAsync(ApplicationFixture.Timeout)).ToString());
+        Assert.Equal("[jobs, first]", (await served.WaitAsync(Wait.Timeout)).ToString());
         Assert.True((await _store.ExecuteAsync("BLPOP", ["jobs", 0.01])).IsNull);
     }
 
@@ -119,16 +119,16 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
     [Fact]
     public async Task Calls_wait_for_startup_need_no_password_and_fail_after_shutdown()
     {
-        var folder = Directory.CreateTempSubdirectory("akkakv-hosting-");
-        var options = ApplicationFixture.OptionsFor(folder.FullName) with
+        using var folder = new TemporaryFolder();
+        var options = EmbeddedServers.OptionsFor(folder.Root) with
         {
-            StartupTimeout = ApplicationFixture.Timeout,
+            StartupTimeout = Wait.Timeout,
             Requirepass = "secret",
             MaxClients = 1,
             MaxValueSize = 8 << 20,
             LogSegmentSize = 16 << 20,
         };
-        using var host = ApplicationFixture.Build(options, null);
+        using var host = EmbeddedServers.Build(options);
         var store = host.Services.GetRequiredService<KeyValueStore>();
         var large = new byte[4 << 20];
         new Random(1).NextBytes(large);
@@ -148,13 +148,12 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         await store.WhenClosed;
         await Assert.ThrowsAsync<KeyValueStoreException>(() => blocked);
         Assert.True((await Assert.ThrowsAsync<KeyValueStoreException>(() => store.IncrementAsync("starts"))).IsTransient);
-        folder.Delete(recursive: true);
     }
 
     [Fact]
     public async Task Wait_for_startup_is_cancellable()
     {
-        using var store = new KeyValueStore(ApplicationFixture.OptionsFor("unused"));
+        using var store = new KeyValueStore(EmbeddedServers.OptionsFor("unused"));
         using var cancellation = new CancellationTokenSource();
         var waiting = store.GetAsync("early", cancellation.Token);
 
@@ -166,7 +165,7 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
     [Fact]
     public async Task Wait_for_a_server_that_never_starts_is_bounded()
     {
-        using var store = new KeyValueStore(ApplicationFixture.OptionsFor("unused") with { StartupTimeout = TimeSpan.FromSeconds(0.05) });
+        using var store = new KeyValueStore(EmbeddedServers.OptionsFor("unused") with { StartupTimeout = TimeSpan.FromSeconds(0.05) });
 
         var refused = await Assert.ThrowsAsync<KeyValueStoreException>(() => store.GetAsync("key"));
 
@@ -174,10 +173,6 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         Assert.True(refused.IsTransient);
     }
 
-    private async Task WaitForBlockedClientsAsync(int count)
-    {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
-        while ((await _store.ExecuteAsync("CLIENT", ["LIST"])).ToString().Split(" flags=b ").Length - 1 != count)
-            await Task.Delay(5, timeout.Token);
-    }
+    private Task WaitForBlockedClientsAsync(int count) =>
+        Wait.UntilAsync(async () => (await _store.ExecuteAsync("CLIENT", ["LIST"])).ToString().Split(" flags=b ").Length - 1 == count);
 }

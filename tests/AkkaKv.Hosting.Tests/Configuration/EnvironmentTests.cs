@@ -7,7 +7,7 @@ public sealed class EnvironmentTests : IDisposable
 {
     private const string Password = "a#b\"c\\n ${d} = 'e'";
 
-    private readonly ConfigurationFolder _folder = new();
+    private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 

@@ -11,7 +11,7 @@ public sealed class FileReadingTests : IDisposable
     private static readonly string Text = Sample.With($"requirepass = \"{Password}\"");
     private static readonly Encoding Windows1252 = CodePagesEncodingProvider.Instance.GetEncoding(1252)!;
 
-    private readonly ConfigurationFolder _folder = new();
+    private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 

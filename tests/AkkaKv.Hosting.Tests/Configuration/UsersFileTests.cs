@@ -6,7 +6,7 @@ namespace AkkaKv.Hosting.Tests.Configuration;
 
 public sealed class UsersFileTests : IDisposable
 {
-    private readonly ConfigurationFolder _folder = new();
+    private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 

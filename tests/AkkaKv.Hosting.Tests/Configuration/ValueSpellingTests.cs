@@ -144,7 +144,7 @@ public sealed class ValueSpellingTests
     [Fact]
     public void Garbled_data_directory_of_an_earlier_release_stays_in_use()
     {
-        using var folder = new ConfigurationFolder();
+        using var folder = new TemporaryFolder();
         Directory.CreateDirectory(folder.At("kv\new"));
 
         var options = Parse($"data-directory = \"{folder.At(@"kv\new")}\"");

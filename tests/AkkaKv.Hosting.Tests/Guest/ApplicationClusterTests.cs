@@ -57,12 +57,12 @@ public sealed class ApplicationClusterTests
     {
         using var folder = new CertificateFolder();
         var (certificate, key) = folder.Write("server");
-        var options = ApplicationFixture.OptionsFor(folder.At("data")) with
+        var options = EmbeddedServers.OptionsFor(folder.At("data")) with
         {
             UseApplicationCluster = true,
             Tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, CaFile = folder.AuthorityFile },
         };
-        using var host = ApplicationFixture.Build(options, onFatal: null);
+        using var host = EmbeddedServers.Build(options);
 
         var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => host.StartAsync());
 

@@ -15,12 +15,12 @@ public sealed class GuestClusterTests : IAsyncLifetime
 {
     private const int Web = 0;
 
-    private static readonly TimeSpan Timeout = ApplicationFixture.Timeout;
+    private static readonly TimeSpan Timeout = Wait.Timeout;
     private static readonly int[] Backends = [1, 2, 3];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-guest-").FullName;
     private readonly int[] _akkaPorts = FreePorts.Take(4);
-    private readonly int[] _storePorts = FreePorts.Take(9);
+    private readonly ServerEndpoint[] _servers = [.. Backends.Select(static id => EmbeddedServers.NewEndpoint(id))];
     private readonly IHost?[] _nodes = new IHost[4];
 
     public async Task InitializeAsync()
@@ -56,7 +56,7 @@ public sealed class GuestClusterTests : IAsyncLifetime
             await StopAsync(node);
             await StoreOf((node % 3) + 1).PutAsync($"without {node}", Encoding.UTF8.GetBytes($"{node}"));
             await StartAsync(node);
-            await EventuallyAsync(() => StoreOf(node).View.Status.Ready);
+            await Wait.UntilAsync(() => StoreOf(node).View.Status.Ready);
         }
 
         await AssertSingletonLeadsAsync();
@@ -66,13 +66,6 @@ public sealed class GuestClusterTests : IAsyncLifetime
             Assert.Equal(Encoding.UTF8.GetBytes($"{node}"), await StoreOf(node).GetAsync($"before {node}"));
             Assert.Equal(Encoding.UTF8.GetBytes($"{node}"), await StoreOf(node).GetAsync($"without {node}"));
         }
-    }
-
-    private static async Task EventuallyAsync(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(Timeout);
-        while (!condition())
-            await Task.Delay(20, timeout.Token);
     }
 
     private static async Task AssertPersistenceWorksAsync(ActorSystem system)
@@ -86,10 +79,10 @@ public sealed class GuestClusterTests : IAsyncLifetime
     private async Task AssertSingletonLeadsAsync()
     {
         var cluster = Cluster.Get(SystemOf(Web));
-        await EventuallyAsync(() => cluster.State.Members.Count(member => member.Status == MemberStatus.Up) == _nodes.Length);
+        await Wait.UntilAsync(() => cluster.State.Members.Count(member => member.Status == MemberStatus.Up) == _nodes.Length);
         var oldest = cluster.State.Members.Where(member => member.HasRole("akkakv")).Min(Member.AgeOrdering)!;
         var slot = Array.IndexOf(_akkaPorts, oldest.Address.Port) - 1;
-        await EventuallyAsync(
+        await Wait.UntilAsync(
             () => Backends.All(node => StoreOf(node).View.Status is { Ready: true } status && status.Leader?.Slot == slot));
     }
 
@@ -130,7 +123,7 @@ public sealed class GuestClusterTests : IAsyncLifetime
         if (node != Web)
             builder.Services.AddKeyValueStore();
         await (_nodes[node] = builder.Build()).StartAsync();
-        await EventuallyAsync(() => Cluster.Get(SystemOf(node)).SelfMember.Status == MemberStatus.Up);
+        await Wait.UntilAsync(() => Cluster.Get(SystemOf(node)).SelfMember.Status == MemberStatus.Up);
     }
 
     private async Task StopAsync(int node)
@@ -144,11 +137,7 @@ public sealed class GuestClusterTests : IAsyncLifetime
 
     private KeyValueStoreOptions OptionsOf(int node) => new()
     {
-        Servers =
-        [
-            .. _storePorts.Chunk(3).Select((port, i) =>
-                new ServerEndpoint(i + 1, "127.0.0.1", port[0], port[1]) { StreamPort = port[2] }),
-        ],
+        Servers = [.. _servers],
         ServerId = node,
         DataDirectory = Path.Combine(_folder, $"{node}"),
         MaxValueSize = 64 * 1024,

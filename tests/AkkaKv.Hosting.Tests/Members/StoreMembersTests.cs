@@ -4,38 +4,29 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace AkkaKv.Hosting.Tests.Members;
 
-public sealed class StoreMembersTests : IDisposable
+public sealed class StoreMembersTests
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-members-").FullName;
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Fact]
     public async Task Application_replaces_its_own_server_by_one_that_joins()
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
-        var (first, second) = (OptionsFor("1"), OptionsFor("2"));
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
+        await using var servers = new EmbeddedServers();
+        var (first, second) = (EmbeddedServers.OptionsFor(servers.DirectoryOf(1)), EmbeddedServers.OptionsFor(servers.DirectoryOf(2)));
         var successor = second.Servers[0] with { Id = 2 };
-        using var oldHost = ApplicationFixture.Build(first, null);
-        await oldHost.StartAsync();
-        var old = oldHost.Services.GetRequiredService<KeyValueStore>();
+        await servers.StartAsync(first);
+        var old = servers[1];
         await old.PutAsync("color", "blue"u8.ToArray());
 
         await old.Members.ReplaceAsync(1, successor, new MemberChangeOptions { Wait = false }, timeout.Token);
         Assert.Equal([RosterRole.Leaving, RosterRole.Learner], (await old.Members.ListAsync()).Select(member => member.Role));
         var replacement = old.Members.ReplaceAsync(1, successor, cancellation: timeout.Token);
         var join = new JoinOptions { Servers = [new DnsEndPoint("127.0.0.1", first.Servers[0].ClientPort)] };
-        using var newHost = ApplicationFixture.Build(await second.JoinAsync(2, join, second.DataDirectory, timeout.Token), null);
-        await newHost.StartAsync();
+        await servers.StartAsync(await second.JoinAsync(2, join, second.DataDirectory, timeout.Token));
         await replacement;
 
-        var store = newHost.Services.GetRequiredService<KeyValueStore>();
+        var store = servers[2];
         await store.Members.RemoveAsync(1, cancellation: timeout.Token);
         Assert.Equal(successor, Assert.Single(await store.Members.ListAsync()).Endpoint);
         Assert.Equal("blue"u8.ToArray(), await store.GetAsync("color"));
-        await Task.WhenAll(oldHost.StopAsync(), newHost.StopAsync());
-        await Task.WhenAll(old.WhenClosed, store.WhenClosed);
     }
-
-    private KeyValueStoreOptions OptionsFor(string name) => ApplicationFixture.OptionsFor(Path.Combine(_folder, name));
 }

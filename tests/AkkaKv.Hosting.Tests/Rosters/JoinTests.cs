@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Akka.Cluster;
 using AkkaKv.Core.Replication;
+using static AkkaKv.Hosting.Tests.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;
@@ -20,12 +21,12 @@ public sealed class JoinTests
 
         var progress = new ConcurrentQueue<string>();
         var joined = cluster.Settings.JoinAsync(4, Through(cluster.First) with { OnProgress = progress.Enqueue });
-        await Eventually(() => progress.Any(line => line.StartsWith("Waiting for server 4 to be added", StringComparison.Ordinal)));
+        await Wait.UntilAsync(() => progress.Any(line => line.StartsWith("Waiting for server 4 to be added", StringComparison.Ordinal)));
         Assert.False(Directory.Exists(cluster.DirectoryOf(4)));
         await cluster.RequestAsync(1, Voter(newcomer));
         await cluster.StartAsync(await joined);
 
-        await cluster[1].WhenRemoved.WaitAsync(ApplicationFixture.Timeout);
+        await cluster[1].WhenRemoved.WaitAsync(Wait.Timeout);
         await Assert.ThrowsAsync<KeyValueStoreException>(() => cluster[1].GetAsync("before"));
         Assert.False(cluster.AkkaOf(1).IsTerminated);
         await cluster.StopAsync(1);
@@ -74,7 +75,7 @@ public sealed class JoinTests
         Assert.Equal(moved.ClusterAddress, cluster[2].Options.Self.ClusterAddress);
         await cluster[2].PutAsync("moved", Value);
         Assert.Equal(Value, await cluster[1].GetAsync("moved"));
-        await Eventually(() => cluster.AkkaOf(2).SelfMember.Status == MemberStatus.Up);
+        await Wait.UntilAsync(() => cluster.AkkaOf(2).SelfMember.Status == MemberStatus.Up);
         Assert.Empty(cluster.AkkaOf(2).SelfRoles);
 
         // Discarding damaged data keeps the roster, without which the server would not know its slot or its peers.

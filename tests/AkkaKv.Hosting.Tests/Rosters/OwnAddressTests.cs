@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using AkkaKv.Core.Replication;
-using AkkaKv.Hosting.Tests.Shards;
+using static AkkaKv.Hosting.Tests.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;
@@ -99,7 +99,7 @@ public sealed class OwnAddressTests
         var entry = listed with { SentinelPort = ports[0], HttpPort = ports[1], AnnounceHost = "old" };
         await cluster.StartAsync((cluster.Settings with { Servers = [entry] }).For(1));
 
-        await Eventually(() => cluster[1].Servers.Endpoints.First().HttpPort == ports[1]);
+        await Wait.UntilAsync(() => cluster[1].Servers.Endpoints.First().HttpPort == ports[1]);
         Assert.Equal(listed with { HttpPort = ports[1] }, cluster[1].Servers.Endpoints.First());
         Assert.Contains($"Port {ports[0]} cannot be bound", cluster[1].Options.OwnAddress!.Conflict);
     }
@@ -122,9 +122,9 @@ public sealed class OwnAddressTests
         var joining = settings with { Servers = [second with { SentinelPort = sentinels[1] }] };
         await cluster.StartAsync(await joining.JoinAsync(2, Through(cluster.First)));
         await added;
-        await Eventually(() => cluster[1].Servers.Endpoints.Last().SentinelPort == sentinels[1]);
+        await Wait.UntilAsync(() => cluster[1].Servers.Endpoints.Last().SentinelPort == sentinels[1]);
         await cluster[1].Members.AddAsync(second);
-        await Eventually(() => cluster.AkkaOf(2).State.Members.Count == 2);
+        await Wait.UntilAsync(() => cluster.AkkaOf(2).State.Members.Count == 2);
         Assert.All(cluster.AkkaOf(2).State.Members, member => Assert.Equal("127.0.0.1", member.Address.Host));
         var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
         Assert.All(cluster[2].Options.Self.Ports, port => Assert.Contains(
@@ -132,7 +132,7 @@ public sealed class OwnAddressTests
 
         await cluster.StopAsync(1);
         await cluster.StartAsync((settings with { Servers = [cluster.First with { SentinelPort = sentinels[0] }] }).For(1));
-        await Eventually(() => cluster[2].Servers.Endpoints.First().SentinelPort == sentinels[0]);
+        await Wait.UntilAsync(() => cluster[2].Servers.Endpoints.First().SentinelPort == sentinels[0]);
         Assert.All(cluster[2].Servers.Members, member => Assert.Equal(RosterRole.Voter, member.Role));
     }
 
@@ -142,7 +142,7 @@ public sealed class OwnAddressTests
         await using var cluster = new ChangingCluster();
         var server = NewEndpoint(1, "0.0.0.0") with { SentinelPort = FreePorts.Take(1)[0] };
         await cluster.StartAsync((cluster.Settings with { Servers = [server], InsecureCluster = true, RedisCluster = true }).For(1));
-        await Eventually(() => cluster[1].Gateway.Gateway?.OwnListing is not null);
+        await Wait.UntilAsync(() => cluster[1].Gateway.Gateway?.OwnListing is not null);
 
         (int Port, string Command)[] questions =
         [
@@ -152,9 +152,8 @@ public sealed class OwnAddressTests
         ];
         foreach (var (port, command) in questions)
         {
-            using var connection = new RespConnection(new DnsEndPoint("127.0.0.1", port));
-            await connection.SendAsync(command);
-            var reply = await connection.ReadAsync();
+            using var connection = new RawClient(port);
+            var reply = connection.Ask(command)[0];
             Assert.True(reply.Contains("127.0.0.1") && !reply.Contains("0.0.0.0"), reply);
         }
 

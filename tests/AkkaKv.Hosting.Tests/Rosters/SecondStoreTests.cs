@@ -3,6 +3,7 @@ using System.Net;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting.Tests.Shards;
+using static AkkaKv.Hosting.Tests.EmbeddedServers;
 using static AkkaKv.Hosting.Tests.Rosters.ChangingCluster;
 
 namespace AkkaKv.Hosting.Tests.Rosters;
@@ -33,7 +34,7 @@ public sealed class SecondStoreTests
         await cluster.StopAsync(1);
         Directory.Delete(cluster.DirectoryOf(1), recursive: true);
         await cluster.StartAsync((settings with { BootstrapDelay = LongDelay }).For(1));
-        await Eventually(() => cluster[1].View.Status.OperatorReason?.Contains($"--join 127.0.0.1:{second.ClientPort}") == true);
+        await Wait.UntilAsync(() => cluster[1].View.Status.OperatorReason?.Contains($"--join 127.0.0.1:{second.ClientPort}") == true);
         Assert.Matches("^LOADING .* does not bootstrap .*init --force", await ErrorAsync(() => cluster[1].PutAsync("key", Value)));
         Assert.Contains("does not bootstrap", await ErrorAsync(() => cluster[1].InitAsync()));
         Assert.False(cluster[1].Servers.Roster.IsLogged);
@@ -45,7 +46,7 @@ public sealed class SecondStoreTests
         await cluster.SettledAsync(1);
         await cluster[1].PutAsync("second", Value);
         await cluster.StartAsync(settings.For(2));
-        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Yielded);
+        await Wait.UntilAsync(() => cluster[1].View.Status.Stage == StoreStage.Yielded);
         Assert.Contains("has stopped serving", await ErrorAsync(() => cluster[1].GetAsync("second")));
 
         await cluster.StopAsync(2);
@@ -67,9 +68,9 @@ public sealed class SecondStoreTests
         await deployment.PlanAsync("REBALANCE");
 
         await deployment.EmptyAsync(1, LongDelay);
-        await Eventually(() => deployment[1].View.Status.OperatorReason?.Contains($"another shard (cluster {lost})") == true);
+        await Wait.UntilAsync(() => deployment[1].View.Status.OperatorReason?.Contains($"another shard (cluster {lost})") == true);
         await deployment.EmptyAsync(1, TimeSpan.Zero);
-        await Eventually(() => deployment[1].View.Status.Stage is StoreStage.Claimed or StoreStage.Yielded);
+        await Wait.UntilAsync(() => deployment[1].View.Status.Stage is StoreStage.Claimed or StoreStage.Yielded);
     }
 
     [Fact]
@@ -83,12 +84,12 @@ public sealed class SecondStoreTests
         await deployment.RestartAsync(0, async options =>
         {
             await deployment.EmptyAsync(1, TimeSpan.Zero);
-            await Eventually(() => deployment[1].View.Status.Ready);
+            await Wait.UntilAsync(() => deployment[1].View.Status.Ready);
             sinceRestart.Start();
             return options;
         });
 
-        await Eventually(() => deployment[1].View.Status.Stage == StoreStage.Yielded);
+        await Wait.UntilAsync(() => deployment[1].View.Status.Stage == StoreStage.Yielded);
         Assert.True(sinceRestart.Elapsed >= ProvenMembers.ProofDelay);
     }
 
@@ -106,7 +107,7 @@ public sealed class SecondStoreTests
         };
         await cluster.StartAsync(await settings.ForAsync(1));
         await cluster.StartAsync(await settings.ForAsync(2));
-        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Empty);
+        await Wait.UntilAsync(() => cluster[1].View.Status.Stage == StoreStage.Empty);
 
         var missing = await ErrorAsync(() => cluster[1].InitAsync(new InitOptions { Timeout = TimeSpan.Zero }));
         Assert.Matches($"no cluster was created.* missing: .*127.0.0.1:{servers[2].ClientPort}", missing);
@@ -131,7 +132,7 @@ public sealed class SecondStoreTests
         var (other, once) = (NewEndpoint(2), new InitOptions { Timeout = TimeSpan.Zero });
         var settings = cluster.Settings with { Servers = [cluster.First], Join = [cluster.First.ClientAddress, other.ClientAddress] };
         await cluster.StartAsync(await settings.ForAsync(1));
-        await Eventually(() => cluster[1].View.Status.Stage == StoreStage.Empty && cluster[1].Gateway.Gateway is not null);
+        await Wait.UntilAsync(() => cluster[1].View.Status.Stage == StoreStage.Empty && cluster[1].Gateway.Gateway is not null);
 
         await ExpectInitErrorAsync($"no cluster was created.* missing: 127.0.0.1:{other.ClientPort}: .*join, or use --force");
         await cluster.StartAsync((cluster.Settings with { Servers = [other], Requirepass = "secret" }).For(2));
@@ -139,7 +140,7 @@ public sealed class SecondStoreTests
         await ExpectInitErrorAsync("no cluster was created.*NOAUTH");
         await cluster.StopAsync(1);
         await cluster.StartAsync(await settings.ForAsync(1));
-        await Eventually(() => cluster[1].View.Status.OperatorReason?.Contains("NOAUTH") == true);
+        await Wait.UntilAsync(() => cluster[1].View.Status.OperatorReason?.Contains("NOAUTH") == true);
         await cluster[2].ExecuteAsync("ACL", ["SETUSER", "default", "nopass"]);
         Assert.False(await cluster[1].InitAsync());
         Assert.Equal(StoreStage.Empty, cluster[1].View.Status.Stage);
@@ -165,7 +166,7 @@ public sealed class SecondStoreTests
         var mistaken = own.Settings with { Servers = [own.First], Join = [other.First.ClientAddress] };
 
         await own.StartAsync(await mistaken.ForAsync(1));
-        await Eventually(() => own[1].View.Status.OperatorReason is not null);
+        await Wait.UntilAsync(() => own[1].View.Status.OperatorReason is not null);
         Assert.Matches($"running server 1 at 127.0.0.1:{other.First.ClientPort}.*correct join", own[1].View.Status.OperatorReason);
         await own.StopAsync(1);
 
@@ -187,7 +188,7 @@ public sealed class SecondStoreTests
         // Alone in its own configuration, the server assumes the slot that the cluster has given to server 1.
         var alone = cluster.Settings with { Servers = [second], BootstrapDelay = LongDelay };
         await cluster.StartAsync(alone.For(2));
-        await Eventually(() => cluster[2].View.Status.Stage == StoreStage.Claimed);
+        await Wait.UntilAsync(() => cluster[2].View.Status.Stage == StoreStage.Claimed);
         await cluster.StopAsync(2);
 
         await cluster.StartAsync(await alone.JoinAsync(2, Through(cluster.First)));

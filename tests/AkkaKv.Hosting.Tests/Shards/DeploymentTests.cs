@@ -61,23 +61,23 @@ public sealed class DeploymentTests
         const int Messages = 500;
         await using var deployment = new EmbeddedDeployment();
         await deployment.StartAsync(3);
-        using RespConnection publisher = new(deployment[0]), first = new(deployment[1]), second = new(deployment[2]);
-        await first.SendAsync("SUBSCRIBE news");
-        await second.SendAsync("PSUBSCRIBE n*");
-        Assert.Equal(("[subscribe, news, 1]", "[psubscribe, n*, 1]"), (await first.ReadAsync(), await second.ReadAsync()));
+        using RawClient publisher = deployment.Connect(0), first = deployment.Connect(1), second = deployment.Connect(2);
+        first.SendInline("SUBSCRIBE news");
+        second.SendInline("PSUBSCRIBE n*");
+        Assert.Equal(("[subscribe, news, 1]", "[psubscribe, n*, 1]"), ($"{first.Read()}", $"{second.Read()}"));
 
-        await publisher.SendAsync([.. Enumerable.Range(0, Messages).Select(static number => $"PUBLISH news {number}")]);
+        publisher.SendInline([.. Enumerable.Range(0, Messages).Select(static number => $"PUBLISH news {number}")]);
         for (var number = 0; number < Messages; number++)
-            await ExpectAsync($"{number}");
-        await publisher.SendAsync("SPUBLISH news within", "MULTI", "SET k v", "PUBLISH news queued", "EXEC");
-        await ExpectAsync("queued");
-        await publisher.SendAsync("EVAL \"return redis.call('publish', 'news', 'scripted')\" 0");
-        await ExpectAsync("scripted");
+            Expect($"{number}");
+        publisher.SendInline("SPUBLISH news within", "MULTI", "SET k v", "PUBLISH news queued", "EXEC");
+        Expect("queued");
+        publisher.SendInline("EVAL \"return redis.call('publish', 'news', 'scripted')\" 0");
+        Expect("scripted");
         await deployment[2].ExecuteAsync("PUBLISH", ["news", "last"]);
-        await ExpectAsync("last");
+        Expect("last");
 
-        async Task ExpectAsync(string content) => Assert.Equal(
-            ($"[message, news, {content}]", $"[pmessage, n*, news, {content}]"), (await first.ReadAsync(), await second.ReadAsync()));
+        void Expect(string content) => Assert.Equal(
+            ($"[message, news, {content}]", $"[pmessage, n*, news, {content}]"), ($"{first.Read()}", $"{second.Read()}"));
     }
 
     /// <summary>The values of each move fill several chunks.</summary>
@@ -92,7 +92,7 @@ public sealed class DeploymentTests
             Assert.Null(await deployment[1].TryLockAsync(held.Key));
             var waiter = deployment[2].LockAsync(held.Key);
             await held.ReleaseAsync();
-            await using var next = await waiter.WaitAsync(ApplicationFixture.Timeout);
+            await using var next = await waiter.WaitAsync(Wait.Timeout);
             Assert.True(next.FencingToken > held.FencingToken);
         }
 

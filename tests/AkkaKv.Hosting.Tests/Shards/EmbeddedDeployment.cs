@@ -1,20 +1,12 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Hosting.Tests.Rosters;
 using AkkaKv.Resp;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace AkkaKv.Hosting.Tests.Shards;
 
 /// <summary>Embedded single-server stores, which become shards in the order in which they are started.</summary>
-internal sealed class EmbeddedDeployment : IAsyncDisposable
+internal sealed class EmbeddedDeployment : EmbeddedServers
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("akkakv-shards-").FullName;
-    private readonly List<IHost> _hosts = [];
-
-    public KeyValueStore this[int shard] => _hosts[shard].Services.GetRequiredService<KeyValueStore>();
-
     public ShardState StateOf(int shard) => this[shard].View.State.Shard!;
 
     public ShardListing ListingOf(int shard) => this[shard].Gateway.Gateway!.OwnListing!;
@@ -23,19 +15,17 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
     public async Task StartAsync(
         int shards, Func<int, KeyValueStoreOptions, KeyValueStoreOptions>? configure = null, Func<Task>? beforeJoining = null)
     {
-        for (var shard = 0; shard < shards; shard++)
+        await Task.WhenAll(Enumerable.Range(0, shards).Select(shard =>
         {
-            var options = ApplicationFixture.OptionsFor(Path.Combine(_folder, $"{shard}")) with
+            var options = OptionsFor(DirectoryOf(shard)) with
             {
                 // Long enough to survive the pauses of a loaded machine.
                 Lease = TimeSpan.FromSeconds(10),
-                RequestTimeout = ApplicationFixture.Timeout,
+                RequestTimeout = Wait.Timeout,
                 ClientThreads = 1,
             };
-            _hosts.Add(ApplicationFixture.Build(configure?.Invoke(shard, options) ?? options, null));
-        }
-
-        await Task.WhenAll(_hosts.Select(static host => host.StartAsync()));
+            return StartAsync(configure?.Invoke(shard, options) ?? options, shard);
+        }));
         await EachAsync(shard => this[shard] is { View.State.Level: FeatureLevel.Current, Gateway.Gateway.OwnListing: not null });
         await (beforeJoining?.Invoke() ?? Task.CompletedTask);
         await this[0].ExecuteAsync("SHARD", ["CREATE", ShardEncoder.Encode(ListingOf(0))]);
@@ -59,9 +49,8 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
     public async Task RestartAsync(int shard, Func<KeyValueStoreOptions, Task<KeyValueStoreOptions>> whileDown)
     {
         var options = this[shard].Options;
-        await StopAsync(_hosts[shard]);
-        _hosts[shard] = ApplicationFixture.Build(await whileDown(options), null);
-        await _hosts[shard].StartAsync();
+        await StopAsync(shard);
+        await StartAsync(await whileDown(options), shard);
     }
 
     /// <summary>Changes the plan, and waits until all shards know that it has been executed.</summary>
@@ -76,7 +65,7 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
     /// <summary>Sends a command over a link, until it has a reply.</summary>
     public async Task<RespValue> CallAsync(int from, int to, OwnedRequest request)
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
+        using var timeout = new CancellationTokenSource(Wait.Timeout);
         while (true)
         {
             var reply = new TaskCompletionSource<RespValue?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -85,19 +74,7 @@ internal sealed class EmbeddedDeployment : IAsyncDisposable
         }
     }
 
-    public Task EachAsync(Func<int, bool> condition) => ChangingCluster.Eventually(() => Enumerable.Range(0, _hosts.Count).All(condition));
+    public RawClient Connect(int shard) => new(this[shard].Options.Self.ClientPort);
 
-    public async ValueTask DisposeAsync()
-    {
-        await Task.WhenAll(_hosts.Select(StopAsync));
-        Directory.Delete(_folder, recursive: true);
-    }
-
-    private static async Task StopAsync(IHost host)
-    {
-        var store = host.Services.GetRequiredService<KeyValueStore>();
-        await host.StopAsync();
-        await store.WhenClosed;
-        host.Dispose();
-    }
+    public Task EachAsync(Func<int, bool> condition) => Wait.UntilAsync(() => Running.All(condition));
 }

@@ -59,7 +59,7 @@ public sealed class PrimaryHandOverTests
         ChangeFeed IReplicaView.Changes => _idle.Changes;
 
         public Task StopAsync() =>
-            new PrimaryHandOver(this, this, serverId: 1, NoLogger.Instance).RunAsync(StandDown).WaitAsync(ApplicationFixture.Timeout);
+            new PrimaryHandOver(this, this, serverId: 1, NoLogger.Instance).RunAsync(StandDown).WaitAsync(Wait.Timeout);
 
         public void Call(int shard, OwnedRequest request, Action<RespValue?> onReply)
         {

@@ -1,5 +1,3 @@
-using System.Net.Sockets;
-using System.Text;
 using AkkaKv.Core.Operations.Scripts;
 
 namespace AkkaKv.Hosting.Tests.Shards;
@@ -12,31 +10,25 @@ public sealed class SharedDefinitionTests
         await using var deployment = new EmbeddedDeployment();
         await deployment.StartAsync(3, static (shard, options) =>
             options with { Requirepass = shard == 0 ? "secret" : "", MaxValueSize = 2_000_000 });
-        Assert.Equal(["-NOAUTH Authentication required.", "+OK"], await SendAsync(deployment, 2, "DBSIZE", "AUTH secret"));
+        Assert.Equal(["-NOAUTH Authentication required.", "+OK"], Ask(deployment, 2, "DBSIZE", "AUTH secret"));
 
         var library = "#!lua name=large\nredis.register_function('f', function() return 7 end) --" + new string('x', 1_000_000);
         await deployment[1].ExecuteAsync("FUNCTION", ["LOAD", library]);
         Assert.All([0, 1, 2], shard => Assert.Equal(1, deployment[shard].View.State.ScriptsKept.Functions));
 
-        var replies = await SendAsync(deployment, 2, "AUTH secret", "ACL SETUSER app on >p +fcall", "CONFIG SET requirepass next");
+        var replies = Ask(deployment, 2, "AUTH secret", "ACL SETUSER app on >p +fcall", "CONFIG SET requirepass next");
         Assert.Equal(["+OK", "+OK", "+OK"], replies);
         for (var shard = 0; shard < 3; shard++)
-            Assert.Equal(["+OK", "+OK", ":7"], await SendAsync(deployment, shard, "AUTH next", "AUTH app p", "FCALL f 0"));
+            Assert.Equal(["+OK", "+OK", ":7"], Ask(deployment, shard, "AUTH next", "AUTH app p", "FCALL f 0"));
 
         await deployment[2].ExecuteAsync("SCRIPT", ["LOAD", "return 1"]);
-        Assert.Equal(["+OK", ":1"], await SendAsync(deployment, 2, "AUTH next", $"EVALSHA {ScriptId.Of("return 1"u8)} 0"));
+        Assert.Equal(["+OK", ":1"], Ask(deployment, 2, "AUTH next", $"EVALSHA {ScriptId.Of("return 1"u8)} 0"));
         await deployment.EachAsync(shard => deployment[shard].View.State.ScriptsKept.Scripts == 1);
     }
 
-    /// <summary>Sends a pipeline of commands whose replies are single lines.</summary>
-    private static async Task<string[]> SendAsync(EmbeddedDeployment deployment, int shard, params string[] commands)
+    private static string[] Ask(EmbeddedDeployment deployment, int shard, params string[] commands)
     {
-        using var timeout = new CancellationTokenSource(ApplicationFixture.Timeout);
-        using var client = new TcpClient("127.0.0.1", deployment.ListingOf(shard).Primary.ClientPort);
-        using var reader = new StreamReader(client.GetStream());
-        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(string.Join("\r\n", commands) + "\r\n"), timeout.Token);
-        var replies = new string[commands.Length];
-        for (var i = 0; i < replies.Length; i++) replies[i] = (await reader.ReadLineAsync(timeout.Token))!;
-        return replies;
+        using var client = deployment.Connect(shard);
+        return client.Ask(commands);
     }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Commands;
 
@@ -46,15 +45,14 @@ public sealed class DoctorTests
     [Fact]
     public void Machine_checks_give_advice_and_leave_no_files()
     {
-        var folder = Directory.CreateTempSubdirectory("akkakv-doctor-");
+        using var folder = new TemporaryFolder();
 
         var findings = MachineChecks.Run(
-            folder.FullName, null, [ServerReport.Read(new("a", 1), "maxmemory:1048576\r\n")]).ToList();
+            folder.Root, null, [ServerReport.Read(new("a", 1), "maxmemory:1048576\r\n")]).ToList();
 
         Assert.Equal(5, findings.Count);
         Assert.All(findings, finding => Assert.Equal(finding.Severity == Severity.Good, finding.Advice.Length == 0));
         Assert.Contains("1.0 MiB for the data", findings[2].Message, StringComparison.Ordinal);
-        Assert.Empty(folder.GetFileSystemInfos());
-        folder.Delete();
+        Assert.Empty(Directory.GetFileSystemEntries(folder.Root));
     }
 }

@@ -1,5 +1,4 @@
 using AkkaKv.Server.Commands.Transfer;
-using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Commands;
 

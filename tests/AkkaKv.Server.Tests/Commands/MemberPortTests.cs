@@ -2,7 +2,6 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Members;
-using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Tests.Commands;

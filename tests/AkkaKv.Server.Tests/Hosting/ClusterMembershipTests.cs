@@ -1,7 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using AkkaKv.Server.Hosting;
-using AkkaKv.Server.Tests.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace AkkaKv.Server.Tests.Hosting;
@@ -14,7 +13,7 @@ public sealed class ClusterMembershipTests
         var started = Channel.CreateUnbounded<ActorSystem>();
         var systems = new List<ActorSystem>();
         var attempts = 0;
-        using var stop = new CancellationTokenSource(ServerProgram.WaitTimeout);
+        using var stop = new CancellationTokenSource(Wait.Timeout);
         var membership = new ClusterMembership(CreateSystem, StartActors, NullLogger.Instance).RunAsync(stop.Token);
 
         await (await started.Reader.ReadAsync(stop.Token)).Terminate();
@@ -23,7 +22,7 @@ public sealed class ClusterMembershipTests
         await membership;
 
         Assert.Equal(3, systems.Count);
-        await Task.WhenAll(systems.Select(system => system.WhenTerminated)).WaitAsync(ServerProgram.WaitTimeout);
+        await Task.WhenAll(systems.Select(system => system.WhenTerminated)).WaitAsync(Wait.Timeout);
 
         ActorSystem CreateSystem() => ++attempts == 1 ? throw new AskTimeoutException("starved") : ActorSystem.Create("test");
 

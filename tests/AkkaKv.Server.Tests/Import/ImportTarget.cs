@@ -7,42 +7,27 @@ namespace AkkaKv.Server.Tests.Import;
 /// <summary>One server process into which the tests of a class import.</summary>
 public sealed class ImportTarget : IAsyncLifetime, IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
-    private readonly ServerProgram _server;
+    private readonly ProcessCluster _cluster = new(1);
     private readonly FailoverConnection _client;
 
-    public ImportTarget()
-    {
-        var (config, ports) = _folder.Configure(1);
-        _server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("data"));
-        Address = new ServerAddress("127.0.0.1", ports[1]);
-        _client = Terminal.Connect([Address]);
-    }
+    public ImportTarget() => _client = _cluster[1].ConnectConsole();
 
-    internal ServerAddress Address { get; }
+    internal ServerAddress Address => _cluster[1].ToAddress();
 
     public static string FileOf(string name) => Path.Combine(AppContext.BaseDirectory, "Import", "Files", name);
 
-    public Task InitializeAsync() => EventuallyAsync(
-        () =>
-        {
-            try
-            {
-                return Call("SET ready 1") == "OK";
-            }
-            catch (ServerLostException)
-            {
-                return false;
-            }
-        },
-        "the server accepts writes");
+    public Task InitializeAsync()
+    {
+        _cluster[1].Start();
+        return _cluster[1].ExpectAsync("SET ready 1", "+OK");
+    }
 
-    public Task DisposeAsync() => _server.DisposeAsync().AsTask();
+    public Task DisposeAsync() => Task.CompletedTask;
 
     public void Dispose()
     {
         _client.Dispose();
-        _folder.Dispose();
+        _cluster.Dispose();
     }
 
     public string Call(string command) => _client.Execute(command.Split(' ')).ToString();
@@ -50,7 +35,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     /// <summary>Runs commands that are separated by semicolons, and joins their replies in the same way.</summary>
     public string CallAll(string commands) => string.Join("; ", commands.Split("; ").Select(Call));
 
-    public Task EventuallyAsync(Func<bool> condition, string what) => _server.EventuallyAsync(() => Task.FromResult(condition()), what);
+    public Task EventuallyAsync(Func<bool> condition, string what) => _cluster[1].Process.EventuallyAsync(condition, what);
 
     /// <summary>Asserts that an import fails and leaves the old data, and returns its message.</summary>
     internal string AssertFails(Func<ImportCommand, int> import)

@@ -5,8 +5,7 @@ using AkkaKv.Server.Commands;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Runs the subcommands as an operator would, as processes and over mutual TLS.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class BackupCommandTests : IDisposable
+public sealed class BackupCommandTests : ProcessTestBase
 {
     internal static readonly string[] Writes =
     [
@@ -23,83 +22,51 @@ public sealed class BackupCommandTests : IDisposable
         "XPENDING stream group", "XLEN empty", "LRANGE long 0 -1", "SELECT 3", "GET other",
     ];
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly CertificateFolder _certificates = new();
-    private readonly Tls _tls;
-
-    public BackupCommandTests()
-    {
-        var (certificate, key) = _certificates.Write("both");
-        _tls = new Tls { CaFile = _certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
-    }
-
-    public void Dispose()
-    {
-        _folder.Dispose();
-        _certificates.Dispose();
-    }
-
     [Fact]
     public async Task Backup_and_restore_over_TLS_preserve_all_data()
     {
-        var (config, ports) = _folder.Configure(1);
-        await File.AppendAllTextAsync(
-            config,
-            $$"""
-            akkakv.tls {
-              certificate-file = "{{_tls.CertificateFile}}", key-file = "{{_tls.KeyFile}}", authority-file = "{{_tls.CaFile}}"
+        var certificates = Own(new CertificateFolder());
+        var (certificate, key) = certificates.Write("both");
+        var server = NewCluster(1, $$"""
+            tls {
+              certificate-file = "{{certificate}}", key-file = "{{key}}", authority-file = "{{certificates.AuthorityFile}}"
               clients = on, client-certificates = on
             }
-            """);
-        var server = $"127.0.0.1:{ports[1]}";
-        await using var running = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-        await running.EventuallyAsync(
-            async () => await RunAsync("status", "--servers", server) is (ExitCode.Success, _), "the server is ready");
-        using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1]) { Tls = _tls }]);
+            """)[1];
+        string[] options = ["--cacert", certificates.AuthorityFile, "--cert", certificate, "--key", key, "--servers", server.Address];
+        server.Start();
+        await server.Process.EventuallyAsync(
+            async () => await Start(["status", .. options]).ExitCodeAsync() == ExitCode.Success, "the server is ready");
+        var tls = new Tls { CaFile = certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
+        using var client = Terminal.Connect([server.ToAddress() with { Tls = tls }]);
         Assert.DoesNotContain(Writes.Select(line => client.Execute(line.Split(' '))), reply => reply.IsError);
         client.Execute("SELECT", "0");
         client.Execute(["RPUSH", "long", .. Enumerable.Range(0, 2000).Select(i => i.ToString(CultureInfo.InvariantCulture))]);
-        Assert.Equal((0, "blue"), await RunAsync("--servers", server, "GET", "text"));
+        Assert.Equal("blue", await RunAsync([.. options, "GET", "text"]));
         var before = Reads.Select(line => client.Execute(line.Split(' ')).ToString()).ToList();
 
-        var file = _folder.At("backup");
-        Assert.Equal((ExitCode.Success, "read back"), Excerpt(await RunAsync("backup", file, "--servers", server), "read back"));
-        Assert.Equal((ExitCode.RuntimeFailure, "exists"), Excerpt(await RunAsync("backup", file, "--servers", server), "exists"));
+        var file = Folder.At("backup");
+        await RunAsync(["backup", file, .. options], ExitCode.Success, "read back");
+        await RunAsync(["backup", file, .. options], ExitCode.RuntimeFailure, "exists");
         client.Execute("SET", "text", "green");
         client.Execute("SET", "later", "1");
 
-        Assert.Equal((ExitCode.RuntimeFailure, "--force"), Excerpt(await RunAsync("restore", file, "--servers", server), "--force"));
+        await RunAsync(["restore", file, .. options], ExitCode.RuntimeFailure, "--force");
         Assert.Equal("green", client.Execute("GET", "text").Text);
-        Assert.Equal((ExitCode.Success, "10 keys"), Excerpt(await RunAsync("restore", file, "--servers", server, "--force"), "10 keys"));
+        await RunAsync(["restore", file, .. options, "--force"], ExitCode.Success, "10 keys");
         Assert.Equal(before, Reads.Select(line => client.Execute(line.Split(' ')).ToString()));
 
         using var otherAuthority = new CertificateFolder();
-        await using var untrusting = new ServerProgram("--cacert", otherAuthority.AuthorityFile, "--servers", server, "PING");
-        Assert.Equal(ExitCode.BadConfiguration, await untrusting.ExitCodeAsync());
-        Assert.Contains($"was not signed by {otherAuthority.AuthorityFile}", untrusting.Output, StringComparison.Ordinal);
+        string[] untrusting = ["--cacert", otherAuthority.AuthorityFile, "--servers", server.Address, "PING"];
+        await RunAsync(untrusting, ExitCode.BadConfiguration, $"was not signed by {otherAuthority.AuthorityFile}");
 
-        var verified = await RunAsync("verify", "--servers", server, "--seconds", "1");
-        Assert.Equal((ExitCode.Success, "Linearizable"), Excerpt(verified, "Linearizable"));
+        await RunAsync(["verify", .. options, "--seconds", "1"], ExitCode.Success, "Linearizable");
 
         var bytes = await File.ReadAllBytesAsync(file);
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(file, bytes);
-        var refused = await RunAsync("restore", file, "--servers", server, "--force");
-        Assert.Equal((ExitCode.RuntimeFailure, "not a valid backup"), Excerpt(refused, "not a valid backup"));
+        await RunAsync(["restore", file, .. options, "--force"], ExitCode.RuntimeFailure, "not a valid backup");
         client.Execute("SELECT", "0");
         Assert.Equal("blue", client.Execute("GET", "text").Text);
     }
-
-    private async Task<(int Code, string Output)> RunAsync(params string[] arguments)
-    {
-        var servers = Array.IndexOf(arguments, "--servers");
-        string[] tls = ["--cacert", _tls.CaFile!, "--cert", _tls.CertificateFile!, "--key", _tls.KeyFile!];
-        await using var program = new ServerProgram([.. arguments[..servers], .. tls, .. arguments[servers..]]);
-        var code = await program.ExitCodeAsync();
-        return (code, program.Output);
-    }
-
-    /// <summary>Reduces the output to the expected text if it contains it, so that a failed assertion shows the whole output.</summary>
-    private static (int Code, string Output) Excerpt((int Code, string Output) result, string expected) =>
-        result.Output.Contains(expected, StringComparison.Ordinal) ? (result.Code, expected) : result;
 }

@@ -7,130 +7,107 @@ using AkkaKv.Server.Commands;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests <c>cluster</c>, the first subcommand that a new user runs.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class ClusterCommandTests : IDisposable
+public sealed class ClusterCommandTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
     public async Task Cluster_serves_through_a_kill_and_a_rolling_restart_and_then_stops()
     {
-        var (config, ports) = _folder.Configure(3);
-        int[] clientPorts = [ports[1], ports[4], ports[7]];
-        await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.WaitForOutputAsync("All servers are ready");
+        var cluster = NewCluster(3);
+        var program = Start(ArgumentsFor(cluster.ConfigFile));
+        await program.WaitForOutputAsync("All servers are ready");
 
-        Assert.Equal("+OK", await RedisClient.SendAsync(clientPorts[1], "PUT color blue"));
-        foreach (var port in clientPorts)
-            Assert.Equal("blue", await RedisClient.SendAsync(port, "GET color"));
+        Assert.Equal("+OK", cluster[2].Ask("PUT color blue"));
+        Assert.All(cluster.Servers, static server => Assert.Equal("blue", server.Ask("GET color")));
 
-        KillServer(_folder.At("data/2"));
-        await cluster.WaitForOutputAsync("server 2 exited with code 137; restarting it");
-        Assert.Equal("+OK", await RedisClient.SendAsync(clientPorts[0], "PUT color green"));
-        await cluster.EventuallyAsync(
-            async () => await RedisClient.SendAsync(clientPorts[1], "GET color") == "green", "the server that was killed answers again");
+        KillServer(Folder.At("data/2"));
+        await program.WaitForOutputAsync("server 2 exited with code 137; restarting it");
+        Assert.Equal("+OK", cluster[1].Ask("PUT color green"));
+        await program.EventuallyAsync(() => cluster[2].Ask("GET color") == "green", "the server that was killed answers again");
 
-        await AssertRollingRestartUnderLoadAsync(clientPorts);
+        await AssertRollingRestartUnderLoadAsync(cluster.Servers);
 
-        cluster.Terminate();
-        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
-        Assert.All(
-            (string[])["server 1 has stopped", "server 2 has stopped", "server 3 has stopped"],
-            line => Assert.Contains(line, cluster.Output, StringComparison.Ordinal));
-        foreach (var port in clientPorts)
-            Assert.Null(await RedisClient.SendAsync(port, "PING"));
+        program.Terminate();
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
+        Assert.All([1, 2, 3], id => Assert.Contains($"server {id} has stopped", program.Output, StringComparison.Ordinal));
+        Assert.All(cluster.Servers, static server => Assert.Null(server.Ask("PING")));
     }
 
     [Fact]
     public async Task Status_doctor_and_restart_notice_a_dead_server_that_is_not_named()
     {
-        var (config, ports) = _folder.Configure(3);
-        ServerProgram Start(int id) => new("--config", config, "--server", $"{id}", "--data", _folder.At($"{id}"));
-        await using var first = Start(1);
-        await using var second = Start(2);
-        var named = $"127.0.0.1:{ports[1]}";
-        ServerAddress[] live = [new("127.0.0.1", ports[1]), new("127.0.0.1", ports[4])];
-        await using (Start(3))
-        {
-            await first.EventuallyAsync(
-                async () => await ClusterReport.CollectAsync([live[0]]) is { ServingCount: 3, Unreached.IsEmpty: true }, "all serve");
-        }
+        var cluster = NewCluster(3);
+        var first = cluster[1];
+        await cluster.StartAllAsync();
+        await first.Process.EventuallyAsync(
+            async () => await ClusterReport.CollectAsync([first.ToAddress()]) is { ServingCount: 3, Unreached.IsEmpty: true }, "all serve");
+        cluster[3].Kill();
 
-        await first.EventuallyAsync(
-            async () => (await ServerReport.QueryAllAsync([.. live])).All(report => report.IsReady), "the two others serve");
+        await first.Process.EventuallyAsync(
+            async () => (await ServerReport.QueryAllAsync([first.ToAddress(), cluster[2].ToAddress()])).All(report => report.IsReady),
+            "the two others serve");
         string[][] commands =
         [
-            ["status", "--servers", named],
-            ["doctor", "--servers", named, "--data", _folder.At("1")],
-            ["restart", "--servers", named, "--patience", "1", "--", "touch", _folder.At("restarted")],
+            ["status", "--servers", first.Address],
+            ["doctor", "--servers", first.Address, "--data", first.DataDirectory],
+            ["restart", "--servers", first.Address, "--patience", "1", "--", "touch", Folder.At("restarted")],
         ];
         foreach (var arguments in commands)
-        {
-            await using var program = new ServerProgram(arguments);
-            Assert.True(await program.ExitCodeAsync() == ExitCode.RuntimeFailure, program.Output);
-            Assert.Contains($"127.0.0.1:{ports[7]} (server 3)", program.Output, StringComparison.Ordinal);
-        }
+            await RunAsync(arguments, ExitCode.RuntimeFailure, $"{cluster[3].Address} (server 3)");
 
-        Assert.False(File.Exists(_folder.At("restarted")));
+        Assert.False(File.Exists(Folder.At("restarted")));
     }
 
     [Fact]
     public async Task Port_in_use_is_reported_and_no_server_starts()
     {
-        var (config, ports) = _folder.Configure(3);
-        using var listener = new TcpListener(IPAddress.Loopback, ports[4]);
+        var cluster = NewCluster(3);
+        using var listener = new TcpListener(IPAddress.Loopback, cluster[2].ClientPort);
         listener.Start();
-        await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
 
-        Assert.Equal(ExitCode.RuntimeFailure, await cluster.ExitCodeAsync());
-        Assert.Contains($"127.0.0.1:{ports[4]} is in use", cluster.Output, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(_folder.At("data")));
+        await RunAsync(ArgumentsFor(cluster.ConfigFile), ExitCode.RuntimeFailure, $"{cluster[2].Address} is in use");
+
+        Assert.False(Directory.Exists(Folder.At("data")));
     }
 
     [Fact]
     public async Task Host_may_be_an_IPv6_address()
     {
-        var (config, ports) = _folder.Configure(1, "::1");
-        await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.WaitForOutputAsync($"server 1 is ready: clients at [::1]:{ports[1]}, status at http://[::1]:{ports[2]}/");
+        var cluster = NewCluster(1, host: "::1");
+        var (program, ports) = (Start(ArgumentsFor(cluster.ConfigFile)), cluster[1].Ports);
+        await program.WaitForOutputAsync($"server 1 is ready: clients at [::1]:{ports.Client}, status at http://[::1]:{ports.Http}/");
 
-        cluster.Terminate();
-        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
+        program.Terminate();
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
     }
 
     [Fact]
-    public async Task Server_that_cannot_start_stops_the_others()
+    public Task Server_that_cannot_start_stops_the_others()
     {
-        var (config, _) = _folder.Configure(3);
-        Directory.CreateDirectory(_folder.At("data"));
         // A file occupies the path of the second server's data directory.
-        File.WriteAllText(_folder.At("data/2"), "in the way");
-        await using var cluster = new ServerProgram("cluster", "--config", config, "--data", _folder.At("data"));
+        var file = Folder.Write("data/2", "in the way");
 
-        Assert.Equal(ExitCode.BadConfiguration, await cluster.ExitCodeAsync());
-        Assert.Contains($"the data directory {_folder.At("data/2")} cannot be used", cluster.Output, StringComparison.Ordinal);
-        Assert.Contains("server 2 failed before it was ready", cluster.Output, StringComparison.Ordinal);
+        return RunAsync(
+            ArgumentsFor(NewCluster(3).ConfigFile), ExitCode.BadConfiguration,
+            $"the data directory {file} cannot be used", "server 2 failed before it was ready");
     }
 
     [Fact]
     public async Task Address_of_another_machine_is_reported_and_no_server_starts()
     {
-        File.WriteAllText(_folder.At("away.conf"), Sample.WithHosts("192.0.2.1"));
-        await using var cluster = new ServerProgram("cluster", "--config", _folder.At("away.conf"), "--data", _folder.At("data"));
+        var config = Folder.Write("away.conf", Sample.WithHosts("192.0.2.1"));
 
-        Assert.Equal(ExitCode.RuntimeFailure, await cluster.ExitCodeAsync());
-        Assert.Contains("192.0.2.1 is not an address of this machine", cluster.Output, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(_folder.At("data")));
+        await RunAsync(ArgumentsFor(config), ExitCode.RuntimeFailure, "192.0.2.1 is not an address of this machine");
+
+        Assert.False(Directory.Exists(Folder.At("data")));
     }
 
-    private async Task AssertRollingRestartUnderLoadAsync(int[] clientPorts)
+    private string[] ArgumentsFor(string config) => ["cluster", "--config", config, "--data", Folder.At("data")];
+
+    private async Task AssertRollingRestartUnderLoadAsync(IReadOnlyList<ServerUnderTest> servers)
     {
-        var servers = string.Join(',', clientPorts.Select(port => $"127.0.0.1:{port}"));
-        await using var restart = new ServerProgram(
-            "restart", "--servers", servers, "--", "sh", "-c", $"kill $(cat {_folder.At("data")}/{{id}}/lock)");
-        using var client = Terminal.Connect([.. clientPorts.Select(port => new ServerAddress("127.0.0.1", port))]);
+        var kill = $"kill $(cat {Folder.At("data")}/{{id}}/lock)";
+        var restart = Start(["restart", "--servers", ProcessCluster.AddressesOf(servers), "--", "sh", "-c", kill]);
+        using var client = Terminal.Connect([.. servers.Select(static server => server.ToAddress())]);
         var (exited, count, lost) = (restart.ExitCodeAsync(), 0, 0);
         while (!exited.IsCompleted)
         {
@@ -147,7 +124,7 @@ public sealed class ClusterCommandTests : IDisposable
 
         Assert.InRange(lost, 0, 1);
         Assert.True(await exited == ExitCode.Success, restart.Output);
-        Assert.All(clientPorts, port => Assert.Contains($"127.0.0.1:{port} is ready again", restart.Output, StringComparison.Ordinal));
+        Assert.All(servers, server => Assert.Contains($"{server.Address} is ready again", restart.Output, StringComparison.Ordinal));
     }
 
     /// <summary>Kills the one process that was started with this data directory.</summary>

@@ -3,18 +3,12 @@ using AkkaKv.Server.Commands;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>The program as a container runs it: without a configuration file, and with limits on memory and CPU.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class ContainerTests : IDisposable
+public sealed class ContainerTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
     public async Task Server_is_configured_by_the_environment_and_reports_its_limits()
     {
         var ports = FreePorts.Take(3);
-        File.WriteAllText(_folder.At("password"), "hunter#2\n");
         var environment = new Dictionary<string, string>
         {
             ["AKKAKV_SERVERS"] = "127.0.0.1",
@@ -22,9 +16,9 @@ public sealed class ContainerTests : IDisposable
             ["AKKAKV_SERVERS_STREAM_PORT"] = $"{ports[1]}",
             ["AKKAKV_SERVERS_CLIENT_PORT"] = $"{ports[2]}",
             ["AKKAKV_SERVERS_HTTP_PORT"] = "0",
-            ["AKKAKV_DATA_DIRECTORY"] = _folder.At("data"),
+            ["AKKAKV_DATA_DIRECTORY"] = Folder.At("data"),
             ["AKKAKV_LOG_SEGMENT_SIZE"] = "12mb",
-            ["AKKAKV_REQUIREPASS_FILE"] = _folder.At("password"),
+            ["AKKAKV_REQUIREPASS_FILE"] = Folder.Write("password", "hunter#2\n"),
             ["AKKAKV_REQUEST_TIMEOUT"] = "5000",
             ["AKKAKV_AUTH"] = "hunter#2",
             ["DOTNET_GCHeapHardLimit"] = "0x18000000",
@@ -32,10 +26,10 @@ public sealed class ContainerTests : IDisposable
             [ChildServer.SupervisedVariable] = "1",
         };
         const string warning = "AKKAKV_REQUEST_TIMEOUT: akkakv.request-timeout: a number without a unit";
-        await using var server = new ServerProgram(environment, "serve");
+        var server = Start(["serve"], environment);
         await server.WaitForOutputAsync($"\n{ChildServer.ReadyLine}");
-        await using var console = new ServerProgram(environment, "-p", $"{ports[2]}", "CONFIG", "GET", "maxmemory");
-        await using var doctor = new ServerProgram(environment, "--data", _folder.At("data"), "doctor");
+        var console = Start(["-p", $"{ports[2]}", "CONFIG", "GET", "maxmemory"], environment);
+        var doctor = Start(["--data", Folder.At("data"), "doctor"], environment);
         await Task.WhenAll(console.ExitCodeAsync(), doctor.ExitCodeAsync(), server.WaitForOutputAsync(warning));
 
         Assert.Equal($"maxmemory\n{128 << 20}", console.Output);
@@ -50,10 +44,10 @@ public sealed class ContainerTests : IDisposable
     public async Task Own_name_that_does_not_resolve_exits_with_1_so_that_a_supervisor_retries()
     {
         // A label of more than 63 characters fails without a query to a name server.
-        File.WriteAllText(_folder.At("a.conf"), Sample.WithHosts($"{new string('a', 64)}.invalid"));
-        await using var program = new ServerProgram("--config", _folder.At("a.conf"), "--server", "1", "--data", _folder.At("1"));
+        var config = Folder.Write("a.conf", Sample.WithHosts($"{new string('a', 64)}.invalid"));
 
-        Assert.Equal(ExitCode.RuntimeFailure, await program.ExitCodeAsync());
-        Assert.StartsWith("akkakv.servers: cannot resolve host", program.Output, StringComparison.Ordinal);
+        var output = await RunAsync(["--config", config, "--server", "1", "--data", Folder.At("1")], ExitCode.RuntimeFailure);
+
+        Assert.StartsWith("akkakv.servers: cannot resolve host", output, StringComparison.Ordinal);
     }
 }

@@ -5,154 +5,97 @@ using AkkaKv.Server.Commands;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>The exit code tells a supervisor or an operator what to do next.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class ExitCodeTests : IDisposable
+public sealed class ExitCodeTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
-    public async Task Invalid_argument_exits_with_2_and_is_named()
-    {
-        await using var program = new ServerProgram("--config", "a.conf", "--server", "one");
-
-        Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains("one", program.Output, StringComparison.Ordinal);
-    }
+    public Task Invalid_argument_exits_with_2_and_is_named() =>
+        RunAsync(["--config", "a.conf", "--server", "one"], ExitCode.BadConfiguration, "one");
 
     [Fact]
     public async Task Invalid_configuration_exits_with_2_and_names_the_setting()
     {
-        File.WriteAllText(_folder.At("bad.conf"), Sample.With("leese = 1s"));
-        await using var program = new ServerProgram("--config", _folder.At("bad.conf"), "--server", "1", "--data", _folder.At("1"));
+        await ExpectRefusalAsync(Folder.Write("bad.conf", Sample.With("leese = 1s")), ExitCode.BadConfiguration, "akkakv.leese");
 
-        Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains("akkakv.leese", program.Output, StringComparison.Ordinal);
-        Assert.False(Directory.Exists(_folder.At("1")));
+        Assert.False(Directory.Exists(Folder.At("1")));
     }
 
     [Fact]
-    public async Task Help_exits_with_0()
-    {
-        await using var program = new ServerProgram("--help");
-
-        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
-        Assert.Contains("Usage", program.Output, StringComparison.Ordinal);
-    }
+    public Task Help_exits_with_0() => RunAsync(["--help"], ExitCode.Success, "Usage");
 
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Port_in_use_exits_with_1_and_is_named(int port)
+    public async Task Port_in_use_exits_with_1_and_is_named(int index)
     {
-        var (config, ports) = _folder.Configure(1);
-        using var listener = new TcpListener(IPAddress.Loopback, ports[port]);
+        var cluster = NewCluster(1);
+        int[] ports = [cluster[1].Ports.Cluster, cluster[1].Ports.Client, cluster[1].Ports.Http];
+        using var listener = new TcpListener(IPAddress.Loopback, ports[index]);
         listener.Start();
-        await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
 
-        Assert.Equal(ExitCode.RuntimeFailure, await program.ExitCodeAsync());
-        Assert.Contains($"{ports[port]}", program.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("   at ", program.Output, StringComparison.Ordinal);
+        await ExpectRefusalAsync(cluster.ConfigFile, ExitCode.RuntimeFailure, $"{ports[index]}");
     }
 
     [Fact]
-    public async Task Address_of_another_machine_exits_with_1_and_is_named()
-    {
-        File.WriteAllText(_folder.At("away.conf"), Sample.WithHosts("192.0.2.1"));
-        await using var program = new ServerProgram("--config", _folder.At("away.conf"), "--server", "1", "--data", _folder.At("1"));
+    public Task Address_of_another_machine_exits_with_1_and_is_named() => ExpectRefusalAsync(
+        Folder.Write("away.conf", Sample.WithHosts("192.0.2.1")), ExitCode.RuntimeFailure, "192.0.2.1:8001 cannot be used");
 
-        Assert.Equal(ExitCode.RuntimeFailure, await program.ExitCodeAsync());
-        Assert.Contains("192.0.2.1:8001 cannot be used", program.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("   at ", program.Output, StringComparison.Ordinal);
+    [Fact]
+    public Task Exposed_server_without_TLS_does_not_start_unless_insecure_cluster_is_set()
+    {
+        var cluster = NewCluster(1, host: "0.0.0.0");
+        var message = $"akkakv.insecure-cluster: anyone who can reach 0.0.0.0:{cluster[1].Ports.Cluster}";
+
+        return ExpectRefusalAsync(cluster.ConfigFile, ExitCode.BadConfiguration, message);
     }
 
     [Fact]
-    public async Task Exposed_server_without_TLS_does_not_start_unless_insecure_cluster_is_set()
-    {
-        var (config, ports) = _folder.Configure(1, "0.0.0.0");
-        await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-
-        Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains($"akkakv.insecure-cluster: anyone who can reach 0.0.0.0:{ports[0]}", program.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("   at ", program.Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Unusable_data_directory_exits_with_2_and_is_named()
-    {
-        var (config, _) = _folder.Configure(1);
-        File.WriteAllText(_folder.At("1"), "in the way");
-        await using var program = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1"));
-
-        Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains($"the data directory {_folder.At("1")} cannot be used", program.Output, StringComparison.Ordinal);
-    }
+    public Task Unusable_data_directory_exits_with_2_and_is_named() => ExpectRefusalAsync(
+        NewCluster(1).ConfigFile, ExitCode.BadConfiguration, $"the data directory {Folder.Write("1", "in the way")} cannot be used");
 
     [Fact]
     public async Task Server_stops_with_0_and_refuses_damaged_or_foreign_data()
     {
-        var (config, ports) = _folder.Configure(1);
-
         // The checks expect a ready and healthy server, which it is not after a pause or an fsync that outlasts its lease.
-        await File.AppendAllTextAsync(config, "akkakv.lease = 10s");
-        string[] arguments = ["--config", config, "--server", "1", "--data", _folder.At("1")];
-        await using (var program = new ServerProgram(arguments))
-        {
-            using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[2]}") };
-            await program.EventuallyAsync(() => IsReadyAsync(http), "the server is ready");
-            Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "PUT color blue"));
-            await HttpChecks.RunAsync(http);
-            Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "CONFIG SET requirepass secret"));
-            await HttpChecks.RunWithPasswordAsync(http, ":secret");
+        var server = NewCluster(1, "lease = 10s")[1];
+        var program = Start(server.Arguments); // Unlike the servers of a cluster, it has no supervisor.
+        using var http = new HttpClient { BaseAddress = server.UriOf("") };
+        await program.EventuallyAsync(async () => await http.TryGetStringAsync(server.UriOf("readyz")) is not null, "the server is ready");
+        Assert.Equal("+OK", server.Ask("PUT color blue"));
+        await HttpChecks.RunAsync(http);
+        Assert.Equal("+OK", server.Ask("CONFIG SET requirepass secret"));
+        await HttpChecks.RunWithPasswordAsync(http, ":secret");
 
-            program.Terminate();
-            Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
-        }
+        program.Terminate();
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
 
-        await AssertForeignDataIsRefusedAsync();
-        await AssertDamagedDataIsRefusedAsync(arguments);
+        await AssertForeignDataIsRefusedAsync(server.DataDirectory);
+        await AssertDamagedDataIsRefusedAsync(server);
     }
 
-    private async Task AssertForeignDataIsRefusedAsync()
+    /// <summary>Asserts that server 1 does not start, and says why without a stack trace.</summary>
+    private async Task ExpectRefusalAsync(string config, int exitCode, string reason)
     {
-        var (config, _) = _folder.Configure(3);
-        await using var program = new ServerProgram("--config", config, "--server", "2", "--data", _folder.At("1"));
-
-        Assert.Equal(ExitCode.BadConfiguration, await program.ExitCodeAsync());
-        Assert.Contains(
-            $"the data in {_folder.At("1")} belongs to another server: it has position 1 in id order, but this server has position 2",
-            program.Output,
-            StringComparison.Ordinal);
+        var output = await RunAsync(["--config", config, "--server", "1", "--data", Folder.At("1")], exitCode, reason);
+        Assert.DoesNotContain("   at ", output, StringComparison.Ordinal);
     }
 
-    private async Task AssertDamagedDataIsRefusedAsync(string[] arguments)
+    private Task<string> AssertForeignDataIsRefusedAsync(string data) => RunAsync(
+        ["--config", NewCluster(3).ConfigFile, "--server", "2", "--data", data],
+        ExitCode.BadConfiguration,
+        $"the data in {data} belongs to another server: it has position 1 in id order, but this server has position 2");
+
+    private static async Task AssertDamagedDataIsRefusedAsync(ServerUnderTest server)
     {
         // Corrupts the header of the first segment, so that nothing after it can be trusted.
-        var log = Directory.GetFiles(_folder.At("1"), "log-*.wal").Order(StringComparer.Ordinal).First();
+        var log = Directory.GetFiles(server.DataDirectory, "log-*.wal").Order(StringComparer.Ordinal).First();
         var bytes = File.ReadAllBytes(log);
         for (var i = 8; i < 64; i++)
             bytes[i] ^= 0xFF;
         File.WriteAllBytes(log, bytes);
-        await using var program = new ServerProgram(arguments);
 
-        Assert.Equal(ExitCode.DamagedData, await program.ExitCodeAsync());
-        Assert.Contains(Path.GetFileName(log), program.Output, StringComparison.Ordinal);
-        Assert.Contains("--discard-damaged", program.Output, StringComparison.Ordinal);
+        await RunAsync(server.Arguments, ExitCode.DamagedData, Path.GetFileName(log), "--discard-damaged");
+
         Assert.Equal(bytes, File.ReadAllBytes(log));
-    }
-
-    private static async Task<bool> IsReadyAsync(HttpClient http)
-    {
-        try
-        {
-            using var response = await http.GetAsync(new Uri("/readyz", UriKind.Relative));
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
     }
 }

@@ -3,77 +3,51 @@ using AkkaKv.Server.Commands;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Servers with <c>bootstrap = off</c> and <c>join</c>, as in production.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class InitTests : IDisposable
+public sealed class InitTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-    private readonly int[] _ports = [.. FreePorts.Take(6)];
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
     public async Task One_file_serves_the_first_start_growth_and_a_refill()
     {
-        var (first, second) = (_ports[1], _ports[4]);
-        string[] servers = ["--servers", $"127.0.0.1:{first}"];
-        Configure(servers: 1);
-        await using var one = Serve(1);
-        await ExpectAsync(one, first, "SET key 1", "run `akkakv init`");
-        Assert.Contains("Created cluster", await RunAsync(["init", .. servers]));
-        Assert.Equal("+OK", await RedisClient.SendAsync(first, "SET key 1"));
+        var cluster = NewCluster(2);
+        var (first, second) = (cluster[1], cluster[2]);
+        string[] servers = ["--servers", first.Address];
+        Configure(cluster, servers: 1);
+        await ServeUntilAsync(first, "SET key 1", "run `akkakv init`");
+        await RunAsync(["init", .. servers], ExitCode.Success, "Created cluster");
+        Assert.Equal("+OK", first.Ask("SET key 1"));
 
-        Configure(servers: 2);
-        await using (var two = Serve(2))
-        {
-            await ExpectAsync(two, second, "GET key", "akkakv member add");
-            using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
-            Assert.Equal("ok\n", await http.GetStringAsync(new Uri($"http://127.0.0.1:{_ports[5]}/healthz")));
-            using var readiness = await http.GetAsync(new Uri($"http://127.0.0.1:{_ports[5]}/readyz"));
-            Assert.Matches("^not ready: .*akkakv member add", await readiness.Content.ReadAsStringAsync());
-            Assert.Contains("exists already. Nothing was changed", await RunAsync(["init", "--servers", $"127.0.0.1:{second}"]));
-            await RunAsync(
-            [
-                "member", "add", "2", "--read-replica", "--host", "127.0.0.1", "--cluster-port", $"{_ports[3]}",
-                "--client-port", $"{second}", "--http-port", $"{_ports[5]}", .. servers,
-            ]);
-            await ExpectAsync(two, second, "EXISTS key", ":1");
-        }
+        Configure(cluster, servers: 2);
+        await ServeUntilAsync(second, "GET key", "akkakv member add");
+        using var http = new HttpClient(new HttpClientHandler { UseProxy = false });
+        Assert.Equal("ok\n", await http.GetStringAsync(second.UriOf("healthz")));
+        using var readiness = await http.GetAsync(second.UriOf("readyz"));
+        Assert.Matches("^not ready: .*akkakv member add", await readiness.Content.ReadAsStringAsync());
+        await RunAsync(["init", "--servers", second.Address], ExitCode.Success, "exists already. Nothing was changed");
+        await RunAsync(
+        [
+            "member", "add", "2", "--read-replica", "--host", second.Host, "--cluster-port", $"{second.Ports.Cluster}",
+            "--client-port", $"{second.ClientPort}", "--http-port", $"{second.Ports.Http}", .. servers,
+        ]);
+        await second.ExpectAsync("EXISTS key", ":1");
 
-        Directory.Delete(_folder.At("2"), recursive: true);
-        await using var refilled = Serve(2);
-        await ExpectAsync(refilled, second, "EXISTS key", ":1");
+        second.Kill();
+        Directory.Delete(second.DataDirectory, recursive: true);
+        await ServeUntilAsync(second, "EXISTS key", ":1");
 
-        var config = _folder.At("akkakv.conf");
-        await File.WriteAllTextAsync(config, (await File.ReadAllTextAsync(config)).Replace($"http-port = {_ports[5]}", "http-port = 0"));
-        await using var doctor = new ServerProgram(["doctor", "--config", config, .. servers]);
-        await doctor.ExitCodeAsync();
-        Assert.Matches("has no http-port for server 2.*akkakv member replace 2 2 ", doctor.Output);
+        var text = (await File.ReadAllTextAsync(cluster.ConfigFile)).Replace($"http-port = {second.Ports.Http}", "http-port = 0");
+        var advice = await RunAsync(["doctor", "--config", Folder.Write("changed.conf", text), .. servers], exitCode: null);
+        Assert.Matches("has no http-port for server 2.*akkakv member replace 2 2 ", advice);
     }
 
-    private static Task ExpectAsync(ServerProgram server, int port, string command, string reply) => server.EventuallyAsync(
-        async () => (await RedisClient.SendAsync(port, command))?.Contains(reply, StringComparison.Ordinal) == true, reply);
-
-    private static async Task<string> RunAsync(string[] arguments)
+    private static Task ServeUntilAsync(ServerUnderTest server, string command, string reply)
     {
-        await using var program = new ServerProgram(arguments);
-        Assert.True(await program.ExitCodeAsync() == ExitCode.Success, program.Output);
-        return program.Output;
+        server.Start();
+        return server.Process.EventuallyAsync(() => server.Ask(command)?.Contains(reply, StringComparison.Ordinal) == true, reply);
     }
 
-    private void Configure(int servers)
+    private static void Configure(ProcessCluster cluster, int servers)
     {
-        var all = _ports.Chunk(3).Take(servers).ToList();
-        File.WriteAllText(_folder.At("akkakv.conf"), $$"""
-            akkakv {
-              servers = [{{string.Join(", ", all.Select((ports, i) => Sample.Server(i + 1, ports[0], ports[1], ports[2])))}}]
-              join = [{{string.Join(", ", all.Select(ports => $"\"127.0.0.1:{ports[1]}\""))}}]
-              bootstrap = off
-              max-value-size = 1MiB
-              log-segment-size = 8MiB
-            }
-            """);
+        var addresses = cluster.Servers.Take(servers).Select(static server => $"\"{server.Address}\"");
+        cluster.Configure($"bootstrap = off, join = [{string.Join(", ", addresses)}]", servers);
     }
-
-    private ServerProgram Serve(int id) =>
-        new("serve", "--config", _folder.At("akkakv.conf"), "--server", $"{id}", "--data", _folder.At($"{id}"));
 }

@@ -1,6 +1,4 @@
-using System.Diagnostics;
 using System.Globalization;
-using AkkaKv.Cli;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
@@ -10,113 +8,92 @@ using AkkaKv.Storage;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Point-in-time recovery after an accidental FLUSHALL.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class PointInTimeBackupTests : IDisposable
+public sealed class PointInTimeBackupTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-    private readonly StringWriter _output = new();
-
-    public void Dispose()
-    {
-        _folder.Dispose();
-        _output.Dispose();
-    }
-
     [Fact]
     public async Task Data_before_a_mistake_is_recovered_by_time_log_index_or_id()
     {
-        var (config, ports) = _folder.Configure(1);
-        string entry, time;
-        List<string> ids, tagged;
-        await using (var server = new ServerProgram("--config", config, "--server", "1", "--data", _folder.At("1")))
+        var server = await StartServerAsync();
+        await server.ExpectAsync("SET first 1", "+OK");
+        using var client = server.ConnectConsole();
+        Assert.Equal(ExitCode.Success, BackupCommand.Run([server.ToAddress()], Folder.At("early"), Output));
+        client.Execute("RPUSH", "list", "a", "b");
+        var written = Milliseconds(client.Execute("TIME"));
+        while (Milliseconds(client.Execute("TIME")) <= written + 1)
         {
-            await server.EventuallyAsync(
-                async () => await RedisClient.SendAsync(ports[1], "SET first 1") == "+OK", "the server accepts writes");
-            using var client = Terminal.Connect([new ServerAddress("127.0.0.1", ports[1])]);
-            Assert.Equal(ExitCode.Success, BackupCommand.Run([new ServerAddress("127.0.0.1", ports[1])], _folder.At("early"), _output));
-            client.Execute("RPUSH", "list", "a", "b");
-            var written = Milliseconds(client.Execute("TIME"));
-            while (Milliseconds(client.Execute("TIME")) <= written + 1)
-            {
-                // Waits until the next write gets a later timestamp.
-            }
-
-            // One entry with three changes, of which the second is the mistake.
-            foreach (var command in (string[])["MULTI", "SET doomed 1", "FLUSHALL", "SET after 1", "DEL missing", "EXEC"])
-                client.Execute(command.Split(' '));
-            client.Execute("SET", "later", "1");
-            var mistake = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items
-                .Single(change => change.Items[1].Items.Any(field => field.Text == "flushall"));
-            entry = mistake.Items[0].Text.Split('-')[0];
-            ids = [.. client.Execute("XRANGE", "akkakv:changes", entry, entry).Items.Select(static change => change.Items[0].Text)];
-            await AssertPipesAsync(ports[1]);
-
-            // After a restore, ids have a tag.
-            foreach (var command in (string[])["MULTI", "SET third 1", "DEL third", "EXEC"])
-                client.Execute(command.Split(' '));
-            tagged = [.. client.Execute("XRANGE", "akkakv:changes", "-", "+").Items.TakeLast(2).Select(static last => last.Items[0].Text)];
-            var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();
-            time = fields[fields.IndexOf("time") + 1];
-            server.Terminate();
-            Assert.Equal(ExitCode.Success, await server.ExitCodeAsync());
+            // Waits until the next write gets a later timestamp.
         }
+
+        // One entry with three changes, of which the second is the mistake.
+        foreach (var command in (string[])["MULTI", "SET doomed 1", "FLUSHALL", "SET after 1", "DEL missing", "EXEC"])
+            client.Execute(command.Split(' '));
+        client.Execute("SET", "later", "1");
+        var mistake = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items
+            .Single(change => change.Items[1].Items.Any(field => field.Text == "flushall"));
+        var entry = mistake.Items[0].Text.Split('-')[0];
+        var ids = client.Execute("XRANGE", "akkakv:changes", entry, entry).Items.Select(static change => change.Items[0].Text).ToList();
+        await AssertPipesAsync(server);
+
+        // After a restore, ids have a tag.
+        foreach (var command in (string[])["MULTI", "SET third 1", "DEL third", "EXEC"])
+            client.Execute(command.Split(' '));
+        var tagged = client.Execute("XRANGE", "akkakv:changes", "-", "+").Items.TakeLast(2).Select(last => last.Items[0].Text).ToList();
+        var fields = mistake.Items[1].Items.Select(field => field.Text).ToList();
+        var time = fields[fields.IndexOf("time") + 1];
+        await server.StopCleanlyAsync();
 
         var before = $"{long.Parse(entry, CultureInfo.InvariantCulture) - 1}";
         Assert.Equal(2, CountKeysInBackup("by-entry", before));
-        Assert.Equal(2, CountKeysInBackup("from-backup", before, _folder.At("early")));
+        Assert.Equal(2, CountKeysInBackup("from-backup", before, Folder.At("early")));
         var flushedAt = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(time, CultureInfo.InvariantCulture));
         Assert.Equal(2, CountKeysInBackup("by-time", (flushedAt - TimeSpan.FromMilliseconds(1)).ToString("O")));
         Assert.Equal([2, 2, 1], ids.Select(id => CountKeysInBackup(id, id)));
-        Assert.Contains($"The change {ids[0]} is excluded too: its entry has later changes, up to {ids[2]}", $"{_output}");
+        Assert.Contains($"The change {ids[0]} is excluded too: its entry has later changes, up to {ids[2]}", $"{Output}");
         Assert.Equal(2, CountKeysInBackup("tagged", tagged[0]));
-        Assert.Contains($"The change {tagged[0]} is excluded too: its entry has later changes, up to {tagged[1]}", $"{_output}");
+        Assert.Contains($"The change {tagged[0]} is excluded too: its entry has later changes, up to {tagged[1]}", $"{Output}");
         var foreign = $"{entry}-{(tagged[0].Contains("-100000", StringComparison.Ordinal) ? 100_001 : 100_000)}0000000000";
         Assert.Contains("another cluster", Assert.Throws<IOException>(() => CountKeysInBackup("foreign", foreign)).Message);
-        var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], _folder.At(ids[2])));
+        var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], Folder.At(ids[2])));
         Assert.Contains("--until is before ", inside.Message, StringComparison.Ordinal);
         Assert.Equal(2, CountKeysInBackup("all", null));
-        Assert.Contains("This is the server's last entry.", _output.ToString(), StringComparison.Ordinal);
+        Assert.Contains("This is the server's last entry.", Output.ToString(), StringComparison.Ordinal);
 
-        var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", _folder.At("early")));
+        var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", Folder.At("early")));
         Assert.Contains("--until is before ", tooEarly.Message, StringComparison.Ordinal);
         Assert.Throws<IOException>(() => CountKeysInBackup("before-all", "1999-12-31"));
         Assert.Throws<IOException>(() => CountKeysInBackup("a-month", "1999-01"));
         Assert.Throws<IOException>(() => CountKeysInBackup("nonsense", "yesterday"));
         Assert.Throws<StoreRefusedException>(
-            () => PointInTimeBackup.Run(_folder.At("none"), null, null, _folder.At("none.backup"), _output));
-        Assert.False(Directory.Exists(_folder.At("none")));
+            () => PointInTimeBackup.Run(Folder.At("none"), null, null, Folder.At("none.backup"), Output));
+        Assert.False(Directory.Exists(Folder.At("none")));
+
+        long CountKeysInBackup(string name, string? until, string? from = null)
+        {
+            Assert.Equal(ExitCode.Success, PointInTimeBackup.Run(server.DataDirectory, from, until, Folder.At(name), Output));
+            return BackupFile.Read(Folder.At(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
+        }
     }
 
     /// <summary>Pipes a backup into a restore, which leaves the data as it is, and into a reader that has gone.</summary>
-    private async Task AssertPipesAsync(int port)
+    private async Task AssertPipesAsync(ServerUnderTest server)
     {
         const string Script = """
             kv() { dotnet "$0" "$@" --servers "$server"; }
             server=$1
+            exec 2>/dev/null
             trap '' PIPE
             kv backup - | kv restore - --force
             { while echo; do :; done; kv backup - || echo "exit code $?" >&2; } 2>&1 > >(true)
             """;
-        var start = new ProcessStartInfo("bash", ["-c", Script, typeof(ExitCode).Assembly.Location, $"127.0.0.1:{port}"])
-        {
-            RedirectStandardOutput = true,
-            WorkingDirectory = _folder.At(""),
-        };
-        using var shell = Process.Start(start)!;
+        using var shell = new ChildProcess(["bash", "-c", Script, server.Build.Assembly, server.Address], directory: Folder.Root);
 
-        var output = await shell.StandardOutput.ReadToEndAsync().WaitAsync(ServerProgram.WaitTimeout);
+        await shell.ExitCodeAsync();
 
-        Assert.Matches("(?s)^Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", output);
-        Assert.False(File.Exists(_folder.At("-")));
+        Assert.Matches("(?s)^Restored 2 keys.*The backup on standard output is incomplete.*exit code 1", shell.Output);
+        Assert.False(File.Exists(Folder.At("-")));
     }
 
     private static long Milliseconds(RespValue time) =>
         (long.Parse(time.Items[0].Text, CultureInfo.InvariantCulture) * 1000)
         + (long.Parse(time.Items[1].Text, CultureInfo.InvariantCulture) / 1000);
-
-    private long CountKeysInBackup(string name, string? until, string? from = null)
-    {
-        Assert.Equal(ExitCode.Success, PointInTimeBackup.Run(_folder.At("1"), from, until, _folder.At(name), _output));
-        return BackupFile.Read(_folder.At(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
-    }
 }

@@ -12,22 +12,10 @@ using AkkaKv.Server.Commands.Transfer;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests restore together with failover, the memory limit, users and connected clients.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class RestoreTests : IAsyncLifetime, IDisposable
+public sealed class RestoreTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-    private readonly List<ServerProgram> _programs = [];
+    private ProcessCluster _cluster = null!;
     private ImmutableArray<ServerAddress> _servers;
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
-    {
-        foreach (var program in _programs)
-            await program.DisposeAsync();
-    }
-
-    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task Restore_continues_when_the_leader_is_killed_halfway()
@@ -43,10 +31,8 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         {
             staging.Add(0, Item.Create(Encoding.ASCII.GetBytes($"key{i}"), null, 0, new byte[200], null, LogIndex.Zero, Item.NoExpiry));
             staging.Execute(0, ["INCR"u8.ToArray(), "counter"u8.ToArray()]);
-            if (i != Keys / 2)
-                continue;
-            await _programs[leader].DisposeAsync();
-            _programs.RemoveAt(leader);
+            if (i == Keys / 2)
+                _cluster.Servers[leader].Kill();
         }
 
         Assert.Equal("1", Send(survivor, "DBSIZE"));
@@ -57,7 +43,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Restore_that_does_not_fit_is_refused_and_evicts_nothing()
     {
-        await StartAsync(servers: 1, "akkakv { max-memory = 8MiB, max-memory-policy = allkeys-lru }");
+        await StartAsync(servers: 1, "max-memory = 8MiB, max-memory-policy = allkeys-lru");
         for (var i = 0; i < 50; i++)
             Send(0, "SET", $"key{i}", new string('x', 100_000));
         var file = Backup();
@@ -106,8 +92,7 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         var before = client.Execute("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
         using var worker = Terminal.Connect(_servers);
         var blocked = Task.Run(() => worker.Execute("BLPOP", "jobs", "0"));
-        await _programs[0].EventuallyAsync(
-            () => Task.FromResult(Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal)), "BLPOP blocks");
+        await Wait.UntilAsync(() => Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal));
 
         Restore(file);
 
@@ -166,22 +151,17 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
         {
         }
 
-        File.WriteAllBytes(_folder.At("edited"), bytes.WrittenSpan);
-        return _folder.At("edited");
+        File.WriteAllBytes(Folder.At("edited"), bytes.WrittenSpan);
+        return Folder.At("edited");
     }
 
     private async Task StartAsync(int servers, string settings = "")
     {
-        var (config, ports) = _folder.Configure(servers);
-        await File.AppendAllTextAsync(config, settings);
-        _servers = [.. Enumerable.Range(0, servers).Select(i => new ServerAddress("127.0.0.1", ports[(3 * i) + 1]))];
-        for (var id = 1; id <= servers; id++)
-            _programs.Add(new ServerProgram("--config", config, "--server", $"{id}", "--data", _folder.At($"{id}")));
-        foreach (var (program, server) in _programs.Zip(_servers))
-        {
-            await program.EventuallyAsync(
-                async () => await RedisClient.SendAsync(server.Port, "STAGE END 1") == "+OK", "the server is ready");
-        }
+        _cluster = NewCluster(servers, settings);
+        _servers = [.. _cluster.Servers.Select(static server => server.ToAddress())];
+        await _cluster.StartAllAsync();
+        foreach (var server in _cluster.Servers)
+            await server.ExpectAsync("STAGE END 1", "+OK");
     }
 
     private string Send(int server, params string[] command)
@@ -193,8 +173,8 @@ public sealed class RestoreTests : IAsyncLifetime, IDisposable
 
     private string Backup()
     {
-        Assert.Equal(ExitCode.Success, BackupCommand.Run(_servers, _folder.At("backup"), TextWriter.Null));
-        return _folder.At("backup");
+        Assert.Equal(ExitCode.Success, BackupCommand.Run(_servers, Folder.At("backup"), TextWriter.Null));
+        return Folder.At("backup");
     }
 
     private string Restore(string file, bool restoresUsers = false)

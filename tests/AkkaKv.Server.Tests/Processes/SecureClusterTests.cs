@@ -1,17 +1,13 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using AkkaKv.Server.Commands;
+using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests a cluster whose servers authenticate each other with TLS.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class SecureClusterTests : IDisposable
+public sealed class SecureClusterTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [SkippableTheory]
     [InlineData(false)]
     [InlineData(true)]
@@ -19,7 +15,7 @@ public sealed class SecureClusterTests : IDisposable
     public void Script_hides_only_the_keys(bool withGroup)
     {
         const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite, Group = Owner | UnixFileMode.GroupRead;
-        var folder = _folder.At("certificates");
+        var folder = Folder.At("certificates");
 
         CertificateScript.Run("--group", withGroup ? $"{GetGroupId()}" : "", folder, "kv1");
 
@@ -37,12 +33,11 @@ public sealed class SecureClusterTests : IDisposable
     {
         using var certificates = new CertificateFolder();
         var (certificate, key) = certificates.Write("kv1", isExpired: true);
-        var (config, _) = _folder.Configure(1);
-        File.AppendAllText(config, $$"""
-            akkakv.tls { certificate-file = "{{certificate}}", key-file = "{{key}}", ca-file = "{{certificates.AuthorityFile}}" }
+        var cluster = NewCluster(1, $$"""
+            tls { certificate-file = "{{certificate}}", key-file = "{{key}}", ca-file = "{{certificates.AuthorityFile}}" }
             """);
 
-        await using var server = new ServerProgram("serve", "--config", config, "--data", _folder.At("1"));
+        var server = Start(["serve", "--config", cluster.ConfigFile, "--data", Folder.At("1")]);
 
         await server.WaitForOutputAsync($"The certificate CN=kv1 in {certificate} expired at");
         await server.WaitForOutputAsync($"The CA CN=authority in {certificates.AuthorityFile} expires at");
@@ -54,29 +49,28 @@ public sealed class SecureClusterTests : IDisposable
     [InlineData(true)]
     public async Task TLS_cluster_replicates_and_survives_a_kill(bool isPortable)
     {
-        CertificateScript.Run(_folder.At("certificates"), "127.0.0.1");
-        var (config, ports) = _folder.Configure(3);
-        File.AppendAllText(config, $$"""
-            akkakv.tls {
-              certificate-file = "{{_folder.At("certificates/127.0.0.1.pem")}}"
-              key-file = "{{_folder.At("certificates/127.0.0.1.key")}}"
-              authority-file = "{{_folder.At("certificates/authority.pem")}}"
+        CertificateScript.Run(Folder.At("certificates"), "127.0.0.1");
+        var cluster = NewCluster(3, $$"""
+            tls {
+              certificate-file = "{{Folder.At("certificates/127.0.0.1.pem")}}"
+              key-file = "{{Folder.At("certificates/127.0.0.1.key")}}"
+              authority-file = "{{Folder.At("certificates/authority.pem")}}"
             }
             """);
-        await using var cluster = new ServerProgram(isPortable, "cluster", "--config", config, "--data", _folder.At("data"));
-        await cluster.WaitForOutputAsync("All servers are ready");
+        var program = Start(
+            ["cluster", "--config", cluster.ConfigFile, "--data", Folder.At("data")],
+            isPortable ? new() { [ServerRunner.PortableVariable] = "1" } : null);
+        await program.WaitForOutputAsync("All servers are ready");
 
-        Assert.Equal("+OK", await RedisClient.SendAsync(ports[1], "PUT color blue"));
-        ClusterCommandTests.KillServer(_folder.At("data/1"));
-        await cluster.EventuallyAsync(
-            async () => await RedisClient.SendAsync(ports[4], "PUT color green") == "+OK", "the other servers accept writes");
-        Assert.Equal("green", await RedisClient.SendAsync(ports[7], "GET color"));
-        await cluster.EventuallyAsync(
-            async () => await RedisClient.SendAsync(ports[1], "GET color") == "green", "the server that was killed answers again");
+        Assert.Equal("+OK", cluster[1].Ask("PUT color blue"));
+        ClusterCommandTests.KillServer(Folder.At("data/1"));
+        await program.EventuallyAsync(() => cluster[2].Ask("PUT color green") == "+OK", "the other servers accept writes");
+        Assert.Equal("green", cluster[3].Ask("GET color"));
+        await program.EventuallyAsync(() => cluster[1].Ask("GET color") == "green", "the server that was killed answers again");
 
-        cluster.Terminate();
-        Assert.Equal(ExitCode.Success, await cluster.ExitCodeAsync());
-        Assert.DoesNotContain("trusted", cluster.Output, StringComparison.Ordinal);
+        program.Terminate();
+        Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());
+        Assert.DoesNotContain("trusted", program.Output, StringComparison.Ordinal);
     }
 
     [DllImport("libc", EntryPoint = "getegid")]

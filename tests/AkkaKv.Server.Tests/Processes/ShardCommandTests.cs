@@ -10,31 +10,20 @@ using AkkaKv.Server.Commands.Shards;
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests <c>cluster --shards</c> and the <c>shard</c> subcommands on shards of one server each.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class ShardCommandTests : IDisposable
+public sealed class ShardCommandTests : ProcessTestBase
 {
     private const int Keys = 1000;
     private const string Password = "secret";
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly StringWriter _output = new();
-    private readonly CancellationTokenSource _timeout = new(3 * ServerProgram.WaitTimeout);
-
-    public void Dispose()
-    {
-        _timeout.Dispose();
-        _output.Dispose();
-        _folder.Dispose();
-    }
-
     [Fact]
     public async Task Local_store_grows_to_two_shards_and_shrinks_again()
     {
+        using var timeout = new CancellationTokenSource(3 * Wait.Timeout);
         var (config, layout) = Configure();
         var servers = layout.Stores.Select(store => store.Servers[0]).ToArray();
         var (first, second) = (Address(servers[0].ClientPort), Address(servers[1].ClientPort));
-        string[] arguments = ["cluster", "--config", config, "--data", _folder.At("data")];
-        await using (var plain = new ServerProgram(arguments))
+        string[] arguments = ["cluster", "--config", config, "--data", Folder.At("data")];
+        using (var plain = ServerBuild.Current.Start(arguments))
         {
             await plain.WaitForOutputAsync("All servers are ready");
             Assert.Equal("OK", Send(first, ["MSET", .. Enumerable.Range(0, Keys).SelectMany(key => new[] { $"key{key}", "value" })]));
@@ -44,28 +33,26 @@ public sealed class ShardCommandTests : IDisposable
             Assert.Equal(ExitCode.Success, await plain.ExitCodeAsync());
         }
 
-        await using var cluster = new ServerProgram([.. arguments, "--shards", "2"]);
-        await cluster.WaitForOutputAsync("All servers are ready");
+        await Start([.. arguments, "--shards", "2"]).WaitForOutputAsync("All servers are ready");
         var sizes = new[] { first, second }.Select(server => int.Parse(Send(server, "DBSIZE"), null)).ToList();
         Assert.Equal(Keys, sizes.Sum());
         Assert.DoesNotContain(0, sizes);
 
         AssertDiscovery(first, second);
         Assert.Equal(sizes, (await ReadPageAsync(servers[1].HttpPort))["shards"]!.AsArray().Select(shard => (int)shard!["keys"]!));
-        Assert.True(await StatusCommand.RunAsync([second], _output) == ExitCode.Success, $"{_output}");
-        Assert.Contains($"{first} (leader)", $"{_output}", StringComparison.Ordinal);
+        Assert.True(await StatusCommand.RunAsync([second], Output) == ExitCode.Success, $"{Output}");
+        Assert.Contains($"{first} (leader)", $"{Output}", StringComparison.Ordinal);
 
-        var restart = new RestartCommand([first, second], ["false"], ServerProgram.WaitTimeout, _output);
+        var restart = new RestartCommand([first, second], ["false"], Wait.Timeout, Output);
         await Assert.ThrowsAsync<ConfigurationProblemException>(restart.RunAsync);
 
-        var shards = new ShardCommand([second], _output, _timeout.Token);
+        var shards = new ShardCommand([second], Output, timeout.Token);
         Assert.Equal(1, await shards.AddAsync(second));
         await shards.MoveAsync(SlotSet.All, 1);
         Assert.Equal(("0", $"{Keys}"), (Send(first, "DBSIZE"), Send(second, "DBSIZE")));
 
-        await using var remove = new ServerProgram("-a", Password, "-p", $"{second.Port}", "shard", "remove", "1", "--rate", "64mb");
-        Assert.True(await remove.ExitCodeAsync() == ExitCode.Success, remove.Output);
-        Assert.Contains("Shard 1 has been removed. Its servers can be stopped", remove.Output, StringComparison.Ordinal);
+        string[] remove = ["-a", Password, "-p", $"{second.Port}", "shard", "remove", "1", "--rate", "64mb"];
+        await RunAsync(remove, ExitCode.Success, "Shard 1 has been removed. Its servers can be stopped");
         Assert.Equal($"{Keys}", Send(first, "DBSIZE"));
         Assert.Equal([first], DeploymentDiscovery.Discover([second]).Shards.SelectMany(shard => shard.Servers));
     }
@@ -103,12 +90,10 @@ public sealed class ShardCommandTests : IDisposable
     {
         while (true)
         {
-            var (file, _) = _folder.Configure(1);
-            var layout = LocalLayout.Of(SettingsReader.Read(file).Servers, _folder.At("data"), shards: 2);
-            if (!FreePorts.TryTake(layout.Stores.Skip(1).SelectMany(store => store.Servers[0].Ports)))
-                continue;
-            File.AppendAllText(file, $"akkakv.requirepass = {Password}\n");
-            return (file, layout);
+            var file = NewCluster(1, $"requirepass = {Password}").ConfigFile;
+            var layout = LocalLayout.Of(SettingsReader.Read(file).Servers, Folder.At("data"), shards: 2);
+            if (FreePorts.TryTake(layout.Stores.Skip(1).SelectMany(store => store.Servers[0].Ports)))
+                return (file, layout);
         }
     }
 }

@@ -1,56 +1,42 @@
 using System.Text.Json.Nodes;
-using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests the reports on a cluster of three, in which a store of its own runs at the address of server 3.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class TwoClustersTests : IDisposable
+public sealed class TwoClustersTests : ProcessTestBase
 {
-    private readonly TemporaryFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
     public async Task Status_doctor_page_and_metrics_show_both_clusters()
     {
-        var (config, ports) = _folder.Configure(3);
-        await using ServerProgram first = Serve(1), second = Serve(2);
-        await using (var third = Serve(3))
-            await WaitForWriteAsync(third, ports[7]);
-        var recover = new ServerProgram("recover", "--data", _folder.At("3"), "--config", config, "--yes");
-        await using (recover)
-            Assert.Equal(ExitCode.Success, await recover.ExitCodeAsync());
-        await using var stranger = Serve(3);
-        await WaitForWriteAsync(stranger, ports[7]);
-        await WaitForWriteAsync(first, ports[1]);
-        var groups = $"2 different clusters: 127.0.0.1:{ports[1]}, 127.0.0.1:{ports[4]} in cluster .*; 127.0.0.1:{ports[7]} in cluster";
+        var cluster = NewCluster(3);
+        var (first, second, stranger) = (cluster[1], cluster[2], cluster[3]);
+        await cluster.StartAllAsync();
+        await stranger.ExpectAsync("SET key 1", "+OK");
+        stranger.Kill();
+        await RunAsync(["recover", "--data", stranger.DataDirectory, "--config", cluster.ConfigFile, "--yes"]);
+        stranger.Start();
+        await stranger.ExpectAsync("SET key 1", "+OK");
+        await first.ExpectAsync("SET key 1", "+OK");
+        var groups = $"2 different clusters: {first.Address}, {second.Address} in cluster .*; {stranger.Address} in cluster";
 
-        foreach (var named in new[] { new[] { ports[1] }, [ports[1], ports[4], ports[7]] })
+        foreach (var named in new[] { [first], cluster.Servers })
         {
             using StringWriter status = new(), doctor = new();
-            var servers = named.Select(static port => new ServerAddress("127.0.0.1", port)).ToList();
+            var servers = named.Select(static server => server.ToAddress()).ToList();
             Assert.Equal(ExitCode.RuntimeFailure, await StatusCommand.RunAsync([.. servers], status));
-            Assert.Equal(ExitCode.RuntimeFailure, await DoctorCommand.RunAsync([.. servers], null, _folder.At(""), doctor));
+            Assert.Equal(ExitCode.RuntimeFailure, await DoctorCommand.RunAsync([.. servers], null, Folder.Root, doctor));
             Assert.Matches(groups, status.ToString());
             Assert.Matches(groups, doctor.ToString());
         }
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await first.EventuallyAsync(
-            async () => JsonNode.Parse(await GetAsync(ports[2], "cluster"))!["conflict"] is not null, "the page shows the conflict");
-        Assert.Equal(await ClusterInfoAsync(ports[2]), await ClusterInfoAsync(ports[5]));
-        Assert.NotEqual(await ClusterInfoAsync(ports[2]), await ClusterInfoAsync(ports[8]));
+        await first.Process.EventuallyAsync(
+            async () => JsonNode.Parse(await http.GetStringAsync(first.UriOf("cluster")))!["conflict"] is not null, "the page shows it");
+        Assert.Equal(await ClusterInfoAsync(first), await ClusterInfoAsync(second));
+        Assert.NotEqual(await ClusterInfoAsync(first), await ClusterInfoAsync(stranger));
 
-        ServerProgram Serve(int id) => new("serve", "--config", config, "--server", $"{id}", "--data", _folder.At($"{id}"));
-
-        Task<string> GetAsync(int port, string path) => http.GetStringAsync(new Uri($"http://127.0.0.1:{port}/{path}"));
-
-        async Task<string> ClusterInfoAsync(int port) => (await GetAsync(port, "metrics")).Split('\n')
+        async Task<string> ClusterInfoAsync(ServerUnderTest server) => (await http.GetStringAsync(server.UriOf("metrics"))).Split('\n')
             .Single(static line => line.StartsWith("akkakv_cluster_info{cluster_id=", StringComparison.Ordinal));
     }
-
-    private static Task WaitForWriteAsync(ServerProgram server, int port) =>
-        server.EventuallyAsync(async () => await RedisClient.SendAsync(port, "SET key 1") == "+OK", "the server accepts writes");
 }

@@ -13,19 +13,31 @@ internal static class StoreContent
 
     private const int FieldsPerCommand = 10_000;
 
+    /// <summary>Connects with RESP3, in which scores and maps have types of their own.</summary>
+    public static RawClient Connect(ServerUnderTest server)
+    {
+        var client = server.Connect();
+        client.Require("HELLO", "3");
+        return client;
+    }
+
+    /// <returns>The hashes of the scripts that the commands load.</returns>
+    public static List<string> Fill(RawClient client, List<string[]> commands) =>
+        [.. commands.Zip(client.RequireAll(commands)).Where(pair => pair.First[0] == "SCRIPT").Select(pair => pair.Second.Text)];
+
     /// <param name="client">A connection to the store.</param>
     /// <param name="scripts">The SHA-1 hashes of the scripts to look for, because no command lists them.</param>
-    public static List<string> Read(BinaryClient client, IEnumerable<string> scripts)
+    public static List<string> Read(RawClient client, IEnumerable<string> scripts)
     {
         List<string> lines =
         [
-            .. client.Send("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => $"library {library}"),
-            .. scripts.Select(hash => $"script {hash} {client.Send("SCRIPT", "EXISTS", hash)}"),
+            .. client.Require("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => $"library {library}"),
+            .. scripts.Select(hash => $"script {hash} {client.Require("SCRIPT", "EXISTS", hash)}"),
         ];
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            client.Send("SELECT", $"{database}");
-            foreach (var key in client.Send("KEYS", "*").Items.Select(BinaryClient.TextOf))
+            client.Require("SELECT", $"{database}");
+            foreach (var key in client.Require("KEYS", "*").Items.Select(TextOf))
                 lines.AddRange(Describe(client, key, $"{database} '{Uri.EscapeDataString(key)}'"));
         }
 
@@ -33,29 +45,29 @@ internal static class StoreContent
         return lines;
     }
 
-    private static IEnumerable<string> Describe(BinaryClient client, string key, string name)
+    private static IEnumerable<string> Describe(RawClient client, string key, string name)
     {
-        var header = client.SendAll([["TYPE", key], ["PEXPIRETIME", key]]);
+        var header = client.RequireAll([["TYPE", key], ["PEXPIRETIME", key]]);
         yield return $"key {name} {header[0]} expires {header[1]}";
         IEnumerable<string> lines = header[0].Text switch
         {
-            "string" => [$"value {name} {Digest([Flatten(client.Send("GET", key))])}"],
-            "list" => [$"value {name} {Digest(client.Send("LRANGE", key, "0", "-1").Items.Select(Flatten))}"],
-            "set" => [$"value {name} {Digest(client.Send("SMEMBERS", key).Items.Select(Flatten).Order(StringComparer.Ordinal))}"],
-            "zset" => [$"value {name} {Digest(client.Send("ZRANGE", key, "0", "-1", "WITHSCORES").Items.Select(Flatten))}"],
+            "string" => [$"value {name} {Digest([Flatten(client.Require("GET", key))])}"],
+            "list" => [$"value {name} {Digest(client.Require("LRANGE", key, "0", "-1").Items.Select(Flatten))}"],
+            "set" => [$"value {name} {Digest(client.Require("SMEMBERS", key).Items.Select(Flatten).Order(StringComparer.Ordinal))}"],
+            "zset" => [$"value {name} {Digest(client.Require("ZRANGE", key, "0", "-1", "WITHSCORES").Items.Select(Flatten))}"],
             "hash" => DescribeHash(client, key, name),
-            _ => DescribeStream(client.Send("XINFO", "STREAM", key, "FULL", "COUNT", "0"), name),
+            _ => DescribeStream(client.Require("XINFO", "STREAM", key, "FULL", "COUNT", "0"), name),
         };
         foreach (var line in lines)
             yield return line;
     }
 
-    private static IEnumerable<string> DescribeHash(BinaryClient client, string key, string name)
+    private static IEnumerable<string> DescribeHash(RawClient client, string key, string name)
     {
-        var pairs = Pairs(client.Send("HGETALL", key)).OrderBy(static pair => pair.Name, StringComparer.Ordinal).ToList();
+        var pairs = Pairs(client.Require("HGETALL", key)).OrderBy(static pair => pair.Name, StringComparer.Ordinal).ToList();
         yield return $"value {name} {Digest(pairs.SelectMany(static pair => (string[])[pair.Name, Flatten(pair.Value)]))}";
         var expiries = pairs.Select(static pair => pair.Name).Chunk(FieldsPerCommand)
-            .SelectMany(fields => client.Send(["HPEXPIRETIME", key, "FIELDS", $"{fields.Length}", .. fields]).Items);
+            .SelectMany(fields => client.Require(["HPEXPIRETIME", key, "FIELDS", $"{fields.Length}", .. fields]).Items);
         yield return $"field expiries {name} {Digest(expiries.Select(Flatten))}";
     }
 
@@ -75,7 +87,7 @@ internal static class StoreContent
                 yield return $"group {groupName} {field} {Summarize(value)}";
             foreach (var consumer in Field(group, "consumers").Items)
             {
-                var consumerName = $"{groupName} {Uri.EscapeDataString(BinaryClient.TextOf(Field(consumer, "name")))}";
+                var consumerName = $"{groupName} {Uri.EscapeDataString(TextOf(Field(consumer, "name")))}";
                 yield return $"consumer {consumerName} {Summarize(Field(consumer, "pending"))}";
                 yield return $"{ConsumerTimes} {consumerName} {Field(consumer, "seen-time")} {Field(consumer, "active-time")}";
             }
@@ -83,14 +95,17 @@ internal static class StoreContent
     }
 
     private static IEnumerable<(string Name, RespValue Value)> Pairs(RespValue map) =>
-        map.Items.Chunk(2).Select(static pair => (BinaryClient.TextOf(pair[0]), pair[1]));
+        map.Items.Chunk(2).Select(static pair => (TextOf(pair[0]), pair[1]));
 
     private static RespValue Field(RespValue map, string name) => Pairs(map).First(pair => pair.Name == name).Value;
 
     private static string Summarize(RespValue value) => value.Kind == RespKind.Array ? Digest(value.Items.Select(Flatten)) : $"{value}";
 
     private static string Flatten(RespValue value) =>
-        value.Items.Count == 0 ? BinaryClient.TextOf(value) : string.Concat(value.Items.Select(Flatten).Select(WithLength));
+        value.Items.Count == 0 ? TextOf(value) : string.Concat(value.Items.Select(Flatten).Select(WithLength));
+
+    private static string TextOf(RespValue value) =>
+        value.Kind == RespKind.Integer ? value.Text : Encoding.Latin1.GetString(value.Bytes.Span);
 
     private static string WithLength(string text) => $"{text.Length}:{text}";
 

@@ -4,7 +4,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Server.Commands.Transfer;
-using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Transfer;
 

@@ -11,26 +11,19 @@ using static AkkaKv.Server.Tests.Import.SourceData;
 namespace AkkaKv.Server.Tests.Transfer;
 
 /// <summary>The steps share four server processes, and follow a deployment from one shard to three and on to two.</summary>
-[Collection(nameof(RealProcesses))]
-public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
+public sealed class DeploymentTransferTests : ProcessTestBase
 {
     private const string Library = "#!lua name=followed\nredis.register_function('followed', function() return 1 end)";
 
-    private readonly TemporaryFolder _folder = new();
     private readonly TransferStore _plain = new(isClusterMode: false);
     private readonly TransferStore[] _shards = [new(isClusterMode: true), new(isClusterMode: true), new(isClusterMode: true)];
     private List<string> _scripts = [];
     private List<string> _expected = [];
 
-    public Task InitializeAsync() => Task.WhenAll(_shards.Append(_plain).Select(static store => store.WaitUntilReadyAsync()));
-
-    public Task DisposeAsync() => Task.WhenAll(_shards.Append(_plain).Select(static store => store.DisposeAsync().AsTask()));
-
-    public void Dispose() => _folder.Dispose();
-
     [Fact]
     public async Task Data_is_transferred_between_any_numbers_of_shards()
     {
+        await Task.WhenAll(_shards.Append(_plain).Select(store => Own(store).WaitUntilReadyAsync()));
         FillPlainStore();
         Backup(_plain, "one");
         await FollowAsync(_shards[..1]);
@@ -57,10 +50,8 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
 
     private void FillPlainStore()
     {
-        using var client = new BinaryClient(_plain.Address.Port);
-        List<string[]> commands = [.. new RandomDataset(seed: 1).Small()];
-        var replies = client.SendAll(commands);
-        _scripts = [.. commands.Zip(replies).Where(static pair => pair.First[0] == "SCRIPT").Select(static pair => pair.Second.Text)];
+        using var client = StoreContent.Connect(_plain.Server);
+        _scripts = StoreContent.Fill(client, [.. new RandomDataset(seed: 1).Small()]);
         _expected = _plain.ReadContent(_scripts);
     }
 
@@ -71,13 +62,13 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
             await shard.WaitUntilSettledAsync(shards.Length);
     }
 
-    private void Backup(TransferStore store, string name) => BackupCommand.Run([store.Address], _folder.At(name), TextWriter.Null);
+    private void Backup(TransferStore store, string name) => BackupCommand.Run([store.Address], Folder.At(name), TextWriter.Null);
 
     private void Restore(string name, TransferStore[] shards)
     {
         Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
         Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
-        new RestoreCommand([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(_folder.At(name));
+        new RestoreCommand([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(Folder.At(name));
         AssertContent(shards);
     }
 
@@ -143,13 +134,13 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
 
     private void AssertThatExportsAgree()
     {
-        new ExportCommand([_shards[2].Address], backup: null, TextWriter.Null).Run(_folder.At("live export"));
-        new ExportCommand([], _folder.At("one"), TextWriter.Null).Run(_folder.At("plain export"));
+        new ExportCommand([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
+        new ExportCommand([], Folder.At("one"), TextWriter.Null).Run(Folder.At("plain export"));
         Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
 
         List<string> CommandsOf(string name)
         {
-            using var file = File.OpenRead(_folder.At(name));
+            using var file = File.OpenRead(Folder.At(name));
             var (input, commands) = (new InputBuffer(file), new List<string>());
             for (var reader = new ChangeReader(input); input.Peek() >= 0;)
                 commands.AddRange(reader.Read().Select(Format));
@@ -164,25 +155,25 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
     {
         var (shard, other) = (_shards[id], _shards[1 - id]);
         Backup(other, $"before {id}");
-        await shard.StopAsync();
+        await shard.Server.StopAsync();
         Assert.StartsWith($"Shard {id} is down", Assert.Throws<IOException>(() => Backup(other, "incomplete")).Message);
-        Assert.False(File.Exists(_folder.At("incomplete")));
+        Assert.False(File.Exists(Folder.At("incomplete")));
 
         using var output = new StringWriter();
-        PointInTimeBackup.Run(shard.Data, _folder.At($"before {id}"), until: null, _folder.At($"shard {id}"), output);
+        PointInTimeBackup.Run(shard.Server.DataDirectory, Folder.At($"before {id}"), until: null, Folder.At($"shard {id}"), output);
         Assert.Contains($"shard {id} alone", output.ToString());
 
-        shard.Start();
+        shard.Server.Start();
         await shard.WaitUntilReadyAsync();
-        new RestoreCommand([other.Address], replacesData: true, restoresUsers: false, output).Run(_folder.At($"shard {id}"));
+        new RestoreCommand([other.Address], replacesData: true, restoresUsers: false, output).Run(Folder.At($"shard {id}"));
         AssertContent(_shards[..2]);
     }
 
     private async Task AssertThatLostShardIsReplacedFromABackupAsync()
     {
         using var output = new StringWriter();
-        await _shards[1].StopAsync();
-        BackupCommand.Run([_shards[0].Address], _folder.At("partial"), output, allowsPartial: true);
+        await _shards[1].Server.StopAsync();
+        BackupCommand.Run([_shards[0].Address], Folder.At("partial"), output, allowsPartial: true);
         Assert.Matches("Missing: the slots .* of shard 1", output.ToString());
 
         await _plain.WaitUntilReadyAsync();
@@ -190,8 +181,8 @@ public sealed class DeploymentTransferTests : IAsyncLifetime, IDisposable
         Task Replace(string? backup) =>
             command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: [], ignoresClock: false);
         Assert.Contains("Pass --from", (await Assert.ThrowsAsync<IOException>(() => Replace(null))).Message);
-        Assert.Contains("lacks the slots", (await Assert.ThrowsAsync<IOException>(() => Replace(_folder.At("partial")))).Message);
-        await Replace(_folder.At("three"));
+        Assert.Contains("lacks the slots", (await Assert.ThrowsAsync<IOException>(() => Replace(Folder.At("partial")))).Message);
+        await Replace(Folder.At("three"));
 
         AssertContent([_shards[0], _plain]);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
@@ -9,38 +8,30 @@ using AkkaKv.Server.Tests.RoundTrip;
 namespace AkkaKv.Server.Tests.Transfer;
 
 /// <summary>A store with one server process, which may become a shard.</summary>
-internal sealed class TransferStore : IAsyncDisposable
+internal sealed class TransferStore : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private readonly ProcessCluster _cluster;
     private readonly FailoverConnection _connection;
-    private readonly string _config;
-    private ServerProgram _server;
 
     public TransferStore(bool isClusterMode)
     {
-        (_config, var ports) = _folder.Configure(1);
-        File.AppendAllText(_config, $"akkakv.redis-cluster = {(isClusterMode ? "on" : "off")}\n");
-        Address = new ServerAddress("127.0.0.1", ports[1]);
-        _connection = Terminal.Connect([Address]);
-        Start();
+        _cluster = new ProcessCluster(1, $"redis-cluster = {(isClusterMode ? "on" : "off")}");
+        _connection = Server.ConnectConsole();
+        Server.Start();
     }
 
-    public ServerAddress Address { get; }
+    public ServerUnderTest Server => _cluster[1];
 
-    public string Data => _folder.At("data");
+    public ServerAddress Address => Server.ToAddress();
 
     private ShardReport Report => ShardReport.Parse(_connection.Execute("SHARD", "STATE"));
 
     public string Call(string command) => _connection.Execute(command.Split(' ')).ToString();
 
-    [MemberNotNull(nameof(_server))]
-    public void Start() => _server = new ServerProgram("--config", _config, "--server", "1", "--data", Data);
-
     /// <summary>Waits until the store accepts a write, which empties it.</summary>
-    public Task WaitUntilReadyAsync() =>
-        _server.EventuallyAsync(async () => await RedisClient.SendAsync(Address.Port, "FLUSHALL") == "+OK", "the store serves");
+    public Task WaitUntilReadyAsync() => Server.ExpectAsync("FLUSHALL", "+OK");
 
-    public Task EventuallyAsync(Func<bool> condition, string what) => _server.EventuallyAsync(() => Task.FromResult(condition()), what);
+    public Task EventuallyAsync(Func<bool> condition, string what) => Server.Process.EventuallyAsync(condition, what);
 
     /// <summary>Makes another store a shard of the deployment whose shard 0 this store is or becomes.</summary>
     public async Task AddAsync(TransferStore other)
@@ -60,20 +51,13 @@ internal sealed class TransferStore : IAsyncDisposable
 
     public List<string> ReadContent(IEnumerable<string> scripts)
     {
-        using var client = new BinaryClient(Address.Port);
+        using var client = StoreContent.Connect(Server);
         return StoreContent.Read(client, scripts);
     }
 
-    public async Task StopAsync()
-    {
-        _server.Terminate();
-        await _server.ExitCodeAsync();
-    }
-
-    public async ValueTask DisposeAsync()
+    public void Dispose()
     {
         _connection.Dispose();
-        await _server.DisposeAsync();
-        _folder.Dispose();
+        _cluster.Dispose();
     }
 }

@@ -3,7 +3,6 @@ using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
-using AkkaKv.Server.Tests.Processes;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;
 

@@ -5,12 +5,16 @@ using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Resp;
 
-namespace AkkaKv.Gateway.Tests;
+namespace AkkaKv.Testing;
 
-/// <summary>A client that exposes the raw bytes of the protocol. Every wait has a generous timeout.</summary>
+/// <summary>
+/// One connection that exposes the raw bytes of the protocol, and never retries or fails over. Every wait has a generous timeout.
+/// </summary>
 internal sealed class RawClient : IDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private const int PipelineLengthMax = 500;
 
     private readonly ReplyReader _reader = new();
     private byte[] _input = new byte[64 * 1024];
@@ -22,13 +26,14 @@ internal sealed class RawClient : IDisposable
     /// <param name="endpoint">The endpoint of the gateway.</param>
     /// <param name="tls">The TLS options, or null for plain TCP.</param>
     /// <param name="from">The local address to bind, or null for any.</param>
-    public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null, IPAddress? from = null)
+    /// <param name="timeout">Replaces <see cref="Timeout"/>.</param>
+    public RawClient(IPEndPoint endpoint, SslClientAuthenticationOptions? tls = null, IPAddress? from = null, TimeSpan? timeout = null)
     {
-        Socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp)
+        Socket = new Socket(endpoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp)
         {
             NoDelay = true,
-            ReceiveTimeout = (int)Timeout.TotalMilliseconds,
-            SendTimeout = (int)Timeout.TotalMilliseconds,
+            ReceiveTimeout = (int)(timeout ?? Timeout).TotalMilliseconds,
+            SendTimeout = (int)(timeout ?? Timeout).TotalMilliseconds,
         };
         if (from is not null)
             Socket.Bind(new IPEndPoint(from, 0));
@@ -41,9 +46,33 @@ internal sealed class RawClient : IDisposable
         _stream = secure;
     }
 
+    /// <summary>Connects to a port of the loopback interface.</summary>
+    public RawClient(int port)
+        : this(new IPEndPoint(IPAddress.Loopback, port), timeout: Wait.Timeout)
+    {
+    }
+
     public Socket Socket { get; }
 
+    /// <summary>With Latin-1, a string can hold any bytes.</summary>
+    public Encoding ArgumentEncoding { get; init; } = Encoding.UTF8;
+
     private ReadOnlySpan<byte> Unread => _input.AsSpan(_start, _end - _start);
+
+    /// <summary>Sends an inline command on a new connection.</summary>
+    /// <returns>The reply in the form of <see cref="Ask"/>; null if the server does not reply.</returns>
+    public static string? TryAsk(IPEndPoint endpoint, string command)
+    {
+        try
+        {
+            using var client = new RawClient(endpoint);
+            return client.Ask(command)[0];
+        }
+        catch (Exception e) when (e is SocketException or IOException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Sends the text unchanged, one byte per character.</summary>
     public void Send(string wire) => Send(Encoding.Latin1.GetBytes(wire));
@@ -73,14 +102,47 @@ internal sealed class RawClient : IDisposable
         }
     }
 
-    public RespValue Request(params ReadOnlySpan<string> arguments)
+    /// <summary>Sends inline commands in one write.</summary>
+    /// <returns>The content of each bulk string, and any other reply with the character of its type, such as <c>+OK</c>.</returns>
+    public string[] Ask(params string[] commands)
     {
-        var request = new ArrayBufferWriter<byte>();
-        RequestWriter.Write(request, arguments);
-        Send(Encoding.Latin1.GetString(request.WrittenSpan));
-        return Read();
+        SendInline(commands);
+        return [.. commands.Select(_ => Read()).Select(static reply => reply.Kind switch
+        {
+            RespKind.SimpleString => $"+{reply}",
+            RespKind.Integer => $":{reply}",
+            RespKind.Array => $"*{reply}",
+            _ => $"{reply}",
+        })];
     }
 
+    public void SendInline(params string[] commands) => Send(string.Concat(commands.Select(static command => $"{command}\r\n")));
+
+    public RespValue Request(params ReadOnlySpan<string> arguments) => Pipeline([[.. arguments]])[0];
+
+    /// <summary>Sends the commands in one write, so that the server logs them as one request.</summary>
+    public RespValue[] Pipeline(IReadOnlyList<string[]> commands)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        foreach (var command in commands)
+            RequestWriter.Write(output, Array.ConvertAll(command, argument => (ReadOnlyMemory<byte>)ArgumentEncoding.GetBytes(argument)));
+        Send(output.WrittenSpan);
+        return [.. commands.Select(_ => Read())];
+    }
+
+    /// <summary>Sends a command that must not fail.</summary>
+    public RespValue Require(params string[] command) => RequireAll([command])[0];
+
+    /// <summary>Sends any number of commands, of which none may fail.</summary>
+    public List<RespValue> RequireAll(IReadOnlyList<string[]> commands)
+    {
+        var replies = commands.Chunk(PipelineLengthMax).SelectMany(Pipeline).ToList();
+        if (replies.FindIndex(static reply => reply.IsError) is >= 0 and var failed)
+            Assert.Fail($"{string.Join(' ', commands[failed].Take(2))} failed: {replies[failed].Text}");
+        return replies;
+    }
+
+    /// <exception cref="EndOfStreamException">The server has closed the connection.</exception>
     public RespValue Read()
     {
         while (true)
@@ -93,7 +155,8 @@ internal sealed class RawClient : IDisposable
                 return value!;
             }
 
-            Assert.True(Receive(), "The server closed the connection.");
+            if (!Receive())
+                throw new EndOfStreamException("The server closed the connection.");
         }
     }
 

@@ -1,0 +1,112 @@
+namespace AkkaKv.Testing;
+
+/// <summary>The less common options of a <see cref="ProcessCluster"/>.</summary>
+internal sealed record ProcessClusterOptions
+{
+    /// <summary>The number of servers that the configuration lists; the others can join. Null for all.</summary>
+    public int? Configured { get; init; }
+
+    /// <summary>The settings that every configuration begins with. Small log segments save the time to preallocate large ones.</summary>
+    public string BaseSettings { get; init; } = "max-value-size = 1MiB, log-segment-size = 8MiB";
+
+    /// <summary>Returns the IP address of the server with an id.</summary>
+    public Func<int, string> HostOf { get; init; } = static _ => "127.0.0.1";
+
+    /// <summary>Returns the ports of the server with an id.</summary>
+    public Func<int, ServerPorts> PortsOf { get; init; } = static _ => ServerPorts.Free();
+}
+
+/// <summary>
+/// Real servers with the ids from 1, and their configuration file, in a temporary directory. They are prepared, but not started. Disposing
+/// kills their processes.
+/// </summary>
+internal class ProcessCluster : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly ProcessClusterOptions _options;
+
+    /// <param name="settings">Additional HOCON for the section <c>akkakv</c>.</param>
+    public ProcessCluster(int size, string settings = "", ProcessClusterOptions? options = null)
+    {
+        _options = options ?? new ProcessClusterOptions();
+        Servers = [.. Enumerable.Range(1, size).Select(id => new ServerUnderTest(id, _options.HostOf(id), _options.PortsOf(id), this))];
+        Configure(settings);
+    }
+
+    public IReadOnlyList<ServerUnderTest> Servers { get; }
+
+    /// <summary>The directory with the configuration, data and logs.</summary>
+    public string Folder => _folder.Root;
+
+    public string ConfigFile => At("cluster.conf");
+
+    /// <summary>Whether to retain <see cref="Folder"/> when the cluster is disposed, because it contains the servers' logs.</summary>
+    public bool HasFailed { get; set; }
+
+    public ServerUnderTest this[int id] => Servers[id - 1];
+
+    /// <summary>Returns the value of <c>--servers</c> or <c>--join</c> that names some servers.</summary>
+    public static string AddressesOf(IEnumerable<ServerUnderTest> servers) => string.Join(',', servers.Select(static one => one.Address));
+
+    public string At(string name) => _folder.At(name);
+
+    public IEnumerable<ServerUnderTest> Others(ServerUnderTest server) => Servers.Where(other => other != server);
+
+    /// <summary>Replaces the additional settings, for each server from its next start on.</summary>
+    /// <param name="configured">Overrides <see cref="ProcessClusterOptions.Configured"/>.</param>
+    public void Configure(string settings, int? configured = null)
+    {
+        var entries = string.Join('\n', Servers.Take(configured ?? _options.Configured ?? Servers.Count).Select(EntryOf));
+        File.WriteAllText(ConfigFile, $"akkakv {{\nservers = [\n{entries}\n]\n{_options.BaseSettings}\n{settings}\n}}\n");
+    }
+
+    /// <summary>Starts the servers that are not running, and waits until all are ready.</summary>
+    public Task StartAllAsync(TimeSpan? timeout = null)
+    {
+        foreach (var server in Servers.Where(static server => !server.IsRunning))
+            server.Start();
+        return WaitUntilReadyAsync(timeout);
+    }
+
+    public Task WaitUntilReadyAsync(TimeSpan? timeout = null) =>
+        Task.WhenAll(Servers.Select(server => server.WaitUntilReadyAsync(timeout ?? RecoveryTimeout)));
+
+    /// <summary>Waits for a server that is ready and reports that it is the leader, and returns it.</summary>
+    public async Task<ServerUnderTest> LeaderAsync()
+    {
+        ServerUnderTest? leader = null;
+        await Wait.UntilAsync(async () => (leader = await FindLeaderAsync()) is not null, "a leader is elected", RecoveryTimeout);
+        return leader!;
+    }
+
+    public virtual void Dispose()
+    {
+        foreach (var server in Servers)
+            server.Dispose();
+        if (!HasFailed)
+            _folder.Dispose();
+    }
+
+    /// <summary>The time in which the servers must be ready and have a leader.</summary>
+    protected virtual TimeSpan RecoveryTimeout => Wait.Timeout;
+
+    private static string EntryOf(ServerUnderTest server)
+    {
+        var (cluster, client, http, sentinel) = server.Ports;
+
+        // Release 0.1.0 does not know the key of the Sentinel port.
+        return $"{{ id = {server.Id}, host = \"{server.Host}\", cluster-port = {cluster}, client-port = {client}, http-port = {http}"
+            + (sentinel == 0 ? " }" : $", sentinel-port = {sentinel} }}");
+    }
+
+    private async Task<ServerUnderTest?> FindLeaderAsync()
+    {
+        foreach (var server in Servers)
+        {
+            if (await server.IsLeaderAsync() && await server.IsReadyAsync())
+                return server;
+        }
+
+        return null;
+    }
+}
