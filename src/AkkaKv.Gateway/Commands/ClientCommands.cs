@@ -35,7 +35,7 @@ internal static class ClientCommands
             Pause),
         new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", AdminFlags, Unpause),
         new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", AdminFlags, Unblock),
-        new("connection", "CLIENT|NO-EVICT ON|OFF", "Accepted for compatibility; the client can still be evicted.", AdminFlags,
+        new("connection", "CLIENT|NO-EVICT ON|OFF", "Sets whether this client is spared when clients are evicted.", AdminFlags,
             static (context, arguments) => context.ReplyOkOrError(ReadSwitch(arguments[2], on => context.Client.NoEvict = on))),
         new("connection", "CLIENT|NO-TOUCH ON|OFF", "Sets whether this client's reads update LRU and LFU data.", BaseFlags,
             static (context, arguments) => context.ReplyOkOrError(ReadSwitch(arguments[2], on => context.Client.NoTouch = on))),

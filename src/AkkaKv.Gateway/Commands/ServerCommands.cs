@@ -27,7 +27,7 @@ internal static class ServerCommands
         new("server", "LOLWUT [VERSION version]", "Displays a drawing and the version.", CommandFlags.ReadOnly | CommandFlags.Fast, Draw),
         new("server", "ROLE", "Returns the role that Sentinel or CLUSTER NODES announces. Every server accepts writes.",
             BaseFlags | CommandFlags.NoScript | CommandFlags.Fast, Role) { Categories = Categories.Admin | Categories.Dangerous },
-        new("server", "TIME", "Returns this server's clock: Unix seconds and microseconds.", BaseFlags | CommandFlags.Fast, Time),
+        new("server", "TIME", "Returns the cluster's time: Unix seconds and microseconds.", BaseFlags | CommandFlags.Fast, Time),
         new("server", "LASTSAVE", "Returns the current time: acknowledged writes are already on disk.", BaseFlags | CommandFlags.Fast,
             LastSave) { Categories = Categories.Admin | Categories.Dangerous },
         new("server", "SAVE", "Does nothing: acknowledged writes are already on disk.", AdminFlags | CommandFlags.NoMulti,
