@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
@@ -7,7 +6,6 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
@@ -20,50 +18,39 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
-using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway;
 
-/// <summary>The state that all clients of a gateway share: the replica, runtime settings, statistics and the client registry.</summary>
+/// <summary>The state that all clients of a gateway share: the replica, the settings, and the gateway's services.</summary>
 internal sealed class GatewayContext
 {
     private readonly long _started = Stopwatch.GetTimestamp();
-    private readonly Lock _backupLock = new();
-    private readonly ListingObserver _listingObserver = new();
     private readonly GatewaySettings[] _settingsByLevel;
 
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
     private bool _hasCaughtUp;
-    private long _backups;
-    private long _nextClientId;
-    private int _maxClients;
-    private long _idleTimeoutMilliseconds;
-    private volatile NotifiedEvents _notifiedEvents;
-    private volatile OutputBufferLimits _outputLimits;
-    private volatile ClientPause? _pause;
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         (View, KeyValue) = (view, keyValue);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
-        ClientMemory = new ClientMemory(this);
-        _outputLimits = settings.OutputLimits;
-        _maxClients = settings.MaxClients;
-        _idleTimeoutMilliseconds = (long)settings.IdleTimeout.TotalMilliseconds;
-        _notifiedEvents = settings.NotifiedEvents;
-        Channels = new Channels(this);
-        settings.Statistics.Attach(this);
-        Monitors = new Monitors(this);
+        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax);
+        Runtime = new RuntimeSettings(settings);
+        Topology = new ServerTopology(settings, view);
+        Backups = new BackupService(keyValue);
+        Channels = new Channels(ClientMemory);
+        Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);
-        Receipts = new Receipts(this);
-        CrossShardMessages = new CrossShardMessages(this);
-        ShardChannels = new ShardChannelMonitor(this);
+        Receipts = new Receipts(view, Publications, settings.PeerMessageWait);
+        CrossShardMessages = new CrossShardMessages(settings, view, Channels, Receipts);
+        ShardChannels = new ShardChannelMonitor(view, Channels);
         Log = new RecentLog(view);
         Scripts = new ScriptEncoder(this);
         Definitions = new DefinitionForwarder(this);
         AbsentKeys = new AbsentKeyMonitor(view);
+        settings.Statistics.Attach(this);
     }
 
     /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
@@ -73,23 +60,13 @@ internal sealed class GatewayContext
     /// <summary>The settings, with the size limits of the highest feature level.</summary>
     public GatewaySettings NewestSettings => _settingsByLevel[^1];
 
-    /// <summary>True if the server speaks the Redis Cluster protocol. A shard does so whatever its setting.</summary>
-    public bool IsClusterMode => Settings.RedisCluster || View.State.Shard is not null;
+    public RuntimeSettings Runtime { get; }
 
-    /// <summary>
-    /// The listing of this server's own cluster, without a version; null while it is unknown. Any thread may read it. Each read takes a
-    /// lock and allocates, so it does not belong on the path of a data command.
-    /// </summary>
-    public ShardListing? OwnListing => _listingObserver.Observe(View.Status with { Primary = null }, Settings.Servers(), EventLoop.Clock);
+    public ServerTopology Topology { get; }
 
-    /// <summary>The id of this server; 0 if it is not among the current servers.</summary>
-    public int OwnServerId => Settings.Servers().FirstOrDefault(server => server.Slot == View.Status.Id)?.Id ?? 0;
+    public BackupService Backups { get; }
 
-    /// <summary>The status from which the primary is derived. In cluster mode it is the leader, as in <see cref="OwnListing"/>.</summary>
-    public ReplicaStatus RoutingStatus => IsClusterMode ? View.Status with { Primary = null } : View.Status;
-
-    /// <summary>True if this server is ready, and is the one to which Sentinel and proxies send all clients.</summary>
-    public bool IsPrimary => RoutingStatus is var status && SentinelPolicy.PrimaryOf(status, Settings.Servers()) == status.Id;
+    public ClientRegistry Clients { get; } = new();
 
     /// <summary>True once the replica has been up to date; see <see cref="CatchUpGate"/>.</summary>
     public bool HasCaughtUp
@@ -133,14 +110,6 @@ internal sealed class GatewayContext
 
     public ShardChannelMonitor ShardChannels { get; }
 
-    /// <summary>
-    /// The connected clients by ID. Any thread may read it; only the gateway actor adds and removes entries.
-    /// </summary>
-    public ConcurrentDictionary<long, ClientState> Clients { get; } = new();
-
-    /// <summary>How many of the <see cref="Clients"/> belong to the embedding application. Only the gateway actor uses it.</summary>
-    public int InProcessClientCount { get; set; }
-
     /// <summary>The scripts known to write keys that they do not declare.</summary>
     public UndeclaredKeyScripts WideScripts { get; } = new();
 
@@ -159,9 +128,6 @@ internal sealed class GatewayContext
 
     public SlowLog SlowLog { get; } = new();
 
-    /// <summary>The last log index that SAVE or BGSAVE at this server has reported as saved.</summary>
-    public long SavedIndex { get; set; }
-
     public LatencyLog Latency { get; } = new();
 
     /// <summary>The clients that run MONITOR.</summary>
@@ -176,12 +142,6 @@ internal sealed class GatewayContext
     /// </summary>
     public ConcurrencyLimiter LargeReads { get; } = new(1);
 
-    /// <summary>Runs the CPU-intensive part of TLS handshakes.</summary>
-    public HandshakeScheduler HandshakePool { get; } = HandshakeScheduler.ForThisMachine();
-
-    /// <summary>The backup that a client is downloading; null if there is none.</summary>
-    public BackupDownload? Backup { get; private set; }
-
     /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
 
@@ -193,108 +153,15 @@ internal sealed class GatewayContext
 
     public TimeSpan Uptime => Stopwatch.GetElapsedTime(_started);
 
-    /// <summary>The idle time before TCP keepalive probes on new connections; 0 disables keepalive.</summary>
-    public int KeepAliveSeconds { get; set; } = 300;
-
-    public int MaxClients
-    {
-        get => Volatile.Read(ref _maxClients);
-        set => Volatile.Write(ref _maxClients, value);
-    }
-
-    /// <summary>The current value of notify-keyspace-events.</summary>
-    public NotifiedEvents NotifiedEvents
-    {
-        get => _notifiedEvents;
-        set => _notifiedEvents = value;
-    }
-
-    /// <summary>The current value of client-output-buffer-limit.</summary>
-    public OutputBufferLimits OutputLimits
-    {
-        get => _outputLimits;
-        set => _outputLimits = value;
-    }
-
-    /// <summary>True if <c>keymiss</c> notifications are enabled.</summary>
-    public bool NotifiesMisses => (_notifiedEvents.Kinds & KeyEvents.Missed) != 0;
-
     /// <summary>The publisher of keyspace notifications. Null until the gateway has started.</summary>
     public KeyspaceNotifier? Notifier { get; set; }
 
     /// <summary>The tracking table for client-side caching. Null until the gateway has started.</summary>
     public TrackedKeys? TrackedKeys { get; set; }
 
-    /// <summary>The most recent CLIENT PAUSE, which may have expired; null if there is none.</summary>
-    public ClientPause? Pause => _pause;
-
-    /// <summary>The time after which an idle client is disconnected; 0 disables the timeout.</summary>
-    public long IdleTimeoutMilliseconds
-    {
-        get => Volatile.Read(ref _idleTimeoutMilliseconds);
-        set => Volatile.Write(ref _idleTimeoutMilliseconds, value);
-    }
-
-    /// <summary>Starts a backup, and cancels the previous one.</summary>
-    public BackupDownload BeginBackup()
-    {
-        var backup = new BackupDownload(Interlocked.Increment(ref _backups));
-        lock (_backupLock)
-        {
-            Backup?.Dispose();
-            Backup = backup;
-        }
-
-        KeyValue.Tell(new ClientRead(ReadScope.WholeStore, default, backup), ActorRefs.NoSender);
-        return backup;
-    }
-
-    /// <summary>Cancels the backup if its client has stopped requesting chunks.</summary>
-    public void ExpireBackup(long now)
-    {
-        lock (_backupLock)
-        {
-            if (Backup?.IsExpired(now) != true)
-                return;
-            Backup.Dispose();
-            Backup = null;
-        }
-    }
-
-    /// <summary>The client endpoint of the leader's server; null while no leader is known.</summary>
-    public string? LeaderEndpoint =>
-        View.Status.Leader is { } leader ? Settings.Servers().FirstOrDefault(server => server.Slot == leader)?.ClientEndpoint : null;
-
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>
-        Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(NotifiedEvents.Text));
-
-    /// <summary>
-    /// Pauses the clients of this server. A new pause never shortens or weakens an active one; only CLIENT UNPAUSE ends it early.
-    /// </summary>
-    /// <param name="includesReads">True to pause reads as well as writes.</param>
-    public void PauseClients(long milliseconds, bool includesReads)
-    {
-        var now = EventLoop.Clock;
-        var before = _pause is { } pause && pause.Until > now ? pause : new ClientPause(0, false);
-        var until = milliseconds > long.MaxValue - now ? long.MaxValue : now + milliseconds;
-        _pause = new ClientPause(Math.Max(before.Until, until), before.IncludesReads || includesReads);
-    }
-
-    public void UnpauseClients()
-    {
-        if (_pause is null)
-            return;
-        _pause = null;
-        foreach (var client in Clients)
-            client.Value.Wake();
-    }
-
-    /// <summary>Returns the client with this ID; null if it is unknown or can no longer receive messages.</summary>
-    public ClientState? Find(long id) =>
-        Clients.TryGetValue(id, out var client) && !client.Connection.IsDisconnected && !client.IsClosing ? client : null;
+        Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(Runtime.NotifiedEvents.Text));
 
     public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint?.Port;
-
-    public long NextClientId() => Interlocked.Increment(ref _nextClientId);
 }

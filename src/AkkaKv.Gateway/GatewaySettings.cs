@@ -27,7 +27,7 @@ internal sealed record GatewaySettings
     /// <summary>The name under which Sentinel clients look up the cluster.</summary>
     public string SentinelName { get; init; } = DefaultSentinelName;
 
-    /// <summary>True to speak the Redis Cluster protocol, see <see cref="GatewayContext.IsClusterMode"/>.</summary>
+    /// <summary>True to speak the Redis Cluster protocol, see <see cref="Cluster.ServerTopology.IsClusterMode"/>.</summary>
     public bool RedisCluster { get; init; }
 
     /// <summary>True if the store has no slots until it is added to a deployment. Requires <see cref="RedisCluster"/>.</summary>

@@ -56,12 +56,12 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     public TcpGatewayActor(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         _gateway = new GatewayContext(settings, view, keyValue);
-        _admission = new AdmissionControl(_gateway);
-        _primaries = new PrimaryAnnouncer(_gateway);
+        _admission = new AdmissionControl(_gateway.Clients, _gateway.Runtime, settings.MaxClientsPerAddress);
+        _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
         var self = Self;
-        _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client.Id, failure), ActorRefs.NoSender);
+        _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client, failure), ActorRefs.NoSender);
         _handshakes = new PendingHandshakes(
-            _gateway, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
+            settings, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
         _inProcess = new InProcessClients(_gateway, _onConnectionEnded);
         Receive<Accepted>(OnAccepted);
         Receive<GatewayMessage.Connect>(OnConnect);
@@ -141,12 +141,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
     private void StartRelays(IActorRef publisher)
     {
-        _gateway.Notifier = new KeyspaceNotifier(_gateway, publisher);
-        _gateway.TrackedKeys = new TrackedKeys(_gateway, publisher);
+        _gateway.Notifier = new KeyspaceNotifier(_gateway.Runtime, _gateway.Channels, publisher);
+        _gateway.TrackedKeys = new TrackedKeys(_gateway.Clients, _gateway.Channels, publisher);
         _relays = [_gateway.Notifier, _gateway.TrackedKeys];
         foreach (var relay in _relays)
             _gateway.View.Changes.Add(relay);
-        _gateway.View.Changes.Subscribers = _gateway.ScriptMessages = new ScriptMessages(_gateway, publisher);
+        _gateway.ScriptMessages = new ScriptMessages(_gateway.Channels, _gateway.CrossShardMessages, publisher);
+        _gateway.View.Changes.Subscribers = _gateway.ScriptMessages;
     }
 
     /// <summary>Opens a listening socket, and returns the endpoint that it is bound to.</summary>
@@ -231,9 +232,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         socket.NoDelay = true;
         NativeSocket.LimitUnsent(socket);
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _gateway.KeepAliveSeconds > 0);
-        if (_gateway.KeepAliveSeconds > 0)
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, _gateway.KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, _gateway.Runtime.KeepAliveSeconds > 0);
+        if (_gateway.Runtime.KeepAliveSeconds > 0)
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, _gateway.Runtime.KeepAliveSeconds);
     }
 
     private void OnHandshakeCompleted(HandshakeCompleted completed)
@@ -253,9 +254,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void Serve(ClientLoop loop, IncomingClient client)
     {
-        var connection = new ClientConnection(_gateway, loop, client, _gateway.NextClientId(), _onConnectionEnded);
+        var connection = new ClientConnection(_gateway, loop, client, _gateway.Clients.NextId(), _onConnectionEnded);
         _connections[connection.Client.Id] = connection;
-        _gateway.Clients[connection.Client.Id] = connection.Client;
+        _gateway.Clients.Add(connection.Client);
         _admission.Add(connection.Client);
         connection.Begin();
         if (_drainRequester is not null)
@@ -297,14 +298,15 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnConnectionEnded(ConnectionEnded ended)
     {
-        _connections.Remove(ended.ClientId);
-        _inProcess.Remove(ended.ClientId);
-        if (_gateway.Clients.TryRemove(ended.ClientId, out var client))
-            _admission.Remove(client);
-        if (client?.DropReason is { } reason)
+        var client = ended.Client;
+        _connections.Remove(client.Id);
+        _inProcess.Remove(client.Id);
+        _gateway.Clients.Remove(client);
+        _admission.Remove(client);
+        if (client.DropReason is { } reason)
             _log.Warning("Client {0} at {1} was disconnected: {2}", client.Id, client.Address, reason);
         if (ended.Failure is not null)
-            _log.Error(ended.Failure, "The session of client {0} failed; its connection is closed", ended.ClientId);
+            _log.Error(ended.Failure, "The session of client {0} failed; its connection is closed", client.Id);
         ReplyIfDrained();
     }
 
@@ -323,7 +325,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _gateway.ClientMemory.EvictIfShort(); // An evicted client may have freed less than expected, because it shared a message.
         _gateway.Statistics.Clients = summary;
         _gateway.Statistics.TakeSample(now);
-        _gateway.ExpireBackup(now);
+        _gateway.Backups.Expire(now);
         _gateway.ShardChannels.Check();
         if (_gateway.CrossShardMessages.TakeDroppedCount() is > 0 and var dropped)
             _log.Warning("{0} messages to or from other shards missed some servers, because this shard is overloaded", dropped);
@@ -404,7 +406,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private sealed record AcceptFailed(string Reason);
 
-    private sealed record ConnectionEnded(long ClientId, Exception? Failure);
+    private sealed record ConnectionEnded(ClientState Client, Exception? Failure);
 
     private sealed record SweepTick
     {

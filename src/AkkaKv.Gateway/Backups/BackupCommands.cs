@@ -19,12 +19,12 @@ internal static class BackupCommands
     ];
 
     private static void Begin(CommandContext context, RequestArguments arguments) =>
-        context.Replies.Integer(context.Gateway.BeginBackup().Number);
+        context.Replies.Integer(context.Gateway.Backups.Begin().Number);
 
     private static void Next(CommandContext context, RequestArguments arguments)
     {
         var isNumber = RespNumber.TryParse(arguments[2], out var number);
-        if (isNumber && context.Gateway.Backup is { } backup && backup.Number == number)
+        if (isNumber && context.Gateway.Backups.Current is { } backup && backup.Number == number)
         {
             backup.WriteNext(context.Replies);
         }

@@ -39,7 +39,7 @@ internal static class ClusterCommands
     [
         Parent,
         new("cluster", "ASKING", "", CommandFlags.Unlisted,
-            static (context, _) => context.ReplyOkOrError(context.Gateway.IsClusterMode ? null : Disabled)),
+            static (context, _) => context.ReplyOkOrError(context.Gateway.Topology.IsClusterMode ? null : Disabled)),
         new("cluster", "READONLY", "Accepted for cluster clients; every server serves reads.", ModeFlags,
             static (context, _) => context.Replies.Ok()) { Categories = Categories.Connection },
         new("cluster", "READWRITE", "Accepted for cluster clients; every server accepts writes.", ModeFlags,
@@ -57,7 +57,7 @@ internal static class ClusterCommands
         new LocalCommand("cluster", "CLUSTER|KEYSLOT key", "Returns the hash slot of a key.", CommandFlags.Stale,
             static (context, arguments) => context.Replies.Integer(HashSlot.Of(arguments[2]))),
         new LocalCommand("cluster", "CLUSTER|MYID", "Returns the node id of this server.", CommandFlags.Stale, static (context, _) =>
-            context.Replies.Bulk(ClusterTopology.NodeIdOf(context.Gateway.View.Status.ClusterId, context.Gateway.OwnServerId))),
+            context.Replies.Bulk(ClusterTopology.NodeIdOf(context.Gateway.View.Status.ClusterId, context.Gateway.Topology.OwnServerId))),
         new LocalCommand("cluster", "CLUSTER|MYSHARDID", "Returns the id of this server's shard.", CommandFlags.Stale,
             static (context, _) => context.Replies.Bulk(ClusterTopology.ShardIdOf(context.Gateway.View.Status.ClusterId))),
         Describing("NODES", "Returns one line for each server.", static (context, _, topology) =>
@@ -73,8 +73,8 @@ internal static class ClusterCommands
     private delegate void TopologyHandler(CommandContext context, RequestArguments arguments, ClusterTopology topology);
 
     /// <summary>Returns the subcommand that executes a request for CLUSTER, or <see cref="Parent"/>.</summary>
-    public static CommandSpec Resolve(GatewayContext gateway, RequestArguments arguments) =>
-        (gateway.IsClusterMode && arguments.Count > 1 ? Subcommands.Find(Parent, InClusterMode, arguments[1]) : null) ?? Parent;
+    public static CommandSpec Resolve(ServerTopology topology, RequestArguments arguments) =>
+        (topology.IsClusterMode && arguments.Count > 1 ? Subcommands.Find(Parent, InClusterMode, arguments[1]) : null) ?? Parent;
 
     private static LocalCommand Describing(string line, string summary, TopologyHandler write) =>
         new("cluster", "CLUSTER|" + line, summary, TopologyFlags, (context, arguments) =>
@@ -88,9 +88,9 @@ internal static class ClusterCommands
     private static void Run(CommandContext context, RequestArguments arguments)
     {
         var name = ArgumentText.Decode(arguments[1]).ToUpperInvariant();
-        if (!context.Gateway.IsClusterMode && name == "INFO")
+        if (!context.Gateway.Topology.IsClusterMode && name == "INFO")
             context.Replies.Verbatim("cluster_enabled:0\r\ncluster_state:ok\r\ncluster_slots_assigned:0\r\ncluster_known_nodes:1\r\n");
-        else if (!context.Gateway.IsClusterMode)
+        else if (!context.Gateway.Topology.IsClusterMode)
             context.Replies.Error(Disabled);
         else if (name == "HELP")
             context.Replies.Lines(Subcommands.HelpFor(Parent));

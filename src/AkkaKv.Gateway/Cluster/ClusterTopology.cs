@@ -19,11 +19,11 @@ internal sealed record ClusterTopology(ImmutableArray<ClusterShard> Shards, Clus
     public static ClusterTopology? Of(CommandContext context)
     {
         var (gateway, reachedAt) = (context.Gateway, context.Client.LocalHost);
-        if (gateway.OwnListing is not { } own)
+        if (gateway.Topology.OwnListing is not { } own)
             return null;
         var servers = own.Servers.Select(server => server with { ClientHost = ServerListing.HostFor(server.ClientHost, reachedAt) });
         var listing = own with { Version = gateway.View.Status.Commit.Value, Servers = [.. servers] };
-        return Of(gateway.View.State.Shard, listing, gateway.OwnServerId, gateway.Settings.AwaitsDeployment);
+        return Of(gateway.View.State.Shard, listing, gateway.Topology.OwnServerId, gateway.Settings.AwaitsDeployment);
     }
 
     /// <param name="state">The state of the shard; null for a store outside a deployment.</param>

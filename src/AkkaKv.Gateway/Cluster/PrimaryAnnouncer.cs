@@ -9,10 +9,10 @@ namespace AkkaKv.Gateway.Cluster;
 /// Tells StackExchange.Redis that the primary of this or another shard has changed, which makes it reconfigure immediately instead of up to
 /// a minute later. The client may be subscribed only at the lost server, or ask any other, so each server announces what it knows.
 /// </summary>
-internal sealed class PrimaryAnnouncer(GatewayContext gateway)
+internal sealed class PrimaryAnnouncer(IReplicaView view, ServerTopology topology, Channels channels)
 {
     private readonly Dictionary<int, ShardServer> _primaries = [];
-    private ReplicaId? _leader = gateway.View.Status.Leader;
+    private ReplicaId? _leader = view.Status.Leader;
     private int? _ownPrimary;
     private ShardDirectory? _directory;
 
@@ -22,21 +22,21 @@ internal sealed class PrimaryAnnouncer(GatewayContext gateway)
     private static ReadOnlySpan<byte> AllServers => "*"u8;
 
     /// <summary>Sends the message to one client. With RESP3, StackExchange.Redis accepts it without a subscription.</summary>
-    public static void Tell(GatewayContext gateway, ClientState client)
+    public static void Tell(Channels channels, ClientState client)
     {
         client.ExpectMessages();
-        gateway.Channels.Send([client], ClientMessage.Of("message", null, Channel, AllServers));
+        channels.Send([client], ClientMessage.Of("message", null, Channel, AllServers));
     }
 
     /// <summary>Publishes a message if a primary has changed. The first primary is no change. Called periodically, on one thread.</summary>
     public void Check()
     {
         // Regular observations also let the listing tell a failure from a brief gap in the leader's reports.
-        var isOwnNew = gateway.IsClusterMode
-            ? Update(ref _ownPrimary, gateway.OwnListing?.Primary.Id)
-            : Update(ref _leader, gateway.View.Status.Leader);
+        var isOwnNew = topology.IsClusterMode
+            ? Update(ref _ownPrimary, topology.OwnListing?.Primary.Id)
+            : Update(ref _leader, view.Status.Leader);
         if (UpdateOtherShards() || isOwnNew)
-            gateway.Channels.Publish(ChannelKind.Channel, Channel, AllServers);
+            channels.Publish(ChannelKind.Channel, Channel, AllServers);
     }
 
     private static bool Update<T>(ref T? known, T? current)
@@ -49,7 +49,7 @@ internal sealed class PrimaryAnnouncer(GatewayContext gateway)
 
     private bool UpdateOtherShards()
     {
-        if (gateway.View.State.Shard is not { } shard || ReferenceEquals(shard.Directory, _directory))
+        if (view.State.Shard is not { } shard || ReferenceEquals(shard.Directory, _directory))
             return false;
         _directory = shard.Directory;
         var isChange = false;

@@ -133,7 +133,7 @@ internal static class ClientCommands
     }
 
     private static IEnumerable<ClientState> Find(CommandContext context, Func<ClientState, bool> matches) =>
-        context.Gateway.Clients.Select(static pair => pair.Value).Where(other => !other.Connection.IsDisconnected && matches(other));
+        context.Gateway.Clients.All.Where(other => !other.Connection.IsDisconnected && matches(other));
 
     private static int End(CommandContext context, Func<ClientState, bool> matches)
     {
@@ -159,13 +159,13 @@ internal static class ClientCommands
             : timeout < 0 ? "ERR timeout is negative"
             : null;
         if (error is null && RespNumber.TryParse(arguments[2], out var milliseconds))
-            context.Gateway.PauseClients(milliseconds, isAll);
+            context.Gateway.Clients.Pause(milliseconds, isAll);
         context.ReplyOkOrError(error);
     }
 
     private static void Unpause(CommandContext context, RequestArguments arguments)
     {
-        context.Gateway.UnpauseClients();
+        context.Gateway.Clients.Unpause();
         context.Replies.Ok();
     }
 
@@ -181,7 +181,7 @@ internal static class ClientCommands
     }
 
     private static bool TryUnblock(GatewayContext gateway, long id, string? error) =>
-        gateway.Find(id)?.Blocking.Unblock(error) == true;
+        gateway.Clients.Find(id)?.Blocking.Unblock(error) == true;
 
     private static void Reply(CommandContext context, RequestArguments arguments)
     {

@@ -23,16 +23,16 @@ internal sealed record ConfigParameter(
         Fixed("appendfsync", "always"),
         Fixed("appendonly", "yes"),
         new("bind", static gateway => gateway.Settings.Endpoint.Address.ToString()),
-        new("client-output-buffer-limit", static gateway => gateway.OutputLimits.ToString(), SetOutputLimits),
-        new("cluster-enabled", static gateway => gateway.IsClusterMode ? "yes" : "no"),
+        new("client-output-buffer-limit", static gateway => gateway.Runtime.OutputLimits.ToString(), SetOutputLimits),
+        new("cluster-enabled", static gateway => gateway.Topology.IsClusterMode ? "yes" : "no"),
         Fixed("databases", Text(Limits.DatabasesMax)),
         Number("latency-monitor-threshold", long.MaxValue, static gateway => gateway.Latency.Threshold,
             static (gateway, value) => gateway.Latency.Threshold = value),
         Fixed("latency-tracking", "yes"),
         Fixed("lfu-decay-time", "0"),
-        Number("maxclients", int.MaxValue, static gateway => gateway.MaxClients, static (gateway, value) => gateway.MaxClients = (int)value,
-            min: 1),
-        new("notify-keyspace-events", static gateway => gateway.NotifiedEvents.Text, SetEvents),
+        Number("maxclients", int.MaxValue, static gateway => gateway.Runtime.MaxClients,
+            static (gateway, value) => gateway.Runtime.MaxClients = (int)value, min: 1),
+        new("notify-keyspace-events", static gateway => gateway.Runtime.NotifiedEvents.Text, SetEvents),
         new("port", static gateway => Text(gateway.Port)),
         new("proto-max-bulk-len", static gateway => Text(gateway.Settings.RespLimits.BulkBytesMax)),
         Fixed("replica-read-only", "no"),
@@ -44,10 +44,10 @@ internal sealed record ConfigParameter(
             static (gateway, value) => gateway.SlowLog.Threshold = value, min: SlowLog.ThresholdOff),
         Number("slowlog-max-len", SlowLog.EntriesMax, static gateway => gateway.SlowLog.CountMax,
             static (gateway, value) => gateway.SlowLog.CountMax = (int)value),
-        Number("tcp-keepalive", short.MaxValue, static gateway => gateway.KeepAliveSeconds,
-            static (gateway, value) => gateway.KeepAliveSeconds = (int)value),
-        Number("timeout", int.MaxValue, static gateway => gateway.IdleTimeoutMilliseconds / 1000,
-            static (gateway, value) => gateway.IdleTimeoutMilliseconds = value * 1000),
+        Number("tcp-keepalive", short.MaxValue, static gateway => gateway.Runtime.KeepAliveSeconds,
+            static (gateway, value) => gateway.Runtime.KeepAliveSeconds = (int)value),
+        Number("timeout", int.MaxValue, static gateway => gateway.Runtime.IdleTimeoutMilliseconds / 1000,
+            static (gateway, value) => gateway.Runtime.IdleTimeoutMilliseconds = value * 1000),
         Fixed("tracking-table-max-keys", Text(TrackedKeys.KeysMax)),
         .. ClusterConfig.Parameters,
     ];
@@ -69,12 +69,14 @@ internal sealed record ConfigParameter(
         ? new(Problem: "Invalid event class character. Use 'Ag$lshzxeKEtmdnoc'.")
         : new(() =>
         {
-            gateway.NotifiedEvents = events;
+            gateway.Runtime.NotifiedEvents = events;
             gateway.BroadcastNotifiedEvents();
         });
 
     private static ConfigChange SetOutputLimits(GatewayContext gateway, string text) =>
-        gateway.OutputLimits.With(text, out var problem) is { } limits ? new(() => gateway.OutputLimits = limits) : new(Problem: problem);
+        gateway.Runtime.OutputLimits.With(text, out var problem) is { } limits
+            ? new(() => gateway.Runtime.OutputLimits = limits)
+            : new(Problem: problem);
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -102,11 +102,11 @@ internal static class ConnectionCommands
         replies.Bulk("id"u8);
         replies.Integer(context.Client.Id);
         replies.Bulk("mode"u8);
-        replies.Bulk(isSentinel ? "sentinel"u8 : context.Gateway.IsClusterMode ? "cluster"u8 : "standalone"u8);
+        replies.Bulk(isSentinel ? "sentinel"u8 : context.Gateway.Topology.IsClusterMode ? "cluster"u8 : "standalone"u8);
         if (!isSentinel)
         {
             replies.Bulk("role"u8);
-            replies.Bulk(ReportedRole.InClusterMode(context.Gateway) is null ? "master"u8 : "replica"u8);
+            replies.Bulk(ReportedRole.InClusterMode(context.Gateway.Topology) is null ? "master"u8 : "replica"u8);
         }
 
         replies.Bulk("modules"u8);

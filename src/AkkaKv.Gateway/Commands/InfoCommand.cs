@@ -26,8 +26,8 @@ internal static class InfoCommand
     /// <summary>The sections are spelled and ordered as in Redis. Clients name them case-insensitively.</summary>
     public static void Run(CommandContext context, RequestArguments arguments) => WriteSections(context, arguments,
     [
-        ("Server", context.Gateway.IsClusterMode && context.Client.IsStackExchangeRedis ? ServerAsValkey : Server), ("Clients", Clients),
-        ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
+        ("Server", context.Gateway.Topology.IsClusterMode && context.Client.IsStackExchangeRedis ? ServerAsValkey : Server),
+        ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
         ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, _) => { }),
         ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
         ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
@@ -77,7 +77,7 @@ internal static class InfoCommand
         Field(text, "redis_version", RedisVersion);
         Field(text, "redis_git_sha1", "00000000"); // Redis reports this for builds without Git information.
         Field(text, "akkakv_version", gateway.Settings.ProductVersion);
-        Field(text, "redis_mode", gateway.IsClusterMode ? "cluster" : "standalone");
+        Field(text, "redis_mode", gateway.Topology.IsClusterMode ? "cluster" : "standalone");
         Field(text, "os", RuntimeInformation.OSDescription);
         Field(text, "arch_bits", nint.Size * 8);
         Field(text, "multiplexing_api", "epoll");
@@ -106,11 +106,11 @@ internal static class InfoCommand
         var summary = gateway.Statistics.Clients;
         Field(text, "connected_clients", gateway.Clients.Count);
         Field(text, "cluster_connections", 0);
-        Field(text, "maxclients", gateway.MaxClients);
+        Field(text, "maxclients", gateway.Runtime.MaxClients);
         Field(text, "client_recent_max_input_buffer", summary.InputBytes);
         Field(text, "client_recent_max_output_buffer", summary.OutputBytes);
         Field(text, "tracking_clients", gateway.TrackedKeys?.Trackers ?? 0);
-        var paused = gateway.Pause is null ? 0 : gateway.Clients.Count(static pair => pair.Value.IsHeldByPause);
+        var paused = gateway.Clients.CurrentPause is null ? 0 : gateway.Clients.All.Count(static client => client.IsHeldByPause);
         Field(text, "blocked_clients", gateway.BlockedClients.Count + paused);
         Field(text, "pubsub_clients", summary.Subscribers);
         Field(text, "watching_clients", summary.Watchers);
@@ -129,7 +129,7 @@ internal static class InfoCommand
         var status = gateway.View.Status;
         Field(text, "loading", status.Ready ? 0 : 1);
         Field(text, "async_loading", 0);
-        var saved = Math.Max(status.Snapshot.Value, gateway.SavedIndex);
+        var saved = Math.Max(status.Snapshot.Value, gateway.Backups.SavedIndex);
         Field(text, "rdb_changes_since_last_save", Math.Max(0, gateway.View.State.AppliedIndex.Value - saved)); // In log entries.
         Field(text, "rdb_bgsave_in_progress", 0);
         Field(text, "rdb_last_save_time", gateway.View.UnixMicroseconds / 1_000_000); // The same value as LASTSAVE.
@@ -178,7 +178,7 @@ internal static class InfoCommand
     }
 
     private static void Cluster(GatewayContext gateway, StringBuilder text) =>
-        Field(text, "cluster_enabled", gateway.IsClusterMode ? 1 : 0);
+        Field(text, "cluster_enabled", gateway.Topology.IsClusterMode ? 1 : 0);
 
     private static void Keyspace(GatewayContext gateway, StringBuilder text)
     {
@@ -195,7 +195,7 @@ internal static class InfoCommand
     private static void AkkaKv(GatewayContext gateway, StringBuilder text)
     {
         var status = gateway.View.Status;
-        var servers = gateway.Settings.Servers();
+        var servers = gateway.Topology.Servers;
         int IdOf(ReplicaId slot) => servers.FirstOrDefault(server => server.Slot == slot)?.Id ?? status.Roster?.IdOf(slot) ?? 0;
 
         Field(text, "server", IdOf(status.Id));
@@ -219,8 +219,8 @@ internal static class InfoCommand
         Field(text, "divergence", status.Divergence.ToString().ToLowerInvariant());
         Field(text, "diverged_peers", string.Join(',', status.DivergedPeers.Select(IdOf)));
         Field(text, "checksum_disputed", status.IsChecksumDisputed ? 1 : 0);
-        Field(text, "leader", gateway.LeaderEndpoint ?? "");
-        Field(text, "primary", SentinelPolicy.PrimaryOf(gateway.RoutingStatus, servers) is { } primary ? IdOf(primary) : 0);
+        Field(text, "leader", gateway.Topology.LeaderEndpoint ?? "");
+        Field(text, "primary", SentinelPolicy.PrimaryOf(gateway.Topology.RoutingStatus, servers) is { } primary ? IdOf(primary) : 0);
         Field(text, "leader_standby", status.IsLeaderStandby ? 1 : 0);
         Field(text, "roster_version", status.Roster?.Version ?? 0);
         foreach (var member in status.Roster?.Members ?? [])

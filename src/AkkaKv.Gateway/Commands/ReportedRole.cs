@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Commands;
@@ -14,8 +15,8 @@ internal static class ReportedRole
     public static ShardServer? ForRole(CommandContext context)
     {
         var gateway = context.Gateway;
-        if (gateway.IsClusterMode)
-            return InClusterMode(gateway);
+        if (gateway.Topology.IsClusterMode)
+            return InClusterMode(gateway.Topology);
         if (gateway.Sentinel?.FindOtherPrimary() is not { } primary)
         {
             gateway.Sentinel?.Multiplexers.OnRoleVerified(context.Client, context.Now);
@@ -35,14 +36,14 @@ internal static class ReportedRole
         var (gateway, client) = (context.Gateway, context.Client);
         if (client.LibraryName.StartsWith("ioredis", StringComparison.Ordinal))
             return ForRole(context);
-        if (gateway.IsClusterMode || !client.IsStackExchangeRedis || gateway.Sentinel is not { IsInUse: true } sentinel)
-            return InClusterMode(gateway);
+        if (gateway.Topology.IsClusterMode || !client.IsStackExchangeRedis || gateway.Sentinel is not { IsInUse: true } sentinel)
+            return InClusterMode(gateway.Topology);
         var primary = sentinel.FindOtherPrimary() is { } other && sentinel.Multiplexers.UsesPrimary(client, context.Now) ? other : null;
         client.IsReplicaInInfo = primary is not null;
         return primary?.ToShardServer(isDown: false);
     }
 
     /// <summary>StackExchange.Redis takes a server's role from INFO, and its primary from CLUSTER NODES, so the two must agree.</summary>
-    public static ShardServer? InClusterMode(GatewayContext gateway) =>
-        gateway.IsClusterMode && gateway.OwnListing?.Primary is { } primary && primary.Id != gateway.OwnServerId ? primary : null;
+    public static ShardServer? InClusterMode(ServerTopology topology) =>
+        topology.IsClusterMode && topology.OwnListing?.Primary is { } primary && primary.Id != topology.OwnServerId ? primary : null;
 }

@@ -87,7 +87,7 @@ internal static class ServerCommands
     /// <summary>Resets <c>rdb_changes_since_last_save</c>, for which backup scripts wait.</summary>
     private static void Save(CommandContext context, ReadOnlySpan<byte> reply)
     {
-        context.Gateway.SavedIndex = context.Gateway.View.State.AppliedIndex.Value;
+        context.Gateway.Backups.SavedIndex = context.Gateway.View.State.AppliedIndex.Value;
         context.Replies.SimpleString(reply);
     }
 

@@ -62,7 +62,7 @@ internal static class WaitCommands
     private static int CountRemoteCopies(CommandContext context, LogIndex index)
     {
         var status = context.Gateway.View.Status;
-        var guaranteed = context.Gateway.Settings.Servers().Count(static server => server.IsVoter) / 2;
+        var guaranteed = context.Gateway.Topology.Servers.Count(static server => server.IsVoter) / 2;
         return Math.Max(guaranteed, status.Peers.Count(peer => peer.Id != status.Id && index <= peer.Match));
     }
 

@@ -5,7 +5,7 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
-internal sealed class AdmissionControl(GatewayContext gateway)
+internal sealed class AdmissionControl(ClientRegistry clients, RuntimeSettings settings, int clientsPerAddressMax)
 {
     private const int IPv6PrefixBytes = 8;
 
@@ -23,10 +23,9 @@ internal sealed class AdmissionControl(GatewayContext gateway)
     /// </summary>
     public string? CheckLimits(EndPoint? from)
     {
-        if (gateway.Clients.Count - gateway.InProcessClientCount >= gateway.MaxClients && !TryEvictUnauthenticated())
+        if (clients.RemoteCount >= settings.MaxClients && !TryEvictUnauthenticated())
             return "-ERR max number of clients reached\r\n";
-        var max = gateway.Settings.MaxClientsPerAddress;
-        return max > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= max
+        return clientsPerAddressMax > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= clientsPerAddressMax
             ? "-ERR max number of clients from this address reached\r\n"
             : null;
     }
@@ -34,7 +33,7 @@ internal sealed class AdmissionControl(GatewayContext gateway)
     /// <summary>Registers an admitted client.</summary>
     public void Add(ClientState client)
     {
-        if (gateway.Settings.MaxClientsPerAddress > 0 && NetworkOf(client.Remote) is { } network)
+        if (clientsPerAddressMax > 0 && NetworkOf(client.Remote) is { } network)
             _connected[network] = _connected.GetValueOrDefault(network) + 1;
         if (IsUnauthenticated(client))
             _nodes[client] = _unauthenticated.AddLast(client);

@@ -64,7 +64,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         Client = new ClientState(gateway, this, id, incoming.Remote, incoming.Local);
         _socket = new ClientSocket(loop, incoming);
         _processor = new CommandProcessor(gateway, Client, loop);
-        _deadlines = new ConnectionDeadlines(gateway, Client);
+        _deadlines = new ConnectionDeadlines(gateway.Settings, gateway.Runtime, Client);
     }
 
     /// <summary>The phases of a connection. Most name the event that it waits for.</summary>

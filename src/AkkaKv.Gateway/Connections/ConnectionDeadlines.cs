@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Connections;
 /// How long a connection waits for its client: to authenticate, to send a request, and to read replies. By default an authenticated client
 /// may take any time, as in Redis. Used only on the loop's thread, except where a member says otherwise.
 /// </summary>
-internal sealed class ConnectionDeadlines(GatewayContext gateway, ClientState client)
+internal sealed class ConnectionDeadlines(GatewaySettings settings, RuntimeSettings runtime, ClientState client)
 {
     private long _deadline = Deadline.Never;
 
@@ -40,7 +40,7 @@ internal sealed class ConnectionDeadlines(GatewayContext gateway, ClientState cl
     {
         if (position != _partialRequest.Position)
             _partialRequest = (position, now);
-        var configured = Deadline.OfTimeout(_partialRequest.Began, (long)gateway.Settings.RequestDeadline.TotalMilliseconds);
+        var configured = Deadline.OfTimeout(_partialRequest.Began, (long)settings.RequestDeadline.TotalMilliseconds);
         Set(now, Math.Min(configured, DeadlineIfUnauthenticated(_partialRequest.Began)));
     }
 
@@ -50,12 +50,12 @@ internal sealed class ConnectionDeadlines(GatewayContext gateway, ClientState cl
     public void Clear() => Volatile.Write(ref _deadline, Deadline.Never);
 
     private long DeadlineIfUnauthenticated(long began) =>
-        client.User is null ? Deadline.After(began, gateway.Settings.UnauthenticatedDeadline) : Deadline.Never;
+        client.User is null ? Deadline.After(began, settings.UnauthenticatedDeadline) : Deadline.Never;
 
     /// <summary>Sets a deadline, or that of the idle timeout or of the login if it is earlier. Subscribers have no idle timeout.</summary>
     private void Set(long now, long deadline)
     {
-        var idle = Deadline.OfTimeout(now, client.IsSubscriberOrMonitor ? 0 : gateway.IdleTimeoutMilliseconds);
+        var idle = Deadline.OfTimeout(now, client.IsSubscriberOrMonitor ? 0 : runtime.IdleTimeoutMilliseconds);
         Volatile.Write(ref _deadline, Math.Min(Math.Min(deadline, idle), client.Authentication.LoginDeadline));
     }
 }

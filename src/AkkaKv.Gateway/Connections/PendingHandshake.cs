@@ -9,10 +9,11 @@ namespace AkkaKv.Gateway.Connections;
 /// </summary>
 /// <param name="loop">The loop that will serve the client.</param>
 /// <param name="socket">The accepted socket; this object takes ownership.</param>
-/// <param name="gateway">Provides the certificate.</param>
+/// <param name="settings">Provides the certificate.</param>
 /// <param name="onCompleted">Called once: with the client if the handshake succeeded, otherwise with null.</param>
 internal sealed class PendingHandshake(
-    ClientLoop loop, Socket socket, GatewayContext gateway, Action<PendingHandshake, IncomingClient?> onCompleted) : LoopMember(loop)
+    ClientLoop loop, Socket socket, GatewaySettings settings, HandshakeScheduler scheduler,
+    Action<PendingHandshake, IncomingClient?> onCompleted) : LoopMember(loop)
 {
     private const int BeginSignal = 1;
     private const int EndSignal = 2;
@@ -46,9 +47,8 @@ internal sealed class PendingHandshake(
     {
         if ((signals & BeginSignal) != 0)
         {
-            var settings = gateway.Settings;
             _connection = TlsConnection.Accept(
-                this, socket, () => settings.Certificate!.CreateServerOptions(settings.RequiresClientCertificates), gateway.HandshakePool,
+                this, socket, () => settings.Certificate!.CreateServerOptions(settings.RequiresClientCertificates), scheduler,
                 NativeSocket.Out);
         }
 

@@ -7,19 +7,21 @@ namespace AkkaKv.Gateway.Connections;
 /// The TLS handshakes in progress. They do not count as clients. At the limit the oldest is closed, so a flood of idle connections cannot
 /// lock out real clients, whose handshakes take milliseconds. Used only on the gateway actor's thread.
 /// </summary>
-/// <param name="gateway">The owning gateway.</param>
 /// <param name="onCompleted">Called when a handshake succeeds or fails.</param>
-internal sealed class PendingHandshakes(GatewayContext gateway, Action<PendingHandshake, IncomingClient?> onCompleted)
+internal sealed class PendingHandshakes(GatewaySettings settings, Action<PendingHandshake, IncomingClient?> onCompleted)
 {
     private const int HandshakesMax = 1000;
 
     private readonly LinkedList<PendingHandshake> _all = new();
 
+    /// <summary>Runs the CPU-intensive part of the handshakes.</summary>
+    private readonly HandshakeScheduler _scheduler = HandshakeScheduler.ForThisMachine();
+
     public void Add(ClientLoop loop, Socket socket)
     {
         if (_all.Count == HandshakesMax)
             EndOldest();
-        var handshake = new PendingHandshake(loop, socket, gateway, onCompleted);
+        var handshake = new PendingHandshake(loop, socket, settings, _scheduler, onCompleted);
         _all.AddLast(handshake);
         handshake.Begin();
     }
@@ -30,7 +32,7 @@ internal sealed class PendingHandshakes(GatewayContext gateway, Action<PendingHa
     /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
     public void EndExpired()
     {
-        while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.AcceptedAt > gateway.Settings.LoginDeadline.TotalMilliseconds)
+        while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.AcceptedAt > settings.LoginDeadline.TotalMilliseconds)
             EndOldest();
     }
 

@@ -20,22 +20,17 @@ internal sealed class InProcessClients(GatewayContext gateway, Action<ClientConn
 
     public void Add(ClientLoop loop, InProcessTransport transport)
     {
-        var connection = new ClientConnection(gateway, loop, new(null, null, transport.Attach), gateway.NextClientId(), onEnded);
+        var connection = new ClientConnection(gateway, loop, new(null, null, transport.Attach), gateway.Clients.NextId(), onEnded);
         var client = connection.Client;
         (client.Name, client.MayCrossSlots) = (Name, true);
         client.Authentication.LogInPermanently(Application);
         _connections[client.Id] = connection;
-        gateway.Clients[client.Id] = client;
-        gateway.InProcessClientCount = _connections.Count;
+        gateway.Clients.Add(client);
         connection.Begin();
     }
 
     /// <summary>Forgets a connection that has ended. Does nothing for the ID of a TCP client.</summary>
-    public void Remove(long clientId)
-    {
-        _connections.Remove(clientId);
-        gateway.InProcessClientCount = _connections.Count;
-    }
+    public void Remove(long clientId) => _connections.Remove(clientId);
 
     /// <inheritdoc cref="ClientConnection.Sweep"/>
     public void Sweep(long now)

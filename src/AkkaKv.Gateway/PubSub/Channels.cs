@@ -4,7 +4,7 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>The subscriptions of this server's clients, and the delivery of messages to them.</summary>
-internal sealed class Channels(GatewayContext gateway)
+internal sealed class Channels(ClientMemory memory)
 {
     /// <summary>The <see cref="MatchCost"/> that an event loop may spend on one message, about 100 microseconds.</summary>
     public const int InlineMatchCostMax = 4096;
@@ -73,11 +73,11 @@ internal sealed class Channels(GatewayContext gateway)
     public int Send(ReadOnlySpan<ClientState> members, ClientMessage message)
     {
         message.AddReference();
-        gateway.ClientMemory.Add(message.Bytes);
+        memory.Add(message.Bytes);
         foreach (var member in members)
             member.EnqueueMessage(message);
         Release(message);
-        gateway.ClientMemory.EvictIfShort();
+        memory.EvictIfShort();
         return members.Length;
     }
 
@@ -101,7 +101,7 @@ internal sealed class Channels(GatewayContext gateway)
     public void Release(ClientMessage message)
     {
         if (message.Release())
-            gateway.ClientMemory.Add(-message.Bytes);
+            memory.Add(-message.Bytes);
     }
 
     private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>

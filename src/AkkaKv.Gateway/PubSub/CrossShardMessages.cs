@@ -8,7 +8,8 @@ namespace AkkaKv.Gateway.PubSub;
 /// Exchanges the messages of PUBLISH with the other shards. One server of each receives a message, and passes it to the servers of its own
 /// shard and no further. The messages of one log entry are queued or dropped together. Thread-safe.
 /// </summary>
-internal sealed class CrossShardMessages(GatewayContext gateway) : IThreadPoolWorkItem
+internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView view, Channels channels, Receipts receipts)
+    : IThreadPoolWorkItem
 {
     /// <summary>Messages are dropped while this many bytes wait for the thread pool, which hands them to the links.</summary>
     private const long OutgoingBytesMax = 128 * 1024 * 1024;
@@ -21,7 +22,7 @@ internal sealed class CrossShardMessages(GatewayContext gateway) : IThreadPoolWo
     private bool _isSending;
     private long _dropped;
 
-    private bool HasOtherShards => gateway.View.State.Shard is { Directory.Shards.Length: > 1 };
+    private bool HasOtherShards => view.State.Shard is { Directory.Shards.Length: > 1 };
 
     /// <summary>Returns the number of messages that were dropped since the last call. The links report their own losses.</summary>
     public long TakeDroppedCount() => Interlocked.Exchange(ref _dropped, 0);
@@ -55,8 +56,8 @@ internal sealed class CrossShardMessages(GatewayContext gateway) : IThreadPoolWo
         while (!batch.IsEmpty)
         {
             var now = EventLoop.Clock;
-            var hasRoom = gateway.Receipts.HasRoom(null, now);
-            giveUpAt = hasRoom ? Deadline.Never : Math.Min(giveUpAt, Deadline.After(now, 2 * gateway.Settings.PeerMessageWait));
+            var hasRoom = receipts.HasRoom(null, now);
+            giveUpAt = hasRoom ? Deadline.Never : Math.Min(giveUpAt, Deadline.After(now, 2 * settings.PeerMessageWait));
             if ((hasRoom || now >= giveUpAt) && TryDeliverFirst(batch.Span, mayWait: hasRoom, now) is { } restBytes)
                 batch = batch[^restBytes..];
             else
@@ -68,7 +69,7 @@ internal sealed class CrossShardMessages(GatewayContext gateway) : IThreadPoolWo
     void IThreadPoolWorkItem.Execute()
     {
         while (TakeAll() is { Count: > 0 } batches)
-            gateway.Settings.ShardLinks?.Publish(batches);
+            settings.ShardLinks?.Publish(batches);
     }
 
     /// <summary>Returns the length of the rest of the batch; null if other publishers have just taken the room.</summary>
@@ -78,13 +79,13 @@ internal sealed class CrossShardMessages(GatewayContext gateway) : IThreadPoolWo
 
         // Other kinds of publications concern one shard only.
         if (kind != PublicationKind.Message || channel.Length > Limits.KeyBytesMax) return batch.Length;
-        if (!gateway.Receipts.TryBroadcast(kind, channel, content, now))
+        if (!receipts.TryBroadcast(kind, channel, content, now))
         {
             if (mayWait) return null;
             Interlocked.Increment(ref _dropped);
         }
 
-        gateway.Channels.Publish(ChannelKind.Channel, channel, content);
+        channels.Publish(ChannelKind.Channel, channel, content);
         return batch.Length;
     }
 

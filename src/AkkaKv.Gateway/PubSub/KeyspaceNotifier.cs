@@ -8,14 +8,14 @@ namespace AkkaKv.Gateway.PubSub;
 /// Publishes keyspace notifications in log order. Every server notifies its own clients, wherever the change originated. A subscriber
 /// misses nothing while it is connected: if this server has to drop notifications, it disconnects the subscriber.
 /// </summary>
-internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publisher) : ChangeRelay(publisher)
+internal sealed class KeyspaceNotifier(RuntimeSettings settings, Channels channels, IActorRef publisher) : ChangeRelay(publisher)
 {
     public override bool IsListening =>
-        gateway.NotifiedEvents is { OfKeys: true } or { OfEvents: true }
-        && gateway.Channels[ChannelKind.Channel].Names + gateway.Channels[ChannelKind.Pattern].Names > 0;
+        settings.NotifiedEvents is { OfKeys: true } or { OfEvents: true }
+        && channels[ChannelKind.Channel].Names + channels[ChannelKind.Pattern].Names > 0;
 
     public override bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) =>
-        (keyEvent.Kind & gateway.NotifiedEvents.Kinds) != 0;
+        (keyEvent.Kind & settings.NotifiedEvents.Kinds) != 0;
 
     /// <summary>Publishes a <c>keymiss</c> event. Callable from any thread.</summary>
     public void OnMissed(int database, ReadOnlySpan<byte> key)
@@ -26,7 +26,7 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
 
     protected override void Publish(KeyChange[] changes)
     {
-        var (events, channels) = (gateway.NotifiedEvents, gateway.Channels);
+        var events = settings.NotifiedEvents;
         foreach (var change in changes)
         {
             if (change.Key is not { } key)
@@ -43,5 +43,5 @@ internal sealed class KeyspaceNotifier(GatewayContext gateway, IActorRef publish
         }
     }
 
-    protected override void PublishGap() => gateway.Channels.DisconnectSubscribers("__key"u8);
+    protected override void PublishGap() => channels.DisconnectSubscribers("__key"u8);
 }

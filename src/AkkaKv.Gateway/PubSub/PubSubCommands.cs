@@ -128,7 +128,7 @@ internal static class PubSubCommands
     {
         var gateway = context.Gateway;
         var wireKind = kind == ChannelKind.Shard ? PublicationKind.ShardMessage : PublicationKind.Message;
-        if (content.Length > Limits.ValueBytesMax && gateway.Settings.Servers().Length > 1)
+        if (content.Length > Limits.ValueBytesMax && gateway.Topology.Servers.Length > 1)
             return $"ERR message is longer than the {Limits.ValueBytesMax} bytes that can be sent to the other servers";
         return gateway.Receipts.TryBroadcast(wireKind, channel, content, context.Now)
             ? null

@@ -67,9 +67,9 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
                     _gateway.Sentinel?.Multiplexers.OnBroadcast(content, now);
                     break;
                 case PublicationKind.Events when NotifiedEvents.Read(Encoding.ASCII.GetString(content)) is { } events:
-                    _gateway.NotifiedEvents = events;
+                    _gateway.Runtime.NotifiedEvents = events;
                     break;
-                case PublicationKind.RequestEvents when _gateway.NotifiedEvents != _gateway.Settings.NotifiedEvents:
+                case PublicationKind.RequestEvents when _gateway.Runtime.NotifiedEvents != _gateway.Settings.NotifiedEvents:
                     _gateway.BroadcastNotifiedEvents();
                     break;
             }

@@ -10,7 +10,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// waited for until it answers again. Thread-safe.
 /// <code>request: id of the gateway's run i64 | position i64</code>
 /// </summary>
-internal sealed class Receipts(GatewayContext gateway)
+internal sealed class Receipts(IReplicaView view, Publications publications, TimeSpan peerMessageWait)
 {
     /// <summary>The interval at which a waiting client checks again, and at which a request that may have been lost is repeated.</summary>
     public const int RetryMilliseconds = 100;
@@ -54,21 +54,21 @@ internal sealed class Receipts(GatewayContext gateway)
     /// <summary>Returns true if a publisher need not wait. Many may find that at once, so <see cref="TryBroadcast"/> can fail.</summary>
     /// <param name="connection">Is woken by the next receipt if it waits for one; may be null.</param>
     public bool HasRoom(IClientConnection? connection, long now) =>
-        HasArrived(gateway.Publications.Position - PacedBytesMax, connection, now) && !gateway.Publications.IsFull;
+        HasArrived(publications.Position - PacedBytesMax, connection, now) && !publications.IsFull;
 
     /// <summary>Queues a message for the other servers. Returns false if they would not get it.</summary>
     public bool TryBroadcast(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content, long now)
     {
         // Other threads may add messages between the two steps, so the second checks again, with some slack.
-        return HasArrived(gateway.Publications.Position - InFlightBytesMax, null, now)
-            && gateway.Publications.TryAdd(kind, channel, content, Volatile.Read(ref _arrived) + InFlightBytesMax + PacedBytesMax);
+        return HasArrived(publications.Position - InFlightBytesMax, null, now)
+            && publications.TryAdd(kind, channel, content, Volatile.Read(ref _arrived) + InFlightBytesMax + PacedBytesMax);
     }
 
     /// <summary>Answers another server's request.</summary>
     public void OnRequest(ReadOnlySpan<byte> request)
     {
         if (request.Length == RequestBytes)
-            gateway.Publications.TryAdd(PublicationKind.Receipt, [gateway.View.Status.Id.Slot], request);
+            publications.TryAdd(PublicationKind.Receipt, [view.Status.Id.Slot], request);
     }
 
     public void OnReceipt(ReadOnlySpan<byte> sender, ReadOnlySpan<byte> request)
@@ -87,8 +87,8 @@ internal sealed class Receipts(GatewayContext gateway)
     /// <summary>Returns the position that all servers which count have reached, and asks those that have not reached one.</summary>
     private long Survey(long wanted, long now)
     {
-        var (status, end, isAnyBehind) = (gateway.View.Status, gateway.Publications.Position, false);
-        if (!gateway.View.State.Rules.OrdersAllMessages)
+        var (status, end, isAnyBehind) = (view.Status, publications.Position, false);
+        if (!view.State.Rules.OrdersAllMessages)
             return end; // Earlier releases send no receipts.
 
         var arrived = end;
@@ -103,7 +103,7 @@ internal sealed class Receipts(GatewayContext gateway)
 
             if (known.Position < wanted)
                 (known.AskedAt, isAnyBehind) = (known.AskedAt ?? now, true);
-            if (known.AskedAt is not { } askedAt || now < Deadline.After(askedAt, gateway.Settings.PeerMessageWait))
+            if (known.AskedAt is not { } askedAt || now < Deadline.After(askedAt, peerMessageWait))
                 arrived = Math.Min(arrived, known.Position);
         }
 
@@ -118,6 +118,6 @@ internal sealed class Receipts(GatewayContext gateway)
         Span<byte> request = stackalloc byte[RequestBytes];
         BinaryPrimitives.WriteInt64LittleEndian(request, _run);
         BinaryPrimitives.WriteInt64LittleEndian(request[sizeof(long)..], position);
-        gateway.Publications.TryAdd(PublicationKind.RequestReceipt, default, request);
+        publications.TryAdd(PublicationKind.RequestReceipt, default, request);
     }
 }

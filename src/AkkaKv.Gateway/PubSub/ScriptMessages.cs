@@ -10,7 +10,7 @@ namespace AkkaKv.Gateway.PubSub;
 /// backlog is full, and their subscribers are disconnected.
 /// </summary>
 /// <param name="publisher">A <see cref="PublicationActor"/>.</param>
-internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher) : IScriptSubscribers
+internal sealed class ScriptMessages(Channels channels, CrossShardMessages otherShards, IActorRef publisher) : IScriptSubscribers
 {
     /// <summary>The size at which a backlog is full. Large entries have their own, so that one cannot displace all others.</summary>
     private const long BacklogBytesMax = 64 * 1024 * 1024;
@@ -42,12 +42,12 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
     }
 
     public bool HasSubscribers(bool isSharded, ReadOnlySpan<byte> channel) => isSharded
-        ? gateway.Channels[ChannelKind.Shard].Find(channel) is not null
-        : gateway.Channels[ChannelKind.Pattern].Names > 0 || gateway.Channels[ChannelKind.Channel].Find(channel) is not null;
+        ? channels[ChannelKind.Shard].Find(channel) is not null
+        : channels[ChannelKind.Pattern].Names > 0 || channels[ChannelKind.Channel].Find(channel) is not null;
 
     public void OnPublished(LogIndex index, ReadOnlySpan<ScriptMessage> messages)
     {
-        gateway.CrossShardMessages.Forward(messages);
+        otherShards.Forward(messages);
         var bytes = 0L;
         foreach (var message in messages)
             bytes += Channels.EstimateBytes(message.Channel, message.Content);
@@ -90,7 +90,7 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
     {
         Interlocked.Add(ref BacklogFor(batch.Bytes), -batch.Bytes);
         foreach (var message in batch.Messages)
-            gateway.Channels.Publish(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Content);
+            channels.Publish(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Content);
         Volatile.Write(ref _delivered, batch.Index.Value);
     }
 
@@ -100,17 +100,17 @@ internal sealed class ScriptMessages(GatewayContext gateway, IActorRef publisher
     /// <summary>Disconnects the subscribers that have missed messages, before they get later ones. Runs in the publisher actor.</summary>
     public void ReportLosses()
     {
-        byte[][] channels;
+        byte[][] lost;
         lock (_lostChannels)
         {
             if (_lostChannels.Count == 0)
                 return;
-            channels = _lostChannels.Count > LostChannelsMax ? [[]] : [.. _lostChannels];
+            lost = _lostChannels.Count > LostChannelsMax ? [[]] : [.. _lostChannels];
             _lostChannels.Clear();
         }
 
-        foreach (var channel in channels)
-            gateway.Channels.DisconnectSubscribers(channel);
+        foreach (var channel in lost)
+            channels.DisconnectSubscribers(channel);
     }
 
     private bool HasDelivered(LogIndex index) =>

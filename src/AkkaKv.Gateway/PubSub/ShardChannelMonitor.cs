@@ -9,11 +9,11 @@ namespace AkkaKv.Gateway.PubSub;
 /// Ends the subscriptions to shard channels whose slot has left this shard. As in Redis Cluster, the client receives
 /// <c>sunsubscribe</c>, and subscribes again at the new owner.
 /// </summary>
-internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListener
+internal sealed class ShardChannelMonitor(IReplicaView view, Channels channels) : IChangeListener
 {
     private ShardState? _checked;
 
-    public bool IsListening => gateway.Channels[ChannelKind.Shard].Names > 0 && gateway.View.State.Shard is not null;
+    public bool IsListening => channels[ChannelKind.Shard].Names > 0 && view.State.Shard is not null;
 
     /// <summary>No single key matters. A release of slots reports all databases as replaced, which every listener receives.</summary>
     public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) => false;
@@ -28,7 +28,7 @@ internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListe
     /// </summary>
     public void Check()
     {
-        var shard = gateway.View.State.Shard;
+        var shard = view.State.Shard;
         if (!ReferenceEquals(Interlocked.Exchange(ref _checked, shard), shard) && IsListening)
             ThreadPool.QueueUserWorkItem(static monitor => monitor.NotifySubscribers(), this, preferLocal: false);
     }
@@ -54,7 +54,7 @@ internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListe
             writer.Bulk("sunsubscribe");
             writer.Bulk(channel);
             writer.Integer(subscriptions.ConfirmationCount(ChannelKind.Shard));
-            gateway.Channels.Send([client], new ClientMessage(writer));
+            channels.Send([client], new ClientMessage(writer));
         }
     }
 
@@ -64,11 +64,11 @@ internal sealed class ShardChannelMonitor(GatewayContext gateway) : IChangeListe
         client.Connection.Signal(ClientSignals.Message);
     }
 
-    private bool IsElsewhere(ReadOnlySpan<byte> channel) => gateway.View.State.Shard?.Owns(HashSlot.Of(channel)) == false;
+    private bool IsElsewhere(ReadOnlySpan<byte> channel) => view.State.Shard?.Owns(HashSlot.Of(channel)) == false;
 
     private void NotifySubscribers()
     {
-        foreach (var subscribers in gateway.Channels[ChannelKind.Shard].All.Where(set => IsElsewhere(set.Name)))
+        foreach (var subscribers in channels[ChannelKind.Shard].All.Where(set => IsElsewhere(set.Name)))
             Array.ForEach(subscribers.Members, Notify);
     }
 }

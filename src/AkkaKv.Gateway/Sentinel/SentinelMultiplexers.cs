@@ -15,7 +15,7 @@ namespace AkkaKv.Gateway.Sentinel;
 /// Only Sentinel mode sends ROLE, once, to the primary. All handshakes of a multiplexer end with an ECHO of its ID. The primary keeps
 /// broadcasting the IDs of the connected multiplexers that have sent ROLE, so the knowledge outlives any one server.
 /// </remarks>
-internal sealed class SentinelMultiplexers(GatewayContext gateway)
+internal sealed class SentinelMultiplexers(ClientRegistry clients, Channels channels, Publications publications)
 {
     /// <summary>How long a broadcast is valid. A multiplexer that does not reach the primary may then write to any server again.</summary>
     public const int BroadcastValidMilliseconds = 5000;
@@ -100,7 +100,7 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
 
             byte[] ids = [.. _known.Where(pair => pair.Value.SendsCommandsAt == now).SelectMany(static pair => pair.Key.ToByteArray())];
             if (view.Primary == view.Self && ids.Length > 0)
-                gateway.Publications.TryAdd(PublicationKind.SentinelMultiplexers, default, ids);
+                publications.TryAdd(PublicationKind.SentinelMultiplexers, default, ids);
             foreach (var (id, multiplexer) in _known)
             {
                 if (now >= Math.Max(multiplexer.ConnectedAt, multiplexer.HeardAt) + RetentionMilliseconds)
@@ -123,7 +123,7 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
     private List<(ClientState, Multiplexer?)> FindConnections(long now)
     {
         var connections = new List<(ClientState, Multiplexer?)>();
-        foreach (var (_, client) in gateway.Clients)
+        foreach (var client in clients.All)
         {
             if (client.MultiplexerId is not { } id)
                 continue;
@@ -150,7 +150,7 @@ internal sealed class SentinelMultiplexers(GatewayContext gateway)
         else if (!multiplexer!.SeesReplica)
         {
             if (hearsChanges || client.IsResp3)
-                PrimaryAnnouncer.Tell(gateway, client);
+                PrimaryAnnouncer.Tell(channels, client);
         }
         else if (client.Subscriptions?.Total > (hearsChanges ? 1 : 0) && multiplexer.TryMoveSubscriptions(now))
         {

@@ -34,31 +34,29 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
 
     /// <summary>True if any server of the cluster has a Sentinel port. Otherwise no role is reported and no client is moved.</summary>
     public bool IsInUse => endpoint is not null
-        || (!gateway.IsClusterMode && gateway.Settings.Servers().Any(static other => other.AnnouncedSentinelPort != 0));
+        || (!gateway.Topology.IsClusterMode && gateway.Topology.Servers.Any(static other => other.AnnouncedSentinelPort != 0));
 
     /// <summary>The subscriptions of the Sentinel port. They are separate, so that PUBLISH cannot forge events.</summary>
-    public Channels Channels { get; } = new(gateway);
+    public Channels Channels { get; } = new(gateway.ClientMemory);
 
-    public SentinelMultiplexers Multiplexers { get; } = new(gateway);
+    public SentinelMultiplexers Multiplexers { get; } = new(gateway.Clients, gateway.Channels, gateway.Publications);
 
     /// <summary>True from the disconnection of the data clients until this server is ready again.</summary>
     public bool IsCutOff => _hasDisconnectedClients && !gateway.View.Status.Ready;
 
     /// <summary>Returns the primary if this server is listed as its replica; otherwise null. Callable from any thread.</summary>
     public ServerListing? FindOtherPrimary() =>
-        IsInUse && Refresh() is { IsReplica: true, Primary: { } primary }
-            ? gateway.Settings.Servers().FirstOrDefault(server => server.Slot == primary)
-            : null;
+        IsInUse && Refresh() is { IsReplica: true, Primary: { } primary } ? gateway.Topology.Find(primary) : null;
 
     /// <summary>Returns the current view, after publishing the events that led to it. Callable from any thread.</summary>
     public SentinelView Refresh()
     {
         lock (_lock)
         {
-            var servers = gateway.Settings.Servers();
+            var servers = gateway.Topology.Servers;
             foreach (var server in servers)
                 _listings[server.Slot] = server;
-            foreach (var change in _policy.Observe(gateway.RoutingStatus, servers, EventLoop.Clock))
+            foreach (var change in _policy.Observe(gateway.Topology.RoutingStatus, servers, EventLoop.Clock))
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
@@ -106,12 +104,12 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
             case SentinelEvent.PrimarySwitched switched:
                 Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
-            case SentinelEvent.Demoted demoted when !gateway.IsClusterMode:
+            case SentinelEvent.Demoted demoted when !gateway.Topology.IsClusterMode:
                 _demotion = demoted;
                 break;
             case SentinelEvent.ContactLost lost:
                 // StackExchange.Redis also writes to listed replicas. Its connection to this sentinel reveals it.
-                Disconnect(includesDataClients: lost.WasPrimary || gateway.Clients.Any(static client => client.Value.IsSentinel));
+                Disconnect(includesDataClients: lost.WasPrimary || gateway.Clients.All.Any(static client => client.IsSentinel));
                 break;
         }
     }
@@ -122,7 +120,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// </summary>
     private void SendClientsToPrimary(bool sparesReplicaReaders)
     {
-        foreach (var (_, client) in gateway.Clients)
+        foreach (var client in gateway.Clients.All)
         {
             if (FollowsPrimary(client) && !(sparesReplicaReaders && client.WasToldReplicaRole))
                 client.Connection.Signal(ClientSignals.Drain);
@@ -144,7 +142,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     private void Disconnect(bool includesDataClients)
     {
         _hasDisconnectedClients = includesDataClients;
-        foreach (var (_, client) in gateway.Clients)
+        foreach (var client in gateway.Clients.All)
         {
             var mustLeave = client.IsSentinel ? client.Subscriptions is { Total: > 0 } : includesDataClients || client.WasToldReplicaRole;
             if (!mustLeave || client.IsInProcess)
@@ -169,8 +167,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
 
     /// <summary>All subscribers get the same event, so the address at which one of them has connected replaces a wildcard.</summary>
     private ServerListing ListingOf(ReplicaId server) => ServerListing.IsWildcard(_listings[server].AnnouncedHost)
-        && gateway.Clients.Select(static client => client.Value)
-            .FirstOrDefault(static client => client is { IsSentinel: true, Subscriptions.Total: > 0 }) is { } subscriber
+        && gateway.Clients.All.FirstOrDefault(static client => client is { IsSentinel: true, Subscriptions.Total: > 0 }) is { } subscriber
             ? _listings[server].SeenFrom(subscriber.LocalHost)
             : _listings[server];
 }

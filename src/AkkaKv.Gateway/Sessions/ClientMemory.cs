@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// The memory that a server holds for all clients: unsent replies and messages, unprocessed input, queued transaction commands and
 /// subscriptions. No deadline frees it, so clients are evicted when it exceeds <see cref="GatewaySettings.OutputBytesMax"/>. Thread-safe.
 /// </summary>
-internal sealed class ClientMemory(GatewayContext gateway)
+internal sealed class ClientMemory(ClientRegistry clients, long bytesMax)
 {
     /// <summary>A client whose input is below this fraction of the limit is always read ahead, whatever the others hold.</summary>
     private const int SmallInputDivisor = 16;
@@ -22,12 +22,10 @@ internal sealed class ClientMemory(GatewayContext gateway)
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    private long BytesMax => gateway.Settings.OutputBytesMax;
-
-    private bool IsShort => Bytes - Volatile.Read(ref _evictedBytes) > BytesMax;
+    private bool IsShort => Bytes - Volatile.Read(ref _evictedBytes) > bytesMax;
 
     /// <summary>Returns true if more of a client's input may be buffered. Half of the limit is left for replies.</summary>
-    public bool HasRoomForInput(long inputBytes) => Bytes < BytesMax / 2 || inputBytes < BytesMax / SmallInputDivisor;
+    public bool HasRoomForInput(long inputBytes) => Bytes < bytesMax / 2 || inputBytes < bytesMax / SmallInputDivisor;
 
     /// <summary>Records a change, positive or negative. After growth, call <see cref="EvictIfShort"/>.</summary>
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
@@ -51,10 +49,10 @@ internal sealed class ClientMemory(GatewayContext gateway)
         {
             if (!IsShort)
                 return;
-            foreach (var victim in EvictionOrder.Of(FindHolders(), BytesMax))
+            foreach (var victim in EvictionOrder.Of(FindHolders(), bytesMax))
             {
                 Interlocked.Add(ref _evictedBytes, victim.Memory.MarkEvicted(victim.Connection.Status.BorrowedBytes));
-                victim.Evict($"all clients together held more than {BytesMax} bytes (see max-command-memory)");
+                victim.Evict($"all clients together held more than {bytesMax} bytes (see max-command-memory)");
                 if (!IsShort)
                     return;
             }
@@ -63,9 +61,9 @@ internal sealed class ClientMemory(GatewayContext gateway)
 
     private List<MemoryHolder<ClientState>> FindHolders()
     {
-        var (now, bytesMin) = (EventLoop.Clock, BytesMax / NegligibleShareDivisor / Math.Max(1, gateway.Clients.Count));
+        var (now, bytesMin) = (EventLoop.Clock, bytesMax / NegligibleShareDivisor / Math.Max(1, clients.Count));
         var holders = new List<MemoryHolder<ClientState>>();
-        foreach (var (_, client) in gateway.Clients)
+        foreach (var client in clients.All)
         {
             if (client.HeldBytes is var bytes && bytes > bytesMin && !client.Memory.IsEvicted)
                 holders.Add(new(client, bytes, client.IsStalled(now), client.NoEvict, client.HeldMessages()));

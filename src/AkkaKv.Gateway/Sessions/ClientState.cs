@@ -162,9 +162,9 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     public bool IsBackingUp => LastCommand?.Parent == CommandTable.BeginBackup.Parent;
 
     /// <summary>The client-output-buffer-limit of the client's class. The class normal excludes backups and this process.</summary>
-    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.OutputLimits.PubSub
+    public OutputLimit OutputLimit => Subscriptions is { Total: > 0 } ? gateway.Runtime.OutputLimits.PubSub
         : IsInProcess || IsBackingUp ? default
-        : gateway.OutputLimits.Normal;
+        : gateway.Runtime.OutputLimits.Normal;
 
     /// <summary>Why the server has disconnected the client, for the log; null if it has not.</summary>
     public string? DropReason => Volatile.Read(ref _dropReason);

@@ -346,7 +346,7 @@ internal sealed class CommandProcessor : IDisposable
         if (Client.User is not null && _catchUp.Holds(command, arguments) && _catchUp.Error is null)
             return Synchronize(Continuation.AfterCatchUp);
 
-        if (_gateway.Pause is { } pause && !IsDraining && !Client.IsSentinel
+        if (_gateway.Clients.CurrentPause is { } pause && !IsDraining && !Client.IsSentinel
             && pause.Delays(command, arguments, Client.Transaction, _loop.Now))
         {
             return _writes.IsEmpty ? WaitFor(WaitReason.Pause, pause.Until) : Submit();
@@ -489,7 +489,7 @@ internal sealed class CommandProcessor : IDisposable
             flags |= RoutingFlags.HasPendingWrites;
         if (Client.User is not { IsUnrestricted: true })
             flags |= RoutingFlags.RestrictedUser;
-        if (Client.ActiveTracker is not null || _gateway.NotifiesMisses)
+        if (Client.ActiveTracker is not null || _gateway.Runtime.NotifiesMisses)
             flags |= RoutingFlags.ObservesReads;
         if (Client.Blocking.IsBlocked)
             flags |= RoutingFlags.Blocked;
@@ -616,7 +616,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Adds the invalidations that a tracking client's writes have caused to their replies, before those can be sent.</summary>
     private ProcessorStep AppendInvalidations()
     {
-        _hold ??= new ReplyHold(_gateway, Client);
+        _hold ??= new ReplyHold(_gateway.Clients, _gateway.TrackedKeys!, Client);
         if (!_hold.TryRelease(Client.Tracker!, Call.InvalidationMark, _loop.Now))
         {
             (_next, Wait) = (Continuation.AfterTrackedWrites, (WaitReason.Invalidations, _hold.Until));

@@ -42,7 +42,7 @@ internal static class CommandValidator
         // An HTTP upload that is sent to this port by mistake also starts with PUT.
         if (command == CommandTable.Put && isInline && arguments.Count == 3 && arguments[2].StartsWith("HTTP/"u8))
             return RejectUnknown(client, arguments);
-        return context.Gateway.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
+        return context.Gateway.Topology.IsClusterMode && !client.IsSentinel ? CheckSlot(context, command, arguments, shard) : null;
     }
 
     private static string? CheckSlot(CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard)

@@ -174,7 +174,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
     public void NotifyMisses()
     {
-        if (Keys.LookedUp == Keys.Found || !_gateway.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
+        if (Keys.LookedUp == Keys.Found || !_gateway.Runtime.NotifiesMisses || !Operation.Is(CommandFlags.ReadOnly))
             return;
         var (keys, database) = (Operation.Keys, _context.Client.Database);
         var arguments = _requests.Arguments;

@@ -92,7 +92,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
         {
             Command = (client.IsSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
             if (Command == ClusterCommands.Parent)
-                Command = ClusterCommands.Resolve(gateway, arguments);
+                Command = ClusterCommands.Resolve(gateway.Topology, arguments);
         }
 
         return status;

@@ -156,7 +156,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         var replies = transaction.UnloggedCommands is { } locals ? new TransactionReply(context, transaction.Count, locals) : null;
 
         // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
-        var hidesRedirect = _gateway.IsClusterMode && _client.IsStackExchangeRedis;
+        var hidesRedirect = _gateway.Topology.IsClusterMode && _client.IsStackExchangeRedis;
         _batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
         return WriteOutcome.Added;
     }

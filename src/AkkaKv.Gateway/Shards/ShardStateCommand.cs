@@ -24,8 +24,8 @@ internal static class ShardStateCommand
         var status = gateway.View.Status;
         var report = ShardReport.Of(gateway.View.State) with
         {
-            Listing = gateway.OwnListing,
-            ServerId = gateway.OwnServerId,
+            Listing = gateway.Topology.OwnListing,
+            ServerId = gateway.Topology.OwnServerId,
             IsReady = status.Ready,
             IsRedisClusterOn = gateway.Settings.RedisCluster,
         };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
@@ -10,7 +11,7 @@ namespace AkkaKv.Gateway.Statistics;
 /// The clients that run MONITOR. Their lines are queued like pub/sub messages, so a client that does not read them is disconnected.
 /// Callable from any thread.
 /// </summary>
-internal sealed class Monitors(GatewayContext gateway)
+internal sealed class Monitors(IReplicaView view, Channels channels)
 {
     /// <summary>The maximum number of monitors. Every command is sent to each of them.</summary>
     public const int ClientsMax = 32;
@@ -53,7 +54,7 @@ internal sealed class Monitors(GatewayContext gateway)
     {
         if (command.Is(CommandFlags.Admin))
             return;
-        var now = gateway.View.UnixMicroseconds;
+        var now = view.UnixMicroseconds;
         using var line = new ReplyWriter(256);
         line.Raw("+"u8);
         line.Raw(System.Text.Encoding.UTF8.GetBytes(string.Create(
@@ -62,7 +63,7 @@ internal sealed class Monitors(GatewayContext gateway)
         foreach (var argument in RedactedArguments.Of(command, arguments, ArgumentBytesMax, ArgumentsMax))
             Quote(line, argument);
         line.Raw("\r\n"u8);
-        gateway.Channels.Send(_clients, new ClientMessage(line));
+        channels.Send(_clients, new ClientMessage(line));
     }
 
     private static void Quote(ReplyWriter line, byte[] argument)

@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// that value for good if the invalidation came first. With REDIRECT, the replies wait until the target has sent the invalidations. Used on
 /// the loop's thread.
 /// </summary>
-internal sealed class ReplyHold(GatewayContext gateway, ClientState client)
+internal sealed class ReplyHold(ClientRegistry clients, TrackedKeys trackedKeys, ClientState client)
 {
     /// <summary>After this time the client's whole cache is invalidated instead, which is correct whatever is still missing.</summary>
     private const int HoldMillisecondsMax = 1000;
@@ -26,15 +26,15 @@ internal sealed class ReplyHold(GatewayContext gateway, ClientState client)
     /// <param name="mark">The <see cref="PubSub.ChangeRelay.Mark"/> that covers the writes.</param>
     public bool TryRelease(Tracker tracker, long mark, long now)
     {
-        var target = tracker.Redirect == 0 || tracker.Redirect == client.Id ? null : gateway.Find(tracker.Redirect);
+        var target = tracker.Redirect == 0 || tracker.Redirect == client.Id ? null : clients.Find(tracker.Redirect);
         Until = Math.Min(Until, now + HoldMillisecondsMax);
         if (_targetMark is null)
         {
-            if (!gateway.TrackedKeys!.HasPublished(mark, client.Connection))
+            if (!trackedKeys.HasPublished(mark, client.Connection))
             {
                 if (now < Until)
                     return false;
-                gateway.TrackedKeys.InvalidateAll(tracker);
+                trackedKeys.InvalidateAll(tracker);
             }
 
             (_targetMark, Until) = (target?.Messages?.InvalidationMark ?? 0, now + RedirectMillisecondsMax);

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tracking;
@@ -19,7 +20,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// spurious invalidation costs only another read. With REDIRECT the invalidation may overtake the reply; Redis's documentation tells
 /// clients how to handle that.
 /// </remarks>
-internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) : ChangeRelay(publisher)
+internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IActorRef publisher) : ChangeRelay(publisher)
 {
     /// <summary>Redis's tracking-table-max-keys. Beyond this limit an unchanged key is invalidated and removed.</summary>
     public const int KeysMax = 1_000_000;
@@ -124,7 +125,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
     {
         foreach (var subscribers in _keys.All)
             Untrack(subscribers.Name);
-        foreach (var (_, client) in gateway.Clients)
+        foreach (var client in clients.All)
         {
             if (client.Tracker is { } tracker)
                 InvalidateAll(tracker);
@@ -178,13 +179,13 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
             if (client is null || (tracker.SkipsOwn && client.IsOrigin(origin)))
                 continue;
             if (tracker.Redirect != 0)
-                client = gateway.Find(tracker.Redirect);
+                client = clients.Find(tracker.Redirect);
             if (client is null)
                 NotifyBrokenRedirect(tracker);
             else if (client.IsResp3)
-                gateway.Channels.Send([client], push ??= Invalidation(keys, isPush: true));
+                channels.Send([client], push ??= Invalidation(keys, isPush: true));
             else if (tracker.Redirect != 0 && client.Subscriptions?.Contains(ChannelKind.Channel, Channel) == true)
-                gateway.Channels.Send([client], message ??= Invalidation(keys, isPush: false));
+                channels.Send([client], message ??= Invalidation(keys, isPush: false));
         }
     }
 
@@ -216,7 +217,7 @@ internal sealed class TrackedKeys(GatewayContext gateway, IActorRef publisher) :
         writer.Push(2);
         writer.Bulk("tracking-redir-broken");
         writer.Integer(tracker.Redirect);
-        gateway.Channels.Send([client], new ClientMessage(writer) { IsInvalidation = true });
+        channels.Send([client], new ClientMessage(writer) { IsInvalidation = true });
     }
 
     /// <summary>Stops tracking a key.</summary>

@@ -94,7 +94,7 @@ internal static class TrackingCommands
     private static void Begin(CommandContext context, Tracker tracker)
     {
         context.Client.ExpectMessages();
-        if (context.Gateway.Find(tracker.Redirect) is { } other)
+        if (context.Gateway.Clients.Find(tracker.Redirect) is { } other)
             other.ExpectMessages();
         context.Client.Tracker = tracker;
         context.Gateway.TrackedKeys!.Begin(tracker);
@@ -114,7 +114,7 @@ internal static class TrackingCommands
                     return "ERR A client can only redirect to a single other client";
                 if (!RespNumber.TryParse(arguments[++i], out redirect))
                     return "ERR Invalid client ID";
-                if (redirect != 0 && context.Gateway.Find(redirect) is null)
+                if (redirect != 0 && context.Gateway.Clients.Find(redirect) is null)
                     return "ERR The client ID you want redirect to does not exist";
             }
             else if (ArgumentText.Is(arguments[i], "PREFIX"u8) && hasMore)

@@ -40,7 +40,7 @@ internal sealed class ShardServices
     {
         _handler.Replica = replica;
         var props = ShardAgentActor.Props(
-            _store.View, replica, Links, () => _store.Gateway.Gateway?.OwnListing, _store.ConfiguredUsers,
+            _store.View, replica, Links, () => _store.Gateway.Gateway?.Topology.OwnListing, _store.ConfiguredUsers,
             isClusterModeOff: _store.Options is { RedisCluster: false, AwaitsDeployment: false });
         _agent = _system.ActorOf(props, "akkakv-shard-agent");
     }

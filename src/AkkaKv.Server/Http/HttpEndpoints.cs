@@ -91,7 +91,7 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (
                     StatusCodes.Status503ServiceUnavailable, Plain,
                     "not ready: this server has no leader, or is catching up, diverged or stopping\n");
-            case "/primaryz" when store.Gateway.Gateway is { IsPrimary: true }:
+            case "/primaryz" when store.Gateway.Gateway is { Topology.IsPrimary: true }:
                 return (StatusCodes.Status200OK, Plain, "primary\n");
             case "/primaryz":
                 return (StatusCodes.Status503ServiceUnavailable, Plain, "not the primary: another server is, or this one is not ready\n");

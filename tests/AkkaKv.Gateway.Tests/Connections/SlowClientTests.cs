@@ -163,7 +163,7 @@ public sealed class SlowClientTests
         var (stalled, other) = (fixture.Connect(), fixture.Connect());
         stalled.Send(head + new string('v', 2 * MiB) + tail);
         Assert.True(SpinWait.SpinUntil(
-            () => fixture.Context.Clients.Values.Any(
+            () => fixture.Context.Clients.All.Any(
                 static client => client.Connection.Status is { AwaitsClient: true, BytesReceived: > 2 * MiB }),
             RawClient.Timeout));
 
@@ -194,7 +194,7 @@ public sealed class SlowClientTests
 
     /// <summary>Waits until a large reply or message is being sent to a client.</summary>
     private static void AwaitOutput(GatewayFixture fixture) => Assert.True(SpinWait.SpinUntil(
-        () => fixture.Context.Clients.Values.Any(static client => client.Connection.Status.UnsentBytes > 0), RawClient.Timeout));
+        () => fixture.Context.Clients.All.Any(static client => client.Connection.Status.UnsentBytes > 0), RawClient.Timeout));
 
     private static void AwaitStatistic(RawClient client, string line) => Assert.True(
         SpinWait.SpinUntil(() => client.Do("INFO", "stats").Contains($"\n{line}\r", StringComparison.Ordinal), RawClient.Timeout));

@@ -197,7 +197,7 @@ public sealed class MessageOrderTests : IDisposable
     {
         var other = _fixture.Connect();
         other.Run("SUBSCRIBE other => [subscribe, other, 1]");
-        var messages = new ScriptMessages(_fixture.Context, ActorRefs.Nobody);
+        var messages = new ScriptMessages(_fixture.Context.Channels, _fixture.Context.CrossShardMessages, ActorRefs.Nobody);
         var large = new ScriptMessage(IsSharded: false, [.. "c"u8], new byte[8 * MiB], IsForwarded: false);
         messages.OnPublished(new LogIndex(1), [.. Enumerable.Repeat(large, 20)]);
         messages.OnPublished(new LogIndex(2), [large with { Channel = [.. "other"u8] }]);

@@ -135,7 +135,7 @@ public sealed class TrackingTests : IDisposable
     {
         var target = _fixture.Connect();
         var id = target.Request("CLIENT", "ID").Integer;
-        var queued = _fixture.Context.Find(id)!;
+        var queued = _fixture.Context.Clients.Find(id)!;
         target.Run("SUBSCRIBE __redis__:invalidate c => [subscribe, __redis__:invalidate, 1]");
         target.Read();
         using var client = new ProcessorClient(_fixture.Context);

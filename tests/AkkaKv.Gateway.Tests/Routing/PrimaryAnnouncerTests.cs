@@ -10,7 +10,8 @@ public sealed class PrimaryAnnouncerTests
     public void New_primary_of_another_shard_is_announced_once_this_shard_redirects_to_it()
     {
         using var fixture = new GatewayFixture();
-        var (subscriber, announcer) = (fixture.Connect(), new PrimaryAnnouncer(fixture.Context));
+        var subscriber = fixture.Connect();
+        var announcer = new PrimaryAnnouncer(fixture.Context.View, fixture.Context.Topology, fixture.Context.Channels);
         subscriber.Do("SUBSCRIBE", "__Booksleeve_MasterChanged");
         new MovingSlot(fixture).SendAway();
         announcer.Check();

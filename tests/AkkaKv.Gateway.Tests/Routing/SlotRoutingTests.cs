@@ -270,7 +270,7 @@ public sealed class SlotRoutingTests : IDisposable
     {
         var client = _fixture.SendAndBlock("BLPOP {a} 0");
         _move.Freeze();
-        var id = _fixture.Context.Clients.Values.Single(static other => other.Blocking.IsBlocked).Id;
+        var id = _fixture.Context.Clients.All.Single(static other => other.Blocking.IsBlocked).Id;
         Send(_fixture.Connect(), $"CLIENT UNBLOCK {id}");
         Assert.True(SpinWait.SpinUntil(() => Waiting() == 1, RawClient.Timeout));
 
@@ -288,7 +288,7 @@ public sealed class SlotRoutingTests : IDisposable
         SendAndWait(client, "INCR {a}");
 
         client.Dispose();
-        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Clients.IsEmpty, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Clients.Count == 0, RawClient.Timeout));
         _move.Abort();
 
         Assert.Equal("nil", _fixture.Connect().Do("GET", "{a}"));
@@ -336,7 +336,7 @@ public sealed class SlotRoutingTests : IDisposable
         Assert.True(SpinWait.SpinUntil(() => Waiting() > waiting, RawClient.Timeout));
     }
 
-    private int Waiting() => _fixture.Context.Clients.Values.Count(static other => other.Connection.Status.Wait == WaitReason.Slot);
+    private int Waiting() => _fixture.Context.Clients.All.Count(static other => other.Connection.Status.Wait == WaitReason.Slot);
 
     private void Restart(TimeSpan requestTimeout)
     {

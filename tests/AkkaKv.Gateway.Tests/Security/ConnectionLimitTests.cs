@@ -192,7 +192,7 @@ public sealed class ConnectionLimitTests
     {
         using var client = fixture.Connect();
         client.Run("AUTH secret => OK");
-        var session = new WeakReference(fixture.Context.Clients[client.Request("CLIENT", "ID").Integer]);
+        var session = new WeakReference(fixture.Context.Clients.Find(client.Request("CLIENT", "ID").Integer)!);
         client.Run("QUIT => OK");
         return session;
     }

@@ -116,7 +116,7 @@ public sealed class FormerPrimaryTests
         SentinelPortTests.Report(fixture, leader: 0, primary: new PrimaryChoice(1, new ReplicaId(0)));
         Assert.Equal(hasSentinels, fixture.Context.Sentinel!.IsInUse);
         Assert.Null(fixture.Context.Sentinel.FindOtherPrimary());
-        Assert.True(fixture.Context.IsPrimary);
+        Assert.True(fixture.Context.Topology.IsPrimary);
         if (wasQueried)
             fixture.Context.Sentinel.OnQueried(isHere: false);
         return fixture;
@@ -126,6 +126,6 @@ public sealed class FormerPrimaryTests
     {
         SentinelPortTests.Report(fixture, leader: 1, primary: new PrimaryChoice(2, new ReplicaId(1)));
         fixture.Context.Sentinel!.FindOtherPrimary();
-        Assert.False(fixture.Context.IsPrimary);
+        Assert.False(fixture.Context.Topology.IsPrimary);
     }
 }

@@ -78,7 +78,7 @@ public sealed class SentinelMultiplexerTests : IDisposable
             Check(SentinelMultiplexers.MoveIntervalMilliseconds);
             Assert.Equal("", client.ReadToEnd());
             client.Dispose();
-            Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Clients.IsEmpty, RawClient.Timeout));
+            Assert.True(SpinWait.SpinUntil(() => _fixture.Context.Clients.Count == 0, RawClient.Timeout));
             client = Connect(SentinelId, "slave");
         }
 

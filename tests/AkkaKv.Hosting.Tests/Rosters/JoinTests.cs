@@ -33,7 +33,7 @@ public sealed class JoinTests
         Assert.StartsWith("Server 1 was removed", Assert.Throws<ConfigurationProblemException>(() => configured.For(1)).Message);
         await cluster.SettledAsync(4);
         await cluster[4].PutAsync("after", Value);
-        Assert.Equal($"127.0.0.1:{newcomer.ClientPort}", cluster[4].Gateway.Gateway!.LeaderEndpoint);
+        Assert.Equal($"127.0.0.1:{newcomer.ClientPort}", cluster[4].Gateway.Gateway!.Topology.LeaderEndpoint);
 
         // The first server is gone, which must not keep a leftover join from starting.
         await cluster.StopAsync(4);

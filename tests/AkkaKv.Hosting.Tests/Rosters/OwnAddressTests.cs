@@ -142,7 +142,7 @@ public sealed class OwnAddressTests
         await using var cluster = new ChangingCluster();
         var server = NewEndpoint(1, "0.0.0.0") with { SentinelPort = FreePorts.Take(1)[0] };
         await cluster.StartAsync((cluster.Settings with { Servers = [server], InsecureCluster = true, RedisCluster = true }).For(1));
-        await Wait.UntilAsync(() => cluster[1].Gateway.Gateway?.OwnListing is not null);
+        await Wait.UntilAsync(() => cluster[1].Gateway.Gateway?.Topology.OwnListing is not null);
 
         (int Port, string Command)[] questions =
         [

@@ -9,7 +9,7 @@ internal sealed class EmbeddedDeployment : EmbeddedServers
 {
     public ShardState StateOf(int shard) => this[shard].View.State.Shard!;
 
-    public ShardListing ListingOf(int shard) => this[shard].Gateway.Gateway!.OwnListing!;
+    public ShardListing ListingOf(int shard) => this[shard].Gateway.Gateway!.Topology.OwnListing!;
 
     /// <summary>Starts stores, and joins them into one deployment.</summary>
     public async Task StartAsync(
@@ -26,7 +26,7 @@ internal sealed class EmbeddedDeployment : EmbeddedServers
             };
             return StartAsync(configure?.Invoke(shard, options) ?? options, shard);
         }));
-        await EachAsync(shard => this[shard] is { View.State.Level: FeatureLevel.Current, Gateway.Gateway.OwnListing: not null });
+        await EachAsync(shard => this[shard] is { View.State.Level: FeatureLevel.Current, Gateway.Gateway.Topology.OwnListing: not null });
         await (beforeJoining?.Invoke() ?? Task.CompletedTask);
         await this[0].ExecuteAsync("SHARD", ["CREATE", ShardEncoder.Encode(ListingOf(0))]);
         for (var shard = 1; shard < shards; shard++)
