@@ -24,7 +24,7 @@ internal enum ProcessorStep
     /// <summary>Call <see cref="CommandProcessor.RunSlowWork"/> on the thread pool.</summary>
     RunOnThreadPool,
 
-    /// <summary>Send the replies, then wait as <see cref="CommandProcessor.Wait"/> describes, or until woken.</summary>
+    /// <summary>Send the replies, then wait as <see cref="ProcessorWaits.Current"/> describes, or until woken.</summary>
     Wait,
 
     /// <summary>Wait like <see cref="Wait"/>, but send nothing yet.</summary>

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Polling;
@@ -32,6 +33,9 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     /// <summary>The error for the request that is being skipped; null if none is.</summary>
     private string? _skipError;
     private int _bytes;
+
+    /// <summary>The number of upcoming requests whose keys have been prefetched.</summary>
+    private int _prefetched;
 
     /// <summary>The buffer that the connection fills.</summary>
     public ReceiveBuffer Input { get; } = new();
@@ -96,6 +100,21 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
         }
 
         return status;
+    }
+
+    /// <summary>Collects the keys of the upcoming reads in a loop's prefetcher.</summary>
+    public void ScanAhead(Lookahead lookahead) => _prefetched = lookahead.Scan(Input.Unread, gateway.View.State, client.Database);
+
+    /// <summary>Prefetches the keys of the next reads if the current request is a read, and more input follows.</summary>
+    public void Prefetch(ILoopResources loop, bool hasPendingWrites)
+    {
+        if (_prefetched == 0 && Input.UnreadBytes > 2 * _bytes && Command!.Is(CommandFlags.ReadOnly) && !hasPendingWrites)
+        {
+            ScanAhead(loop.Lookahead);
+            loop.Lookahead.Fetch(gateway.View.State);
+        }
+
+        _prefetched = Math.Max(0, _prefetched - 1);
     }
 
     /// <summary>Removes the current request from the input.</summary>

@@ -67,7 +67,7 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
             rest = rest[bytes..];
         }
 
-        _processor.OnReceived();
+        _processor.Gates.OnReceived();
         return Parse(Run().WrittenSpan);
     }
 
@@ -100,8 +100,8 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
                     _processor.RunSlowWork();
                     break;
                 case ProcessorStep.Wait:
-                    Assert.NotEqual(Deadline.Never, _processor.Wait.Until);
-                    _skippedMilliseconds += Math.Max(0, _processor.Wait.Until - Now);
+                    Assert.NotEqual(Deadline.Never, _processor.Waits.Current.Until);
+                    _skippedMilliseconds += Math.Max(0, _processor.Waits.Current.Until - Now);
                     break;
                 case ProcessorStep.Hold:
                     OnHold?.Invoke();

@@ -1,0 +1,114 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Tracking;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// Keeps one client's commands behind what must precede them, whatever their route: invalidations, a change of users, the server's
+/// catch-up, CLIENT PAUSE and the client's earlier messages. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class CommandGates(CommandContext context, WriteExecutor writes, ProcessorWaits waits, PushWriter pushes)
+{
+    private readonly GatewayContext _gateway = context.Gateway;
+    private readonly ClientState _client = context.Client;
+    private readonly InvalidationBarrier _invalidations = new(context.Gateway, context.Client.Connection);
+    private readonly CatchUpGate _catchUp = new(context.Gateway);
+    private ReplyHold? _hold;
+
+    /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
+    public void OnReceived()
+    {
+        _client.Authentication.InvalidateIfChanged();
+        _invalidations.Raise();
+        _catchUp.OnReceived();
+    }
+
+    /// <summary>Notes that writes have their replies. The next command may depend on their changes.</summary>
+    public void OnWritten() => _invalidations.Raise();
+
+    /// <inheritdoc cref="CatchUpGate.OnRead"/>
+    public void OnCaughtUp(ReplyStatus status) => _catchUp.OnRead(status);
+
+    /// <summary>Returns the error for a command that has waited in vain for the server to catch up; otherwise null.</summary>
+    public string? FindCatchUpError(CommandSpec command, RequestArguments arguments) =>
+        _catchUp.Error is { } error && _catchUp.Holds(command, arguments) ? error : null;
+
+    /// <summary>Returns the step that must precede a command, whatever its route; null if there is none.</summary>
+    public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments)
+    {
+        if ((_client.Tracker is not null || command == CommandTable.Tracking) && _invalidations.IsRaised && writes.IsEmpty
+            && !_client.Blocking.IsBlocked)
+        {
+            if (!_invalidations.TryLower(context.Now))
+                return waits.WaitFor(WaitReason.Invalidations, _invalidations.WaitsUntil);
+            WriteMessages();
+            if (pushes.BorrowedBytes > 0)
+                return ProcessorStep.Send;
+        }
+
+        // A change of users that is in the log may already be in effect on other servers, so the client waits for it to be applied.
+        if (_client.Authentication.IsStale)
+        {
+            if (!_gateway.View.State.AreUsersChanging)
+                return RefreshUser();
+            return waits.Synchronize(Continuation.AfterUserSync);
+        }
+
+        if (_client.User is not null && _catchUp.Holds(command, arguments) && _catchUp.Error is null)
+            return waits.Synchronize(Continuation.AfterCatchUp);
+
+        if (_gateway.Clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel
+            && pause.Delays(command, arguments, _client.Transaction, context.Now))
+        {
+            return writes.IsEmpty ? waits.WaitFor(WaitReason.Pause, pause.Until) : waits.Submit();
+        }
+
+        return command.Is(CommandFlags.PubSub | CommandFlags.Script) || command == CommandTable.Exec ? AwaitEarlierMessages(command) : null;
+    }
+
+    public ProcessorStep RefreshUser()
+    {
+        if (!_client.Authentication.TryRefresh())
+            _client.Close();
+        return ProcessorStep.Continue;
+    }
+
+    /// <summary>Adds the invalidations that a tracking client's writes have caused to their replies, before those can be sent.</summary>
+    /// <param name="mark">See <see cref="ReplicaCall.InvalidationMark"/>.</param>
+    public ProcessorStep AppendInvalidations(long mark)
+    {
+        _hold ??= new ReplyHold(_gateway.Clients, _gateway.TrackedKeys!, _client);
+        if (!_hold.TryRelease(_client.Tracker!, mark, context.Now))
+            return waits.Hold(Continuation.AfterTrackedWrites, WaitReason.Invalidations, _hold.Until);
+
+        if (_client.IsResp3)
+            pushes.WriteInvalidations(context.Replies, CommandProcessor.OutputBytesMax);
+        return ProcessorStep.Continue;
+    }
+
+    /// <summary>Appends queued push messages to the replies. Returns true if more remain.</summary>
+    public bool WriteMessages()
+    {
+        if (_client.Messages is not { } messages)
+            return false;
+        if (_client.Subscriptions is { HasLostSlots: true } subscriptions)
+            _gateway.ShardChannels.Unsubscribe(_client, subscriptions);
+        pushes.Write(context.Replies, CommandProcessor.OutputBytesMax);
+        return messages.Count > 0;
+    }
+
+    /// <summary>Returns the step that keeps a command's messages behind the client's earlier ones; null if there is none.</summary>
+    private ProcessorStep? AwaitEarlierMessages(CommandSpec command)
+    {
+        var publisher = _client.Publisher;
+        if (writes.HasScripts && publisher.Broadcasts(command))
+            return waits.Submit();
+        if (publisher.Check(command, context.Now) is not { } until)
+            return null;
+        return writes.IsEmpty ? waits.WaitFor(WaitReason.Messages, until) : waits.Submit();
+    }
+}

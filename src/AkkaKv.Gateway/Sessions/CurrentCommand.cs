@@ -1,0 +1,114 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Replies;
+using AkkaKv.Gateway.Statistics;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>
+/// The command that a <see cref="CommandProcessor"/> is working on: its progress over several attempts, which affects its route, and its
+/// completion. Used by the thread that owns the processor.
+/// </summary>
+internal sealed class CurrentCommand(
+    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder)
+{
+    private readonly GatewayContext _gateway = context.Gateway;
+    private readonly ClientState _client = context.Client;
+
+    /// <summary>What the attempts so far have shown, such as <see cref="RoutingFlags.Escalated"/>.</summary>
+    public RoutingFlags Progress { get; set; }
+
+    /// <summary>The command's wait for a moving slot.</summary>
+    public SlotGate Slots { get; } = new();
+
+    public Route ChooseRoute(CommandSpec command, RequestArguments arguments) =>
+        CommandRouter.Choose(command, arguments, GetRoutingFlags(command, arguments));
+
+    public ProcessorStep Fail(string error)
+    {
+        context.DiscardReply();
+        context.Replies.Error(error);
+        return Complete(isTimed: true);
+    }
+
+    /// <summary>Completes a read or local command, unless it is an attempt that found nothing, or a PUBLISH that found no room.</summary>
+    public ProcessorStep CompleteRead(bool isTimed)
+    {
+        var startsOver = _client.Blocking.MayRetry
+            ? BlockingState.IsEmptyReply(context.Reply)
+            : PubSubCommands.IsPublish(requests.Command!) && _client.Publisher.MustRetry(context.Reply, context.Now);
+        if (!startsOver)
+            return Complete(isTimed: isTimed);
+        context.DiscardReply();
+        Progress = RoutingFlags.None;
+        return ProcessorStep.Continue;
+    }
+
+    /// <summary>Completes a command whose reply is written: limits its size, counts it, and removes it if it is suppressed.</summary>
+    public ProcessorStep Complete(bool isRejected = false, bool isTimed = false)
+    {
+        var command = requests.Command!;
+        context.CountCommand();
+        reads.NotifyMisses();
+        if (command is LocalCommand ? context.IsLocalReplyTooLarge : context.IsReplyTooLarge)
+        {
+            context.DiscardReply();
+            context.Replies.Error(command is LocalCommand ? StatusErrors.LocalReplyTooLarge : StatusErrors.ReplyTooLarge);
+        }
+
+        recorder.CountReply(command, context.Reply, isRejected, reads.Keys);
+        if (_client.TakeReplySuppression() && !PubSubCommands.IsConfirmation(command, context.Reply))
+            context.DiscardReply();
+        if (isTimed || _gateway.SlowLog.TimesEachCommand)
+            recorder.CountTime();
+        return End(isRejected);
+    }
+
+    /// <summary>Resets the state of a command that has its reply or has joined the write batch, and consumes its request.</summary>
+    public ProcessorStep End(bool isRejected)
+    {
+        var command = requests.Command!;
+        if (_gateway.Monitors.IsActive && !isRejected && !_client.IsSentinel)
+            _gateway.Monitors.Publish(_client, command, requests.Arguments);
+        _client.EndCommand(command);
+        context.Condition.End();
+        Slots.EndCommand();
+        reads.EndCommand();
+        writes.ReleaseBuffer();
+        Progress = RoutingFlags.None;
+        requests.Consume();
+        return ProcessorStep.Continue;
+    }
+
+    private RoutingFlags GetRoutingFlags(CommandSpec command, RequestArguments arguments)
+    {
+        var flags = Progress;
+        if (_client.Transaction is { IsOpen: true } transaction)
+        {
+            flags |= RoutingFlags.InTransaction | (transaction.OnlyReads ? RoutingFlags.TransactionOnlyReads : 0);
+            if (command == CommandTable.Exec && transaction.Count > ReadSet.InlineKeysMax)
+                flags |= RoutingFlags.Slow;
+            if (reads.IsLarge || transaction.Count > Limits.CommandsPerRequestMax)
+                flags |= RoutingFlags.Large;
+        }
+
+        if (!writes.IsEmpty)
+            flags |= RoutingFlags.HasPendingWrites;
+        if (_client.User is not { IsUnrestricted: true })
+            flags |= RoutingFlags.RestrictedUser;
+        if (_client.ActiveTracker is not null || _gateway.Runtime.NotifiesMisses)
+            flags |= RoutingFlags.ObservesReads;
+        if (_client.Blocking.IsBlocked)
+            flags |= RoutingFlags.Blocked;
+        if (command is LocalCommand { IsSlow: { } isSlow } && isSlow(context, arguments))
+            flags |= RoutingFlags.Slow;
+        if (DefinitionChanges.IsChange(command, arguments) && _gateway.View.State.Shard is not null)
+            flags |= RoutingFlags.ChangesDeployment;
+        return flags;
+    }
+}

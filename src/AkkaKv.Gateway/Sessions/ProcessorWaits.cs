@@ -1,0 +1,111 @@
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Statistics;
+
+namespace AkkaKv.Gateway.Sessions;
+
+/// <summary>What a <see cref="CommandProcessor"/> does first when it next runs.</summary>
+internal enum Continuation : byte
+{
+    None,
+
+    // On the loop's thread:
+    Submit,
+    AfterSubmission,
+    AfterTrackedWrites,
+    AfterReplicaRead,
+    AfterCatchUp,
+    AfterUserSync,
+    AfterSlotSync,
+    AfterPermit,
+    AfterSlowRead,
+    AfterForwarding,
+
+    // On the thread pool:
+    RunCommand,
+    ReserveBuffer,
+    WriteReplies,
+}
+
+/// <summary>
+/// Begins the waits of one <see cref="CommandProcessor"/>, and remembers how it continues. The methods return the step that the processor
+/// passes to its connection. Used by the thread that owns the processor.
+/// </summary>
+internal sealed class ProcessorWaits(
+    CommandContext context, ReadExecutor reads, WriteExecutor writes, ReplicaCall call, CommandRecorder recorder)
+{
+    public Continuation Next { get; set; }
+
+    /// <summary>After <see cref="ProcessorStep.Wait"/>: why the command waits, and the latest time to advance again.</summary>
+    public (WaitReason Reason, long Until) Current { get; private set; }
+
+    /// <summary>True once the server is stopping. No command waits any longer.</summary>
+    public bool IsDraining { get; set; }
+
+    public Continuation TakeNext()
+    {
+        var next = Next;
+        Next = Continuation.None;
+        return next;
+    }
+
+    /// <summary>Releases what other clients may need, before a wait of unknown length. The current command then starts over.</summary>
+    public void ReleaseShared()
+    {
+        reads.ReleasePermit();
+        writes.ReleaseBuffer();
+    }
+
+    public ProcessorStep SubmitOr(ProcessorStep step) => writes.IsEmpty ? step : Submit();
+
+    public ProcessorStep Submit()
+    {
+        recorder.CountTime();
+        if (!writes.TrySubmit())
+            return ProcessorStep.Continue;
+        context.Client.Blocking.OnAttemptSubmitted();
+        return Suspend(Continuation.AfterSubmission);
+    }
+
+    /// <summary>Waits until the replica has applied every committed entry. Pending writes go first, and the command starts over.</summary>
+    public ProcessorStep Synchronize(Continuation next)
+    {
+        if (!writes.IsEmpty)
+            return Submit();
+        context.BeginReply();
+        return ReadOnReplica(next, (ReadScope.WholeStore, default), null);
+    }
+
+    public ProcessorStep ReadOnReplica(Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read)
+    {
+        recorder.CountTime(); // The request belongs to the replica's thread from here on.
+        call.Read(target.Scope, target.Key, read);
+        return Suspend(next);
+    }
+
+    public ProcessorStep Suspend(Continuation next)
+    {
+        Next = next;
+        return ProcessorStep.Suspend;
+    }
+
+    public ProcessorStep RunOnThreadPool(Continuation work)
+    {
+        Next = work;
+        return ProcessorStep.RunOnThreadPool;
+    }
+
+    public ProcessorStep WaitFor(WaitReason reason, long until)
+    {
+        Current = (reason, until);
+        ReleaseShared();
+        return ProcessorStep.Wait;
+    }
+
+    /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>
+    public ProcessorStep Hold(Continuation next, WaitReason reason, long until)
+    {
+        (Next, Current) = (next, (reason, until));
+        return ProcessorStep.Hold;
+    }
+}
