@@ -5,6 +5,7 @@ using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
@@ -18,6 +19,7 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
 
@@ -54,8 +56,7 @@ internal sealed class GatewayContext
     }
 
     /// <summary>The settings, with the size limits of the cluster's current feature level.</summary>
-    public GatewaySettings Settings => _finalSettings
-        ?? (View.State.Level is < FeatureLevel.Current and var level ? _settingsByLevel[level] : _finalSettings = NewestSettings);
+    public GatewaySettings Settings => _finalSettings ?? FindSettings();
 
     /// <summary>The settings, with the size limits of the highest feature level.</summary>
     public GatewaySettings NewestSettings => _settingsByLevel[^1];
@@ -159,9 +160,19 @@ internal sealed class GatewayContext
     /// <summary>The tracking table for client-side caching. Null until the gateway has started.</summary>
     public TrackedKeys? TrackedKeys { get; set; }
 
+    /// <summary>Returns the error for a request that is invalid under the current limits and feature level; otherwise null.</summary>
+    public string? Validate(Operation operation, RequestArguments arguments) =>
+        operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Rules);
+
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>
         Publications.TryAdd(PublicationKind.Events, default, Encoding.ASCII.GetBytes(Runtime.NotifiedEvents.Text));
 
     public bool IsSentinelPort(EndPoint? local) => local is IPEndPoint endpoint && endpoint.Port == Sentinel?.Endpoint?.Port;
+
+    private GatewaySettings FindSettings()
+    {
+        var level = View.State.Level;
+        return level < FeatureLevel.Current ? _settingsByLevel[level] : _finalSettings = NewestSettings;
+    }
 }

@@ -47,7 +47,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private UserList? _users;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
-    private ChangeRelay[] _relays = [];
+    private IChangeListener[] _changeListeners = [];
     private long _leaderSeenAt;
 
     /// <summary>
@@ -78,6 +78,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private bool IsDrained => ActorRefs.Nobody.Equals(_drainRequester);
 
     /// <summary>Returns the props of a gateway actor.</summary>
     /// <param name="settings">The startup settings.</param>
@@ -110,13 +112,10 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
         _gateway.Port = endpoint.Port;
         _bound = new GatewayMessage.Bound(endpoint);
-        StartRelays(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
+        AddChangeListeners(Context.ActorOf(PublicationActor.Props(_gateway), "publications"));
         foreach (var listener in _listeners)
             _ = AcceptAsync(listener, Self);
-        _gateway.View.Changes.Add(_gateway.BlockedClients);
-        _gateway.View.Changes.Add(_gateway.AbsentKeys);
-        _gateway.View.Changes.Add(_gateway.ShardChannels);
-        Timers.StartPeriodicTimer(nameof(SweepTick), SweepTick.Instance, SweepInterval);
+        Timers.StartPeriodicTimer(nameof(SweepTick), new SweepTick(), SweepInterval);
         _log.Info("Clients can connect to {0}", endpoint);
         if (_gateway.Sentinel is { Endpoint: { } sentinelEndpoint })
             _log.Info("Sentinel clients can look up '{0}' at {1}", _gateway.Settings.SentinelName, sentinelEndpoint);
@@ -125,11 +124,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <inheritdoc/>
     protected override void PostStop()
     {
-        _gateway.View.Changes.Remove(_gateway.BlockedClients);
-        _gateway.View.Changes.Remove(_gateway.AbsentKeys);
-        _gateway.View.Changes.Remove(_gateway.ShardChannels);
-        foreach (var relay in _relays)
-            _gateway.View.Changes.Remove(relay);
+        foreach (var listener in _changeListeners)
+            _gateway.View.Changes.Remove(listener);
         _gateway.View.Changes.Subscribers = null;
         StopAccepting();
         AbortAll();
@@ -139,13 +135,13 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
-    private void StartRelays(IActorRef publisher)
+    private void AddChangeListeners(IActorRef publisher)
     {
         _gateway.Notifier = new KeyspaceNotifier(_gateway.Runtime, _gateway.Channels, publisher);
         _gateway.TrackedKeys = new TrackedKeys(_gateway.Clients, _gateway.Channels, publisher);
-        _relays = [_gateway.Notifier, _gateway.TrackedKeys];
-        foreach (var relay in _relays)
-            _gateway.View.Changes.Add(relay);
+        _changeListeners = [_gateway.Notifier, _gateway.TrackedKeys, _gateway.BlockedClients, _gateway.AbsentKeys, _gateway.ShardChannels];
+        foreach (var listener in _changeListeners)
+            _gateway.View.Changes.Add(listener);
         _gateway.ScriptMessages = new ScriptMessages(_gateway.Channels, _gateway.CrossShardMessages, publisher);
         _gateway.View.Changes.Subscribers = _gateway.ScriptMessages;
     }
@@ -192,9 +188,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private void OnAccepted(Accepted accepted)
     {
         _gateway.Statistics.CountConnection();
-        if (_drainRequester is { } requester && requester.Equals(ActorRefs.Nobody))
+        if (IsDrained)
         {
-            accepted.Socket.Dispose(); // The drain has already completed.
+            accepted.Socket.Dispose();
             return;
         }
 
@@ -242,7 +238,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         if (!_handshakes.Remove(completed.Handshake) || completed.Client is null)
             return; // The handshake was closed or has failed.
         var rejection = _admission.CheckLimits(completed.Client.Remote);
-        if (rejection is null && !ActorRefs.Nobody.Equals(_drainRequester))
+        if (rejection is null && !IsDrained)
         {
             Serve(completed.Handshake.ClientLoop, completed.Client);
             return;
@@ -346,7 +342,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             return;
         sentinel.Multiplexers.Check(sentinel.Refresh(), EventLoop.Clock);
         if (!sentinel.Channels.IsEmpty)
-            Timers.StartSingleTimer(nameof(RefreshSentinel), RefreshSentinel.Instance, LeaderCheckInterval);
+            Timers.StartSingleTimer(nameof(RefreshSentinel), new RefreshSentinel(), LeaderCheckInterval);
     }
 
     private void OnDrain(GatewayMessage.Drain drain)
@@ -355,8 +351,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         StopAccepting();
         SignalAll(ClientSignals.Drain);
         _leaderSeenAt = EventLoop.Clock;
-        Timers.StartSingleTimer(nameof(DrainExpired), DrainExpired.Instance, drain.Within);
-        Timers.StartPeriodicTimer(nameof(CheckLeader), CheckLeader.Instance, LeaderCheckInterval);
+        Timers.StartSingleTimer(nameof(DrainExpired), new DrainExpired(), drain.Within);
+        Timers.StartPeriodicTimer(nameof(CheckLeader), new CheckLeader(), LeaderCheckInterval);
         ReplyIfDrained();
     }
 
@@ -408,23 +404,11 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private sealed record ConnectionEnded(ClientState Client, Exception? Failure);
 
-    private sealed record SweepTick
-    {
-        public static readonly SweepTick Instance = new();
-    }
+    private sealed record SweepTick;
 
-    private sealed record CheckLeader
-    {
-        public static readonly CheckLeader Instance = new();
-    }
+    private sealed record CheckLeader;
 
-    private sealed record RefreshSentinel
-    {
-        public static readonly RefreshSentinel Instance = new();
-    }
+    private sealed record RefreshSentinel;
 
-    private sealed record DrainExpired
-    {
-        public static readonly DrainExpired Instance = new();
-    }
+    private sealed record DrainExpired;
 }

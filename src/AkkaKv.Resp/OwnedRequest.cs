@@ -3,7 +3,7 @@ using System.Text;
 namespace AkkaKv.Resp;
 
 /// <summary>
-/// A request that is built in memory rather than parsed from a connection. It owns a copy of the command name and the arguments.
+/// A request that does not depend on a connection's buffer. It owns a copy of the command name and the arguments.
 /// </summary>
 internal sealed class OwnedRequest
 {
@@ -25,6 +25,22 @@ internal sealed class OwnedRequest
             _ranges[i + 1] = new ArgumentRange(end, arguments[i].Length);
             end += arguments[i].Length;
         }
+    }
+
+    /// <summary>Copies a parsed request.</summary>
+    public OwnedRequest(RequestArguments arguments)
+    {
+        var length = 0;
+        _ranges = new ArgumentRange[arguments.Count];
+        for (var i = 0; i < arguments.Count; i++)
+        {
+            _ranges[i] = new ArgumentRange(length, arguments[i].Length);
+            length += arguments[i].Length;
+        }
+
+        _data = new byte[length];
+        for (var i = 0; i < arguments.Count; i++)
+            arguments[i].CopyTo(_data.AsSpan(_ranges[i].Start));
     }
 
     public RequestArguments Arguments => new(_data, _ranges);

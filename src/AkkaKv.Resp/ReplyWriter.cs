@@ -167,6 +167,20 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Header((byte)'*', 2L * pairs);
     }
 
+    /// <summary>Writes one pair of a <see cref="Map"/>.</summary>
+    public void Field(string name, string value)
+    {
+        Bulk(name);
+        Bulk(value);
+    }
+
+    /// <inheritdoc cref="Field(string, string)"/>
+    public void Field(string name, long value)
+    {
+        Bulk(name);
+        Integer(value);
+    }
+
     /// <summary>
     /// Writes the header of a list of pairs that is not a map, because order matters or keys may repeat. RESP3 uses two-element arrays and
     /// RESP2 one flat array. Call <see cref="Pair"/> before each pair.

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Core.Access;
@@ -18,6 +17,9 @@ internal static class AccessCommands
 
     private const string NoFile = "ERR This server is not configured to use an ACL file; set users-file";
 
+    private static readonly string InvalidBits =
+        $"ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to {GeneratedBitsMax}";
+
     /// <summary>The ACL categories by name, in Redis's order.</summary>
     public static readonly OrderedDictionary<string, Categories> CategoryNames = new(
         Enum.GetValues<Categories>().Where(static category => category is not (Categories.None or Categories.All)).OrderBy(
@@ -35,25 +37,36 @@ internal static class AccessCommands
         { Compose = static (context, arguments) => new("acl|deluser", [ConfiguredUsers(context), .. From(arguments, 2)]) },
         new("server", "ACL|LOAD", "Replaces all users with those in this server's ACL file.", AdminFlags,
             ReportLoadError) { Compose = Load },
-        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags, Save, static (_, _) => true),
+        new("server", "ACL|SAVE", "Writes all users to this server's ACL file.", AdminFlags,
+            static (context, _) => context.ReplyOkOrError(WriteFile(context)), isSlow: static (_, _) => true),
         new("server", "ACL|GETUSER username", "Returns the rules of a user.", AdminFlags, GetUser),
         new("server", "ACL|LIST", "Returns the rules of all users.", AdminFlags,
             static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.ToString()))),
         new("server", "ACL|USERS", "Returns the names of all users.", AdminFlags,
             static (context, _) => WriteLines(context, context.Gateway.Users.Users.Select(static user => user.Name))),
-        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, Log),
+        new("server", "ACL|LOG [count|RESET]", "Returns this server's recent access denials.", AdminFlags, WithOneOption(Log)),
         new("server", "ACL|DRYRUN username command [arg ...]", "Checks whether a user may run a command.", AdminFlags, DryRun),
         new("server", "ACL|WHOAMI", "Returns the user name of this connection.", BaseFlags | CommandFlags.NoScript,
             static (context, _) => context.Replies.Bulk(Encoding.Latin1.GetBytes(context.Client.User!.Name))),
         new("server", "ACL|CAT [category]", "Lists the ACL categories, or the commands in one.", BaseFlags | CommandFlags.NoScript,
-            ListCategories),
-        new("server", "ACL|GENPASS [bits]", "Generates a random password.", BaseFlags | CommandFlags.NoScript, GeneratePassword),
+            WithOneOption(ListCategories)),
+        new("server", "ACL|GENPASS [bits]", "Generates a random password.", BaseFlags | CommandFlags.NoScript,
+            WithOneOption(GeneratePassword)),
     ];
 
     /// <summary>Translates CONFIG SET requirepass into ACL SETUSER for the default user.</summary>
     public static ComposedRequest SetPassword(CommandContext context, ReadOnlySpan<byte> password) => new(
         "acl|setuser", ConfiguredUsers(context), User.DefaultName, "resetpass",
         password.IsEmpty ? "nopass" : "#" + User.HashOf(password));
+
+    /// <summary>Refuses a request with more than one argument after the subcommand.</summary>
+    private static LocalHandler WithOneOption(LocalHandler handler) => (context, arguments) =>
+    {
+        if (arguments.Count > 3)
+            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
+        else
+            handler(context, arguments);
+    };
 
     private static string ConfiguredUsers(CommandContext context) => ArgumentOf(context, context.Gateway.Settings.Users);
 
@@ -117,30 +130,22 @@ internal static class AccessCommands
         }
     }
 
-    private static void Save(CommandContext context, RequestArguments arguments)
+    private static string? WriteFile(CommandContext context)
     {
         if (context.Gateway.Settings.UsersFile is not { } file)
-        {
-            context.Replies.Error(NoFile);
-            return;
-        }
-
+            return NoFile;
         if (AclFile.Format(context.Gateway.Users, out var text) is { } problem)
-        {
-            context.Replies.Error($"ERR {file} was not changed: {problem}");
-            return;
-        }
-
+            return $"ERR {file} was not changed: {problem}";
         try
         {
             var next = file + ".new";
             File.WriteAllText(next, text, Encoding.Latin1);
             File.Move(next, file, overwrite: true);
-            context.Replies.Ok();
+            return null;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            context.Replies.Error($"ERR {failure.Message}");
+            return $"ERR {failure.Message}";
         }
     }
 
@@ -158,8 +163,7 @@ internal static class AccessCommands
         replies.Set(user.NeedsNoPassword ? 2 : 1);
         replies.Bulk(user.IsEnabled ? "on"u8 : "off"u8);
         if (user.NeedsNoPassword)
-            replies.Bulk("nopass"u8);
-        replies.Bulk("passwords"u8);
+            replies.Field("nopass", "passwords");
         WriteLines(context, user.Passwords);
         Describe(replies, user.Selectors[0]);
         replies.Bulk("selectors"u8);
@@ -192,12 +196,6 @@ internal static class AccessCommands
     private static void Log(CommandContext context, RequestArguments arguments)
     {
         var count = 10L;
-        if (arguments.Count > 3)
-        {
-            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
-            return;
-        }
-
         if (arguments.Count == 3 && arguments.Is(2, "RESET"u8))
         {
             context.Gateway.Denials.Clear();
@@ -220,27 +218,17 @@ internal static class AccessCommands
     private static void Describe(ReplyWriter replies, DenialLog.DenialEntry entry, long now)
     {
         replies.Map(10);
-        replies.Bulk("count"u8);
-        replies.Integer(entry.Count);
-        Text("reason", entry.Reason);
-        Text("context", entry.Context);
-        Text("object", entry.Name);
-        Text("username", entry.User);
+        replies.Field("count", entry.Count);
+        replies.Field("reason", entry.Reason);
+        replies.Field("context", entry.Context);
+        replies.Field("object", entry.Name);
+        replies.Field("username", entry.User);
         replies.Bulk("age-seconds"u8);
         replies.Double((now - entry.Updated) / 1000.0);
-        Text("client-info", entry.Client);
-        replies.Bulk("entry-id"u8);
-        replies.Integer(entry.Id);
-        replies.Bulk("timestamp-created"u8);
-        replies.Integer(entry.Created);
-        replies.Bulk("timestamp-last-updated"u8);
-        replies.Integer(entry.Updated);
-
-        void Text(string name, string text)
-        {
-            replies.Bulk(name);
-            replies.Bulk(text);
-        }
+        replies.Field("client-info", entry.Client);
+        replies.Field("entry-id", entry.Id);
+        replies.Field("timestamp-created", entry.Created);
+        replies.Field("timestamp-last-updated", entry.Updated);
     }
 
     private static void DryRun(CommandContext context, RequestArguments arguments)
@@ -260,43 +248,21 @@ internal static class AccessCommands
 
     private static void ListCategories(CommandContext context, RequestArguments arguments)
     {
-        if (arguments.Count > 3)
-        {
-            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
-        }
-        else if (arguments.Count == 2)
-        {
+        var commands = CommandTable.AllWithSubcommands;
+        if (arguments.Count == 2)
             WriteLines(context, CategoryNames.Keys);
-        }
-        else if (!CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
-        {
-            context.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
-        }
+        else if (CategoryNames.TryGetValue(ArgumentText.Decode(arguments[2]), out var category))
+            WriteLines(context, commands.Where(command => (command.Categories & category) != 0).Select(static command => command.Name));
         else
-        {
-            WriteLines(context, CommandTable.AllWithSubcommands.Where(command => (command.Categories & category) != 0).Select(
-                static command => command.Name));
-        }
+            context.Replies.Error($"ERR Unknown category '{Errors.Quote(arguments[2])}'");
     }
 
     private static void GeneratePassword(CommandContext context, RequestArguments arguments)
     {
         var bits = 256L;
-        if (arguments.Count > 3)
-        {
-            context.Replies.Error(Errors.SubcommandSyntax(arguments, "ACL"));
-            return;
-        }
-
         if (arguments.Count == 3 && (!RespNumber.TryParse(arguments[2], out bits) || bits is <= 0 or > GeneratedBitsMax))
-        {
-            context.Replies.Error(string.Create(
-                CultureInfo.InvariantCulture,
-                $"ERR ACL GENPASS argument must be the number of bits for the output password, a positive number up to "
-                + $"{GeneratedBitsMax}"));
-            return;
-        }
-
-        context.Replies.Bulk(RandomNumberGenerator.GetHexString((int)((bits + 3) / 4), lowercase: true));
+            context.Replies.Error(InvalidBits);
+        else
+            context.Replies.Bulk(RandomNumberGenerator.GetHexString((int)((bits + 3) / 4), lowercase: true));
     }
 }

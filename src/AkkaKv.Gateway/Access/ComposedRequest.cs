@@ -5,22 +5,16 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Access;
 
 /// <summary>The command that enters the log in place of a client's request. It contains no plaintext password.</summary>
-internal sealed class ComposedRequest
+/// <param name="name">The full name of the subcommand, such as <c>acl|setuser</c>.</param>
+/// <param name="arguments">The arguments, as Latin-1 text.</param>
+internal sealed class ComposedRequest(string name, params IEnumerable<string> arguments)
 {
-    private readonly OwnedArguments _arguments = new();
+    private readonly OwnedRequest _request = Encode(name.Split('|'), arguments);
 
-    /// <summary>Builds a request.</summary>
-    /// <param name="name">The full name of the subcommand, such as <c>acl|setuser</c>.</param>
-    /// <param name="arguments">The arguments, as Latin-1 text.</param>
-    public ComposedRequest(string name, params IEnumerable<string> arguments)
-    {
-        Operation = OperationTable.Named(name);
-        _arguments.Add(default);
-        foreach (var argument in arguments.Prepend(name[(name.IndexOf('|', StringComparison.Ordinal) + 1)..]))
-            _arguments.Add(Encoding.Latin1.GetBytes(argument));
-    }
+    public Operation Operation { get; } = OperationTable.Named(name);
 
-    public Operation Operation { get; }
+    public RequestArguments Arguments => _request.Arguments;
 
-    public RequestArguments Arguments => _arguments.Arguments;
+    private static OwnedRequest Encode(string[] names, IEnumerable<string> arguments) =>
+        new(names[0], [.. arguments.Prepend(names[1]).Select(Encoding.Latin1.GetBytes)]);
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Sessions;
 
@@ -24,30 +23,26 @@ internal sealed class DenialLog
         var now = context.Gateway.View.UnixMicroseconds / 1000;
         var reason = denial?.Reason ?? "auth";
         var name = denial?.Name ?? "AUTH";
-        var scope = context.Client.Transaction is { IsOpen: true } ? "multi" : "toplevel";
+        var scope = context.Client.IsInTransaction ? "multi" : "toplevel";
         context.Gateway.Statistics.CountDenial(reason);
         lock (_entries)
         {
-            for (var node = _entries.First; node is not null; node = node.Next)
+            if (_entries.FirstOrDefault(IsRepeated) is { } old)
             {
-                var old = node.Value;
-                if (now - old.Updated > GroupingMilliseconds
-                    || (old.Reason, old.Name, old.User, old.Context) != (reason, name, user, scope))
-                {
-                    continue;
-                }
-
-                _entries.Remove(node);
+                _entries.Remove(old);
                 _entries.AddFirst(old with { Count = old.Count + 1, Updated = now });
                 return;
             }
 
-            var client = new StringBuilder();
-            ClientDescription.Append(client, context.Client);
-            _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, scope, name, user, client.ToString().TrimEnd(), now, now));
+            var client = ClientDescription.Of(context.Client).TrimEnd();
+            _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, scope, name, user, client, now, now));
             if (_entries.Count > EntriesMax)
                 _entries.RemoveLast();
         }
+
+        bool IsRepeated(DenialEntry entry) =>
+            now - entry.Updated <= GroupingMilliseconds
+            && (entry.Reason, entry.Name, entry.User, entry.Context) == (reason, name, user, scope);
     }
 
     /// <summary>Returns the most recent entries, newest first.</summary>

@@ -14,7 +14,7 @@ namespace AkkaKv.Gateway.Backups;
 /// <param name="number">Distinguishes this backup from earlier ones.</param>
 internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
 {
-    public const string ExpiredReason = "it was replaced by a newer one, or was not read for 30 seconds";
+    public const string ExpiredError = "ERR there is no such backup: it was replaced by a newer one, or was not read for 30 seconds";
 
     /// <summary>The target size of a chunk, which takes a few milliseconds to encode. A chunk may be slightly larger.</summary>
     private const int ChunkBytes = 1024 * 1024;
@@ -64,7 +64,7 @@ internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
 
             if (_isDisposed)
             {
-                reply.Error($"ERR there is no such backup: {ExpiredReason}");
+                reply.Error(ExpiredError);
                 return;
             }
 

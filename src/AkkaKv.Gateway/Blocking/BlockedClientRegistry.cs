@@ -19,7 +19,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
     private const int AttemptsMax = 64;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<byte[], WaitQueue>?[] _queues = new Dictionary<byte[], WaitQueue>?[Limits.DatabasesMax];
+    private readonly Dictionary<byte[], WaitQueue[]>?[] _queues = new Dictionary<byte[], WaitQueue[]>?[Limits.DatabasesMax];
     private int _count;
 
     /// <summary>The number of clients blocked on the change stream, which any change wakes.</summary>
@@ -121,7 +121,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         if (Volatile.Read(ref _changeStreamReaders) > 0)
             return true;
         lock (_lock)
-            return Find(database, key) is not null;
+            return Find(database, key).Length > 0;
     }
 
     public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
@@ -136,7 +136,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
 
             lock (_lock)
             {
-                for (var queue = Find(change.Database, change.Key); queue is not null; queue = queue.NextQueue)
+                foreach (var queue in Find(change.Database, change.Key))
                     queue.Wake(change.Type);
             }
         }
@@ -144,7 +144,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         if (Volatile.Read(ref _changeStreamReaders) == 0)
             return;
         lock (_lock)
-            Find(0, ChangeLog.Name)?.WakeAll();
+            Find(0, ChangeLog.Name).FirstOrDefault()?.WakeAll();
     }
 
     public void OnReplaced()
@@ -157,51 +157,38 @@ internal sealed class BlockedClientRegistry : IChangeListener
     {
         lock (_lock)
         {
-            foreach (var first in _queues[database]?.Values ?? Enumerable.Empty<WaitQueue>())
-            {
-                for (var queue = first; queue is not null; queue = queue.NextQueue)
-                    queue.WakeAll();
-            }
+            foreach (var queue in _queues[database]?.Values.SelectMany(static queues => queues) ?? [])
+                queue.WakeAll();
         }
     }
 
     private static bool ReadsChangeStream(BlockedClient client) => client.Keys is [var key] && key.AsSpan().SequenceEqual(ChangeLog.Name);
 
-    private WaitQueue? Find(int database, ReadOnlySpan<byte> key) =>
-        _queues[database] is { } queues && queues.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var queue) ? queue : null;
+    /// <summary>Returns the queues of a key, the newest first. Most keys have only one.</summary>
+    private WaitQueue[] Find(int database, ReadOnlySpan<byte> key) =>
+        _queues[database] is { } byKey && byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var queues) ? queues : [];
 
     private WaitQueue GetOrAddQueue(BlockedClient client, int key, RequestArguments arguments)
     {
-        var first = Find(client.Database, client.Keys[key]);
-        for (var queue = first; queue is not null; queue = queue.NextQueue)
+        var queues = Find(client.Database, client.Keys[key]);
+        foreach (var queue in queues)
         {
             if (queue.IsFor(client.Command, arguments))
                 return queue;
         }
 
-        var queues = _queues[client.Database] ??= new Dictionary<byte[], WaitQueue>(ByteArrayComparer.Instance);
-        var added = new WaitQueue(client.Command, client.Command.QueueNameIn(arguments).ToArray()) { NextQueue = first };
-        return queues[client.Keys[key]] = added;
+        var byKey = _queues[client.Database] ??= new Dictionary<byte[], WaitQueue[]>(ByteArrayComparer.Instance);
+        var added = new WaitQueue(client.Command, client.Command.QueueNameIn(arguments).ToArray());
+        byKey[client.Keys[key]] = [added, .. queues];
+        return added;
     }
 
-    private static void Remove(WaitQueue queue, Dictionary<byte[], WaitQueue> queues, byte[] key)
+    private static void Remove(WaitQueue queue, Dictionary<byte[], WaitQueue[]> byKey, byte[] key)
     {
-        var before = queues[key];
-        if (before == queue && queue.NextQueue is null)
-        {
-            queues.Remove(key);
-            return;
-        }
-
-        if (before == queue)
-        {
-            queues[key] = queue.NextQueue!;
-            return;
-        }
-
-        while (before.NextQueue != queue)
-            before = before.NextQueue!;
-        before.NextQueue = queue.NextQueue;
+        if (byKey[key] is { Length: > 1 } queues)
+            byKey[key] = [.. queues.Except([queue])];
+        else
+            byKey.Remove(key);
     }
 
     private bool IsAmongFirst(LinkedListNode<WaitQueueEntry> entry, long available)

@@ -11,9 +11,6 @@ internal sealed class WaitQueue(IBlockingCommand command, byte[] rivals) : Linke
 {
     public bool WakesAll => command.WakesAllClients;
 
-    /// <summary>The next queue of the same key. Most keys have only one.</summary>
-    public WaitQueue? NextQueue { get; set; }
-
     public bool IsFor(IBlockingCommand other, RequestArguments arguments) =>
         command.ReadyType == other.ReadyType && WakesAll == other.WakesAllClients && other.QueueNameIn(arguments).SequenceEqual(rivals);
 

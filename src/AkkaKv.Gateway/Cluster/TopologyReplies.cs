@@ -54,28 +54,16 @@ internal static class TopologyReplies
             foreach (var node in shard.Nodes)
             {
                 replies.Map(usesTls ? 8 : 7);
-                Text("id"u8, node.Id);
-                Number("port"u8, node.Server.ClientPort);
+                replies.Field("id", node.Id);
+                replies.Field("port", node.Server.ClientPort);
                 if (usesTls)
-                    Number("tls-port"u8, node.Server.ClientPort);
-                Text("ip"u8, node.Server.ClientHost);
-                Text("endpoint"u8, node.Server.ClientHost);
-                Text("role"u8, node.IsPrimary ? "master" : "replica");
-                Number("replication-offset"u8, shard.Listing.Version);
-                Text("health"u8, node.Server.IsDown ? "fail" : "online");
+                    replies.Field("tls-port", node.Server.ClientPort);
+                replies.Field("ip", node.Server.ClientHost);
+                replies.Field("endpoint", node.Server.ClientHost);
+                replies.Field("role", node.IsPrimary ? "master" : "replica");
+                replies.Field("replication-offset", shard.Listing.Version);
+                replies.Field("health", node.Server.IsDown ? "fail" : "online");
             }
-        }
-
-        void Text(ReadOnlySpan<byte> name, string value)
-        {
-            replies.Bulk(name);
-            replies.Bulk(value);
-        }
-
-        void Number(ReadOnlySpan<byte> name, long value)
-        {
-            replies.Bulk(name);
-            replies.Integer(value);
         }
     }
 

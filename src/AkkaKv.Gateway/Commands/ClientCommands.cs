@@ -26,13 +26,14 @@ internal static class ClientCommands
             static (context, arguments) => context.ReplyOkOrError(SetName(context, arguments[2]))),
         new("connection", "CLIENT|SETINFO LIB-NAME|LIB-VER value", "Sets the name or version of the client library.", BaseFlags,
             static (context, arguments) => context.ReplyOkOrError(SetInfo(context.Client, arguments[2], arguments[3]))),
-        new("connection", "CLIENT|INFO", "Describes this connection.", BaseFlags, Describe),
+        new("connection", "CLIENT|INFO", "Describes this connection.", BaseFlags,
+            static (context, _) => context.Replies.Verbatim(ClientDescription.Of(context.Client))),
         new("connection", "CLIENT|LIST [filter value ...]", "Describes the connections to this server.",
             AdminFlags | CommandFlags.IteratesKeys, List, HasManyClients),
         new("connection", "CLIENT|KILL ip:port|filter [value ...]", "Closes connections to this server.",
             AdminFlags, Kill, HasManyClients),
         new("connection", "CLIENT|PAUSE timeout [WRITE|ALL]", "Pauses this server's clients for a time in milliseconds.", AdminFlags,
-            Pause),
+            static (context, arguments) => context.ReplyOkOrError(Pause(context.Gateway.Clients, arguments))),
         new("connection", "CLIENT|UNPAUSE", "Resumes paused clients.", AdminFlags, Unpause),
         new("connection", "CLIENT|UNBLOCK client-id [TIMEOUT|ERROR]", "Unblocks a blocked client.", AdminFlags, Unblock),
         new("connection", "CLIENT|NO-EVICT ON|OFF", "Sets whether this client is spared when clients are evicted.", AdminFlags,
@@ -76,9 +77,9 @@ internal static class ClientCommands
             return $"ERR {ArgumentText.Decode(attribute)} cannot contain spaces, newlines or special characters.";
         if (value.Length > ArgumentText.TextBytesMax)
             return TooLong;
-        if (ArgumentText.Is(attribute, "LIB-NAME"u8))
+        if (Ascii.EqualsIgnoreCase(attribute, "LIB-NAME"u8))
             client.LibraryName = ArgumentText.Decode(value);
-        else if (ArgumentText.Is(attribute, "LIB-VER"u8))
+        else if (Ascii.EqualsIgnoreCase(attribute, "LIB-VER"u8))
             client.LibraryVersion = ArgumentText.Decode(value);
         else
             return $"ERR Unrecognized option '{ArgumentText.Decode(attribute)}'";
@@ -87,32 +88,19 @@ internal static class ClientCommands
 
     private static string? ReadSwitch(ReadOnlySpan<byte> argument, Action<bool> set)
     {
-        var on = ArgumentText.Is(argument, "ON"u8);
-        if (!on && !ArgumentText.Is(argument, "OFF"u8))
+        var on = Ascii.EqualsIgnoreCase(argument, "ON"u8);
+        if (!on && !Ascii.EqualsIgnoreCase(argument, "OFF"u8))
             return Errors.Syntax;
         set(on);
         return null;
     }
 
-    private static void Describe(CommandContext context, RequestArguments arguments)
-    {
-        var text = new StringBuilder();
-        ClientDescription.Append(text, context.Client);
-        context.Replies.Verbatim(text.ToString());
-    }
-
     private static void List(CommandContext context, RequestArguments arguments)
     {
         if (ClientFilter.Read(context, arguments, out var filter) is { } error)
-        {
             context.Replies.Error(error);
-            return;
-        }
-
-        var text = new StringBuilder();
-        foreach (var other in Find(context, filter.Matches).OrderBy(static other => other.Id))
-            ClientDescription.Append(text, other);
-        context.Replies.Verbatim(text.ToString());
+        else
+            context.Replies.Verbatim(ClientDescription.Of(Find(context, filter.Matches).OrderBy(static other => other.Id)));
     }
 
     private static void Kill(CommandContext context, RequestArguments arguments)
@@ -150,17 +138,19 @@ internal static class ClientCommands
         return killed;
     }
 
-    private static void Pause(CommandContext context, RequestArguments arguments)
+    private static string? Pause(ClientRegistry clients, RequestArguments arguments)
     {
-        var isAll = arguments.Count == 3 || ArgumentText.Is(arguments[3], "ALL"u8);
-        var error = arguments.Count > 4 ? Errors.Syntax
-            : !isAll && !ArgumentText.Is(arguments[3], "WRITE"u8) ? "ERR CLIENT PAUSE mode must be WRITE or ALL"
-            : !RespNumber.TryParse(arguments[2], out var timeout) ? "ERR timeout is not an integer or out of range"
-            : timeout < 0 ? "ERR timeout is negative"
-            : null;
-        if (error is null && RespNumber.TryParse(arguments[2], out var milliseconds))
-            context.Gateway.Clients.Pause(milliseconds, isAll);
-        context.ReplyOkOrError(error);
+        if (arguments.Count > 4)
+            return Errors.Syntax;
+        var isAll = arguments.Count == 3 || arguments.Is(3, "ALL"u8);
+        if (!isAll && !arguments.Is(3, "WRITE"u8))
+            return "ERR CLIENT PAUSE mode must be WRITE or ALL";
+        if (!RespNumber.TryParse(arguments[2], out var milliseconds))
+            return "ERR timeout is not an integer or out of range";
+        if (milliseconds < 0)
+            return "ERR timeout is negative";
+        clients.Pause(milliseconds, isAll);
+        return null;
     }
 
     private static void Unpause(CommandContext context, RequestArguments arguments)
@@ -171,31 +161,28 @@ internal static class ClientCommands
 
     private static void Unblock(CommandContext context, RequestArguments arguments)
     {
-        var withError = arguments.Count == 4 && ArgumentText.Is(arguments[3], "ERROR"u8);
+        var withError = arguments.Count == 4 && arguments.Is(3, "ERROR"u8);
         if (!RespNumber.TryParse(arguments[2], out var id))
             context.Replies.Error(Errors.NotAnInteger);
-        else if (arguments.Count > 4 || (arguments.Count == 4 && !withError && !ArgumentText.Is(arguments[3], "TIMEOUT"u8)))
+        else if (arguments.Count > 4 || (arguments.Count == 4 && !withError && !arguments.Is(3, "TIMEOUT"u8)))
             context.Replies.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         else
-            context.Replies.Integer(TryUnblock(context.Gateway, id, withError ? Unblocked : null) ? 1 : 0);
+            context.Replies.Integer(context.Gateway.Clients.Find(id)?.Blocking.Unblock(withError ? Unblocked : null) == true ? 1 : 0);
     }
-
-    private static bool TryUnblock(GatewayContext gateway, long id, string? error) =>
-        gateway.Clients.Find(id)?.Blocking.Unblock(error) == true;
 
     private static void Reply(CommandContext context, RequestArguments arguments)
     {
         var client = context.Client;
-        if (ArgumentText.Is(arguments[2], "ON"u8))
+        if (arguments.Is(2, "ON"u8))
         {
             client.EnableReplies();
             context.Replies.Ok();
         }
-        else if (ArgumentText.Is(arguments[2], "OFF"u8))
+        else if (arguments.Is(2, "OFF"u8))
         {
             client.AreRepliesOff = true;
         }
-        else if (ArgumentText.Is(arguments[2], "SKIP"u8))
+        else if (arguments.Is(2, "SKIP"u8))
         {
             client.SkipsNext = !client.AreRepliesOff;
         }

@@ -10,6 +10,7 @@ internal sealed class ClientFilter
 {
     /// <summary>The maximum number of filters. Each one is evaluated for every client.</summary>
     private const int FiltersMax = 64;
+    private const string Negation = "NOT-";
 
     private readonly List<Func<ClientState, bool>> _filters = [];
 
@@ -21,24 +22,25 @@ internal sealed class ClientFilter
     public static string? Read(CommandContext context, RequestArguments arguments, out ClientFilter filter)
     {
         filter = new ClientFilter();
-        var isKill = ArgumentText.Is(arguments[1], "KILL"u8);
+        var isKill = arguments.Is(1, "KILL"u8);
         var skipsSelf = isKill;
         for (var i = 2; i < arguments.Count; i++)
         {
-            var isNegated = ArgumentText.StartsWith(arguments[i], "NOT-"u8);
-            var name = arguments[i][(isNegated ? 4 : 0)..];
+            var keyword = ArgumentText.Decode(arguments[i]).ToUpperInvariant();
+            var isNegated = keyword.StartsWith(Negation, StringComparison.Ordinal);
+            var name = isNegated ? keyword[Negation.Length..] : keyword;
             if (i + 1 == arguments.Count || filter._filters.Count == FiltersMax)
                 return Errors.Syntax;
-            if (ArgumentText.Is(name, "ID"u8))
+            if (name == "ID")
             {
                 if (ReadIds(arguments, ref i) is not { } ids)
                     return isKill ? "ERR client-id should be greater than 0" : "ERR Invalid client ID";
                 filter.Add(other => ids.Contains(other.Id), isNegated);
             }
-            else if (ArgumentText.Is(name, "SKIPME"u8) && !isNegated)
+            else if (name == "SKIPME" && !isNegated)
             {
-                skipsSelf = ArgumentText.Is(arguments[++i], "YES"u8);
-                if (!skipsSelf && !ArgumentText.Is(arguments[i], "NO"u8))
+                skipsSelf = arguments.Is(++i, "YES"u8);
+                if (!skipsSelf && !arguments.Is(i, "NO"u8))
                     return Errors.Syntax;
             }
             else if (Find(context, name, arguments[++i], out var matches) is { } error)
@@ -72,38 +74,34 @@ internal sealed class ClientFilter
         return ids.Count == 0 ? null : ids;
     }
 
-    private static string? Find(
-        CommandContext context, ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
+    private static string? Find(CommandContext context, string name, ReadOnlySpan<byte> value, out Func<ClientState, bool>? matches)
     {
         var text = ArgumentText.Decode(value);
-        matches = null;
-        if (ArgumentText.Is(name, "MAXAGE"u8) || ArgumentText.Is(name, "IDLE"u8) || ArgumentText.Is(name, "DB"u8))
-        {
-            if (!RespNumber.TryParse(value, out var number))
-                return $"ERR {ArgumentText.Decode(name).ToLowerInvariant()} is not an integer or out of range";
-            if (number < 1 && ArgumentText.Is(name, "MAXAGE"u8))
-                return "ERR maxage should be greater than 0";
-            matches = ArgumentText.Is(name, "DB"u8) ? other => other.Database == number
-                : ArgumentText.Is(name, "IDLE"u8) ? other => other.IdleSeconds >= number
-                : other => other.AgeSeconds >= number;
-            return null;
-        }
-
-        if (ArgumentText.Is(name, "TYPE"u8))
+        if (name == "TYPE")
             return FindType(text, out matches);
-        if (ArgumentText.Is(name, "USER"u8) && context.Gateway.Users.Find(text) is null)
-            return $"ERR No such user '{text}'";
-        matches = ArgumentText.Is(name, "USER"u8) ? other => (other.User?.Name ?? User.DefaultName) == text
-            : ArgumentText.Is(name, "ADDR"u8) ? other => other.Address == text
-            : ArgumentText.Is(name, "LADDR"u8) ? other => other.LocalAddress == text
-            : ArgumentText.Is(name, "IP"u8)
-                ? other => other.Address.AsSpan(0, other.Address.LastIndexOf(':')).SequenceEqual(text)
-            : ArgumentText.Is(name, "NAME"u8) ? other => other.Name == text
-            : ArgumentText.Is(name, "LIB-NAME"u8) ? other => other.LibraryName == text
-            : ArgumentText.Is(name, "LIB-VER"u8) ? other => other.LibraryVersion == text
-            : ArgumentText.Is(name, "FLAGS"u8) ? other => text.All(ClientDescription.FlagsOf(other).Contains)
-            : null;
-        return matches is null ? Errors.Syntax : null;
+        var isNumber = RespNumber.TryParse(value, out var number);
+        matches = name switch
+        {
+            "MAXAGE" => other => other.AgeSeconds >= number,
+            "IDLE" => other => other.IdleSeconds >= number,
+            "DB" => other => other.Database == number,
+            "USER" => other => (other.User?.Name ?? User.DefaultName) == text,
+            "ADDR" => other => other.Address == text,
+            "LADDR" => other => other.LocalAddress == text,
+            "IP" => other => other.Address.AsSpan(0, other.Address.LastIndexOf(':')).SequenceEqual(text),
+            "NAME" => other => other.Name == text,
+            "LIB-NAME" => other => other.LibraryName == text,
+            "LIB-VER" => other => other.LibraryVersion == text,
+            "FLAGS" => other => text.All(ClientDescription.FlagsOf(other).Contains),
+            _ => null,
+        };
+        return name switch
+        {
+            "MAXAGE" or "IDLE" or "DB" when !isNumber => $"ERR {name.ToLowerInvariant()} is not an integer or out of range",
+            "MAXAGE" when number < 1 => "ERR maxage should be greater than 0",
+            "USER" when context.Gateway.Users.Find(text) is null => $"ERR No such user '{text}'",
+            _ => matches is null ? Errors.Syntax : null,
+        };
     }
 
     private static string? FindType(string type, out Func<ClientState, bool>? matches)

@@ -32,44 +32,27 @@ internal static class CommandCommand
     public static void Run(CommandContext context, RequestArguments arguments)
     {
         var replies = context.Replies;
-        var subcommand = arguments.Count > 1 ? arguments[1] : "INFO"u8;
-        if (ArgumentText.Is(subcommand, "COUNT"u8) && arguments.Count == 2)
-        {
-            replies.Integer(CommandTable.All.Length);
-        }
-        else if (ArgumentText.Is(subcommand, "INFO"u8))
-        {
+        if (arguments.Count == 1 || arguments.Is(1, "INFO"u8))
             Info(context, arguments);
-        }
-        else if (ArgumentText.Is(subcommand, "DOCS"u8))
-        {
+        else if (arguments.Is(1, "COUNT"u8) && arguments.Count == 2)
+            replies.Integer(CommandTable.All.Length);
+        else if (arguments.Is(1, "DOCS"u8))
             Docs(replies, arguments);
-        }
-        else if (ArgumentText.Is(subcommand, "LIST"u8))
-        {
+        else if (arguments.Is(1, "LIST"u8))
             List(replies, arguments);
-        }
-        else if (ArgumentText.Is(subcommand, "GETKEYS"u8) && arguments.Count > 2)
-        {
+        else if (arguments.Is(1, "GETKEYS"u8) && arguments.Count > 2)
             CommandKeys.Write(replies, arguments.From(2), withFlags: false);
-        }
-        else if (ArgumentText.Is(subcommand, "GETKEYSANDFLAGS"u8) && arguments.Count > 2)
-        {
+        else if (arguments.Is(1, "GETKEYSANDFLAGS"u8) && arguments.Count > 2)
             CommandKeys.Write(replies, arguments.From(2), withFlags: true);
-        }
-        else if (ArgumentText.Is(subcommand, "HELP"u8))
-        {
+        else if (arguments.Is(1, "HELP"u8))
             replies.Lines(Subcommands.HelpFor(CommandCatalog.Find("command"u8)!));
-        }
         else
-        {
             replies.Error(Errors.UnknownSubcommand(arguments, "command", "COUNT", "GETKEYS", "GETKEYSANDFLAGS"));
-        }
     }
 
     private static void List(ReplyWriter replies, RequestArguments arguments)
     {
-        var isFiltered = arguments.Count == 5 && ArgumentText.Is(arguments[2], "FILTERBY"u8);
+        var isFiltered = arguments.Count == 5 && arguments.Is(2, "FILTERBY"u8);
         var filter = isFiltered ? ArgumentText.Decode(arguments[3]).ToUpperInvariant() : "";
         if (arguments.Count > 2 && filter is not ("PATTERN" or "MODULE" or "ACLCAT"))
         {

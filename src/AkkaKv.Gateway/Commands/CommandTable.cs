@@ -29,9 +29,9 @@ internal static class CommandTable
         .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
-        .. PubSubCommands.Commands, .. CrossSlotCommand.Commands, .. ClusterCommands.Commands,
+        .. PubSubCommands.Commands, .. ClusterCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
-        .. MemberCommands.Commands, .. RosterCommand.Commands, .. ShardStateCommand.Commands,
+        .. MemberCommands.Commands, .. ShardStateCommand.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =
@@ -50,8 +50,6 @@ internal static class CommandTable
     /// <summary>The placeholder for any name that is not in the table, so that dispatch needs no null check.</summary>
     public static readonly CommandSpec Unknown =
         new LocalCommand("", "unknown [argument ...]", "", CommandFlags.NoAuth, static (_, _) => { });
-
-    public static readonly CommandSpec Get = Find("get"u8)!;
 
     public static readonly CommandSpec Put = Find("put"u8)!;
 

@@ -20,7 +20,7 @@ internal static class ConfigCommands
     [
         new("server", "CONFIG|GET parameter [parameter ...]", "Returns the values of parameters whose names match patterns.", Flags, Get),
         new("server", "CONFIG|SET parameter value [parameter value ...]", "Sets parameters at run time, either all or none.",
-            Flags, Set) { Compose = ComposeSet },
+            Flags, static (context, arguments) => context.ReplyOkOrError(Set(context.Gateway, arguments))) { Compose = ComposeSet },
         new("server", "CONFIG|RESETSTAT", "Resets the statistics that INFO reports.", Flags, Reset),
         new("server", "CONFIG|REWRITE", "Not supported: edit the configuration file instead.", Flags,
             static (context, _) => context.Replies.Error("ERR The server is running without a config file that it may write")),
@@ -53,43 +53,42 @@ internal static class ConfigCommands
             patterns.Exists(pattern => Glob.IsMatch(pattern, Encoding.ASCII.GetBytes(parameter.Name))));
         context.Replies.Map(found.Length);
         foreach (var parameter in found)
-        {
-            context.Replies.Bulk(parameter.Name);
-            context.Replies.Bulk(parameter.Get(context.Gateway));
-        }
+            context.Replies.Field(parameter.Name, parameter.Get(context.Gateway));
     }
 
-    private static void Set(CommandContext context, RequestArguments arguments)
+    /// <summary>Sets the parameters of this server, all or none. Returns an error, or null.</summary>
+    private static string? Set(GatewayContext gateway, RequestArguments arguments)
     {
+        if (arguments.Count % 2 != 0)
+            return Errors.WrongNumberOfArguments("config|set");
         var changes = new Dictionary<string, Action?>(StringComparer.Ordinal);
         string? clusterChange = null;
-        var error = arguments.Count % 2 != 0 ? Errors.WrongNumberOfArguments("config|set") : null;
-        for (var i = 2; i < arguments.Count && error is null; i += 2)
+        for (var i = 2; i < arguments.Count; i += 2)
         {
             var (name, value) = (ArgumentText.Decode(arguments[i]).ToLowerInvariant(), ArgumentText.Decode(arguments[i + 1]));
-            var parameter = Array.Find(ConfigParameter.All, parameter => parameter.Name == name);
-            var change = parameter?.Set?.Invoke(context.Gateway, value);
-            var changesCluster = parameter?.Setting is { } setting && ClusterConfig.IsChange(context.Gateway.View, setting, value);
-            clusterChange ??= changesCluster ? name : null;
-            error = parameter is null ? $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'"
-                : changesCluster && ClusterConfig.Validate(context.Gateway.View, parameter.Setting!, value) is { } reason
-                    ? Failed(name, reason)
-                : parameter is { Set: null, Setting: null } && parameter.Get(context.Gateway) != value
-                    ? Failed(name, "can't set immutable config; change the server's configuration file")
-                : change?.Problem is { } problem ? Failed(name, problem)
-                : !changes.TryAdd(name, change?.Apply) ? Failed(name, "duplicate parameter")
-                : null;
+            if (Array.Find(ConfigParameter.All, parameter => parameter.Name == name) is not { } parameter)
+                return $"ERR Unknown option or number of arguments for CONFIG SET - '{name}'";
+            if (parameter.Setting is { } setting && ClusterConfig.IsChange(gateway.View, setting, value))
+            {
+                if (ClusterConfig.Validate(gateway.View, setting, value) is { } reason)
+                    return Failed(name, reason);
+                clusterChange ??= name;
+            }
+
+            if (parameter is { Set: null, Setting: null } && parameter.Get(gateway) != value)
+                return Failed(name, "can't set immutable config; change the server's configuration file");
+            var change = parameter.Set?.Invoke(gateway, value);
+            if (change?.Problem is { } problem)
+                return Failed(name, problem);
+            if (!changes.TryAdd(name, change?.Apply))
+                return Failed(name, "duplicate parameter");
         }
 
-        if (error is null && clusterChange is not null)
-            error = Failed(clusterChange, "it applies to all servers; set it in a CONFIG SET without other kinds of parameters");
-        if (error is null)
-        {
-            foreach (var change in changes.Values)
-                change?.Invoke();
-        }
-
-        context.ReplyOkOrError(error);
+        if (clusterChange is not null)
+            return Failed(clusterChange, "it applies to all servers; set it in a CONFIG SET without other kinds of parameters");
+        foreach (var apply in changes.Values)
+            apply?.Invoke();
+        return null;
     }
 
     private static string Failed(string name, string reason) => $"ERR CONFIG SET failed (possibly related to argument '{name}') - {reason}";

@@ -23,7 +23,8 @@ internal static class ConnectionCommands
         new("connection", "ECHO message", "Returns the message.", BaseFlags, Echo),
         new("connection", "HELLO [protover [AUTH username password] [SETNAME clientname]]", "Performs the handshake: RESP2 or RESP3.",
             HandshakeFlags, Hello),
-        new("connection", "AUTH [username] password", "Authenticates the connection.", HandshakeFlags, Auth),
+        new("connection", "AUTH [username] password", "Authenticates the connection.", HandshakeFlags,
+            static (context, arguments) => context.ReplyOkOrError(Auth(context, arguments))),
         new("connection", "SELECT index", "Selects one of the 16 databases.", BaseFlags, Select),
         new("connection", "QUIT [argument ...]", "Closes the connection.", TeardownFlags, Quit),
         new("connection", "RESET", "Resets the state of the connection.", TeardownFlags, Reset, PubSubCommands.HasManySubscriptions),
@@ -31,14 +32,12 @@ internal static class ConnectionCommands
 
     private static void Ping(CommandContext context, RequestArguments arguments)
     {
+        var message = arguments.Count == 2 ? arguments[1] : default;
         if (arguments.Count > 2)
         {
-            context.Replies.Error("ERR wrong number of arguments for 'ping' command");
-            return;
+            context.Replies.Error(Errors.WrongNumberOfArguments("ping"));
         }
-
-        var message = arguments.Count == 2 ? arguments[1] : default;
-        if (context.Client.IsSubscriber)
+        else if (context.Client.IsSubscriber)
         {
             context.Replies.Array(2);
             context.Replies.Bulk("pong"u8);
@@ -71,59 +70,43 @@ internal static class ConnectionCommands
     {
         var replies = context.Replies;
         var version = context.Client.IsResp3 ? 3L : 2L;
-        if (arguments.Count > 1)
+        if (Negotiate(context, arguments, ref version) is { } error)
         {
-            var error = !RespNumber.TryParse(arguments[1], out version) ? "ERR Protocol version is not an integer or out of range"
-                : version is not (2 or 3) ? "NOPROTO unsupported protocol version"
-                : ReadHelloOptions(context, arguments);
-            if (error is not null)
-            {
-                replies.Error(error);
-                return;
-            }
-        }
-
-        if (context.Client.Authentication.IsPending)
-        {
-            replies.Error("NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
-                + "<user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time");
+            replies.Error(error);
             return;
         }
 
         context.Client.IsResp3 = replies.IsResp3 = version == 3;
         var isSentinel = context.Client.IsSentinel;
         replies.Map(isSentinel ? 6 : 7);
-        replies.Bulk("server"u8);
-        replies.Bulk("redis"u8);
-        replies.Bulk("version"u8);
-        replies.Bulk(InfoCommand.RedisVersion);
-        replies.Bulk("proto"u8);
-        replies.Integer(version);
-        replies.Bulk("id"u8);
-        replies.Integer(context.Client.Id);
-        replies.Bulk("mode"u8);
-        replies.Bulk(isSentinel ? "sentinel"u8 : context.Gateway.Topology.IsClusterMode ? "cluster"u8 : "standalone"u8);
+        replies.Field("server", "redis");
+        replies.Field("version", InfoCommand.RedisVersion);
+        replies.Field("proto", version);
+        replies.Field("id", context.Client.Id);
+        replies.Field("mode", isSentinel ? "sentinel" : context.Gateway.Topology.IsClusterMode ? "cluster" : "standalone");
         if (!isSentinel)
-        {
-            replies.Bulk("role"u8);
-            replies.Bulk(ReportedRole.InClusterMode(context.Gateway.Topology) is null ? "master"u8 : "replica"u8);
-        }
-
+            replies.Field("role", ReportedRole.InClusterMode(context.Gateway.Topology) is null ? "master" : "replica");
         replies.Bulk("modules"u8);
         replies.Array(0);
     }
 
-    private static string? ReadHelloOptions(CommandContext context, RequestArguments arguments)
+    /// <summary>Reads the version and applies the options of HELLO. Returns an error, or null.</summary>
+    private static string? Negotiate(CommandContext context, RequestArguments arguments, ref long version)
     {
+        if (arguments.Count > 1 && !RespNumber.TryParse(arguments[1], out version))
+            return "ERR Protocol version is not an integer or out of range";
+        if (version is not (2 or 3))
+            return "NOPROTO unsupported protocol version";
+
         var (name, user) = (-1, -1); // If an option is repeated, the last one wins.
         for (var i = 2; i < arguments.Count; i++)
         {
-            if (ArgumentText.Is(arguments[i], "AUTH"u8) && i + 2 < arguments.Count)
+            if (arguments.Is(i, "AUTH"u8) && i + 2 < arguments.Count)
             {
                 user = i + 1;
                 i += 2;
             }
-            else if (ArgumentText.Is(arguments[i], "SETNAME"u8) && i + 1 < arguments.Count)
+            else if (arguments.Is(i, "SETNAME"u8) && i + 1 < arguments.Count)
             {
                 name = ++i;
             }
@@ -135,16 +118,22 @@ internal static class ConnectionCommands
 
         if (user > 0 && Authenticate(context, arguments[user], arguments[user + 1]) is { } error)
             return error;
-        return name < 0 || context.Client.Authentication.IsPending ? null : ClientCommands.SetName(context, arguments[name]);
+        if (context.Client.Authentication.IsPending)
+        {
+            return "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
+                + "<user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time";
+        }
+
+        return name < 0 ? null : ClientCommands.SetName(context, arguments[name]);
     }
 
-    private static void Auth(CommandContext context, RequestArguments arguments)
+    private static string? Auth(CommandContext context, RequestArguments arguments)
     {
-        context.ReplyOkOrError(arguments.Count > 3 ? Errors.Syntax
-            : arguments.Count == 2 && context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
-                ? "ERR AUTH <password> called without any password configured for the default user. "
-                    + "Are you sure your configuration is correct?"
-            : Authenticate(context, arguments.Count == 3 ? arguments[1] : "default"u8, arguments[arguments.Count - 1]));
+        if (arguments.Count > 2)
+            return arguments.Count == 3 ? Authenticate(context, arguments[1], arguments[2]) : Errors.Syntax;
+        return context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
+            ? "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
+            : Authenticate(context, "default"u8, arguments[1]);
     }
 
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
@@ -164,14 +153,10 @@ internal static class ConnectionCommands
 
     private static void Select(CommandContext context, RequestArguments arguments)
     {
-        if (DatabaseIndex.Check(arguments, 1) is { } error)
-        {
-            context.Replies.Error(error);
-            return;
-        }
-
-        context.Client.Database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
-        context.Replies.Ok();
+        var error = DatabaseIndex.Check(arguments, 1);
+        if (error is null)
+            context.Client.Database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
+        context.ReplyOkOrError(error);
     }
 
     private static void Quit(CommandContext context, RequestArguments arguments)

@@ -61,9 +61,8 @@ internal static class InfoCommand
         var isDefault = section is not ("Commandstats" or "Latencystats");
         for (var i = 1; i < arguments.Count; i++)
         {
-            var argument = arguments[i];
-            if (Ascii.EqualsIgnoreCase(argument, section) || ArgumentText.Is(argument, "ALL"u8) || ArgumentText.Is(argument, "EVERYTHING"u8)
-                || (isDefault && ArgumentText.Is(argument, "DEFAULT"u8)))
+            if (Ascii.EqualsIgnoreCase(arguments[i], section) || arguments.Is(i, "ALL"u8) || arguments.Is(i, "EVERYTHING"u8)
+                || (isDefault && arguments.Is(i, "DEFAULT"u8)))
             {
                 return true;
             }

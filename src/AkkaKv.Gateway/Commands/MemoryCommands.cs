@@ -48,11 +48,7 @@ internal static class MemoryCommands
         ];
         context.Replies.Map(counts.Length + ratios.Length);
         foreach (var (name, value) in counts)
-        {
-            context.Replies.Bulk(name);
-            context.Replies.Integer(value);
-        }
-
+            context.Replies.Field(name, value);
         foreach (var (name, value) in ratios)
         {
             context.Replies.Bulk(name);

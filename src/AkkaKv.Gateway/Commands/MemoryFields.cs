@@ -49,9 +49,9 @@ internal static class MemoryFields
         ];
     }
 
-    public static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
+    private static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 
-    public static string Ratio(long bytes, long of) => ((double)bytes / Math.Max(1, of)).ToString("0.00", CultureInfo.InvariantCulture);
+    private static string Ratio(long bytes, long of) => ((double)bytes / Math.Max(1, of)).ToString("0.00", CultureInfo.InvariantCulture);
 
     private static string Percent(long bytes, long of) =>
         (100.0 * bytes / Math.Max(1, of)).ToString("0.00'%'", CultureInfo.InvariantCulture);

@@ -20,7 +20,7 @@ internal static class ServerCommands
             InfoCommand.IsExpensive),
         new("server", "DEBUG subcommand [argument ...]", "Supports only DEBUG SLEEP, which blocks just this client.",
             BaseFlags | CommandFlags.Admin | CommandFlags.NoScript | CommandFlags.NoMulti, Debug,
-            isDone: static (_, arguments, _) => !ArgumentText.Is(arguments[1], "SLEEP"u8) || GetSleepMilliseconds(arguments) is null or 0)
+            isDone: static (_, arguments, _) => !arguments.Is(1, "SLEEP"u8) || GetSleepMilliseconds(arguments) is null or 0)
         {
             GetTimeout = GetSleepMilliseconds,
         },
@@ -43,7 +43,7 @@ internal static class ServerCommands
     ];
 
     private static void Debug(CommandContext context, RequestArguments arguments) => context.ReplyOkOrError(
-        !ArgumentText.Is(arguments[1], "SLEEP"u8) || arguments.Count != 3 ? Errors.SubcommandSyntax(arguments, "DEBUG")
+        !arguments.Is(1, "SLEEP"u8) || arguments.Count != 3 ? Errors.SubcommandSyntax(arguments, "DEBUG")
         : GetSleepMilliseconds(arguments) is null ? Errors.NotAFloat
         : null);
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands.Introspection;
@@ -24,10 +23,8 @@ internal static class Subcommands
     /// <summary>Returns the subcommand that a request names, or the command itself if there is none.</summary>
     public static CommandSpec? Resolve(CommandSpec? command, RequestArguments arguments) =>
         command is LocalCommand { Subcommands.IsEmpty: false } parent && arguments.Count > 1
-            ? Find(parent, arguments[1]) ?? parent
+            ? Find(parent, parent.Subcommands, arguments[1]) ?? parent
             : command;
-
-    public static CommandSpec? Find(LocalCommand parent, ReadOnlySpan<byte> name) => Find(parent, parent.Subcommands, name);
 
     public static CommandSpec? Find(CommandSpec parent, ImmutableArray<CommandSpec> subcommands, ReadOnlySpan<byte> name)
     {
@@ -42,7 +39,7 @@ internal static class Subcommands
 
     /// <summary>Returns the error for a request that matched a container but none of its subcommands; null for HELP.</summary>
     public static string? Validate(LocalCommand parent, RequestArguments arguments) =>
-        ArgumentText.Is(arguments[1], "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
+        arguments.Is(1, "HELP"u8) ? null : Errors.UnknownSubcommand(arguments, parent.Name);
 
     /// <summary>Returns the lines of a command's HELP: the syntax and summary of each subcommand.</summary>
     public static string[] HelpFor(CommandSpec parent) => HelpFor(parent, CommandCatalog.SubcommandsOf(parent));
@@ -57,7 +54,7 @@ internal static class Subcommands
     private static LocalCommand ParentOf(IGrouping<string, CommandSpec> commands)
     {
         var name = commands.Key.ToUpperInvariant();
-        var syntax = string.Create(CultureInfo.InvariantCulture, $"{name} subcommand [argument ...]");
+        var syntax = $"{name} subcommand [argument ...]";
         return new(commands.First().Group, syntax, $"A group of subcommands; see {name} HELP.", CommandFlags.None, WriteHelp)
         {
             Subcommands = [.. commands],

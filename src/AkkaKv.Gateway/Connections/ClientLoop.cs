@@ -7,7 +7,7 @@ using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Connections;
 
-/// <summary>An event loop that serves client clients.</summary>
+/// <summary>An event loop that serves clients.</summary>
 internal sealed class ClientLoop : EventLoop, ILoopResources
 {
     /// <summary>The send budget of one round, in bytes. Without it, fast clients with large replies would delay all others.</summary>

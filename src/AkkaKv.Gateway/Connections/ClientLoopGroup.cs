@@ -1,37 +1,19 @@
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>The event loops of one gateway.</summary>
-internal sealed class ClientLoopGroup
+/// <param name="count">The number of loops, each of which starts its own thread.</param>
+internal sealed class ClientLoopGroup(int count, bool isPortable)
 {
-    private readonly ClientLoop[] _loops;
-
-    public IReadOnlyList<ClientLoop> All => _loops;
-
-    /// <summary>Starts <paramref name="count"/> loops, each on its own thread.</summary>
-    public ClientLoopGroup(int count, bool isPortable)
-    {
-        _loops = new ClientLoop[count];
-        for (var i = 0; i < count; i++)
-            _loops[i] = new ClientLoop($"clients-{i + 1}", isPortable);
-    }
+    public IReadOnlyList<ClientLoop> All { get; } =
+        [.. Enumerable.Range(1, count).Select(number => new ClientLoop($"clients-{number}", isPortable))];
 
     /// <summary>Returns the loop with the fewest members. A connection never moves to another loop.</summary>
-    public ClientLoop LeastLoaded()
-    {
-        var leastLoaded = _loops[0];
-        foreach (var loop in _loops)
-        {
-            if (loop.Load < leastLoaded.Load)
-                leastLoaded = loop;
-        }
-
-        return leastLoaded;
-    }
+    public ClientLoop LeastLoaded() => All.MinBy(static loop => loop.Load)!;
 
     /// <summary>Stops each loop once its last member has left.</summary>
     public void Stop()
     {
-        foreach (var loop in _loops)
+        foreach (var loop in All)
             loop.Dispose();
     }
 }

@@ -60,7 +60,6 @@ internal sealed class PendingHandshake(
             _connection?.ShutdownSend();
         }
 
-        _connection?.Dispose();
         Finish(null);
     }
 
@@ -83,16 +82,11 @@ internal sealed class PendingHandshake(
             // The client disconnected right after the handshake.
         }
 
-        _connection!.Dispose();
         Finish(null);
     }
 
     /// <inheritdoc/>
-    public override void OnFailure(Exception failure)
-    {
-        _connection?.Dispose();
-        Finish(null);
-    }
+    public override void OnFailure(Exception failure) => Finish(null);
 
     private TlsConnection Connect(LoopMember member)
     {
@@ -103,8 +97,11 @@ internal sealed class PendingHandshake(
         return connection;
     }
 
+    /// <param name="client">Null to close the connection.</param>
     private void Finish(IncomingClient? client)
     {
+        if (client is null)
+            _connection?.Dispose();
         if (_isFinished)
             return;
         _isFinished = true;

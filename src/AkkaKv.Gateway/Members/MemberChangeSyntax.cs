@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
-using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Members;
@@ -35,10 +34,10 @@ internal static class MemberChangeSyntax
         var members = new List<DesiredMember>();
         for (var i = FirstMember; i < arguments.Count && problem is null; i += ArgumentsPerMember)
         {
-            var isVoter = ArgumentText.Is(arguments[i + 1], "VOTER"u8);
+            var isVoter = arguments.Is(i + 1, "VOTER"u8);
             if (!RespNumber.TryParse(arguments[i], out var id) || id is < 1 or > byte.MaxValue)
                 problem = $"server id '{Errors.Quote(arguments[i])}' is not between 1 and {byte.MaxValue}";
-            else if (!isVoter && !ArgumentText.Is(arguments[i + 1], "READ_REPLICA"u8))
+            else if (!isVoter && !arguments.Is(i + 1, "READ_REPLICA"u8))
                 problem = $"the role of server {id} must be VOTER or READ_REPLICA";
             else if (arguments[i + 2].Length > MembershipChange.AddressBytesMax)
                 problem = $"the address of server {id} is longer than {MembershipChange.AddressBytesMax} bytes";

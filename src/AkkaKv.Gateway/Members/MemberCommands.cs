@@ -26,6 +26,8 @@ internal static class MemberCommands
         ReplicaVerdict.Declare(
             "server", "MEMBER|INIT [FORCE]", "Permits this server to bootstrap a new cluster during the next seconds, if it has no data.",
             Flags, Init, "TRYAGAIN the replica is busy; repeat the request"),
+        new("server", "MEMBER|ROSTER", "Returns what a server needs to join: the cluster id, the encoded roster and the shared settings.",
+            Flags, WriteRoster),
     ];
 
     private static void List(CommandContext context, RequestArguments arguments)
@@ -55,7 +57,7 @@ internal static class MemberCommands
     /// <summary>With FORCE, the claims of other stores are overruled, and a store that has yielded to one serves again (R15).</summary>
     private static void Init(GatewayContext gateway, RequestArguments arguments, Action<string?> done)
     {
-        var isForced = arguments.Count == 3 && ArgumentText.Is(arguments[2], "FORCE"u8);
+        var isForced = arguments.Count == 3 && arguments.Is(2, "FORCE"u8);
         if (arguments.Count > 2 && !isForced)
             done("ERR syntax error");
         else if (gateway.View.Status.Stage == StoreStage.Loading)
@@ -65,6 +67,29 @@ internal static class MemberCommands
         else
             gateway.KeyValue.Tell(new InitStore(isForced, refusal => done(refusal is null ? null : $"ERR {refusal}")), ActorRefs.NoSender);
     }
+
+    /// <summary>The roster is empty while the cluster has the servers with which it was configured.</summary>
+    private static void WriteRoster(CommandContext context, RequestArguments arguments)
+    {
+        var (replies, settings) = (context.Replies, context.Gateway.Settings.SharedSettings);
+        if (context.Gateway.View.Status is not { Mode: StoreMode.Voter, Stage: not StoreStage.Yielded, Roster: { } roster } status)
+        {
+            replies.Error("LOADING this server has not loaded the cluster's data yet");
+            return;
+        }
+
+        replies.Map(3 + settings.Length);
+        replies.Field("cluster", status.ClusterId.ToString());
+        replies.Field("roster", roster.IsLogged ? Convert.ToBase64String(RosterCodec.Encode(roster)) : "");
+        replies.Field("running", string.Join(',', RunningSlots(status).Select(roster.IdOf)));
+        foreach (var (name, value) in settings)
+            replies.Field(name, value);
+    }
+
+    /// <summary>This server, and the members with data that the leader knows to be up.</summary>
+    private static IEnumerable<ReplicaId> RunningSlots(ReplicaStatus status) => status.Peers
+        .Where(static peer => peer.Condition is not (PeerCondition.Unreachable or PeerCondition.Uninitialized))
+        .Select(static peer => peer.Id).Union([status.Id]);
 
     private static MemberListing? ReadListing(GatewayContext gateway) =>
         gateway.View.Status is { Roster: { } roster } status

@@ -117,28 +117,28 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     public void Write(ReplyWriter reply)
     {
         reply.Map(11);
-        Text("cluster", Cluster);
-        Number("version", Version);
-        Number("ready", IsReady ? 1 : 0);
-        Number("joint", IsJoint ? 1 : 0);
-        Number("leader", Leader);
+        reply.Field("cluster", Cluster);
+        reply.Field("version", Version);
+        reply.Field("ready", IsReady ? 1 : 0);
+        reply.Field("joint", IsJoint ? 1 : 0);
+        reply.Field("leader", Leader);
         reply.Bulk("members");
         reply.Array(Members.Length);
         foreach (var member in Members)
         {
             reply.Map(7);
-            Number("id", member.Id);
-            Text("address", member.Address);
-            Text("role", member.Role.ToName());
-            Number("votes", member.Votes ? 1 : 0);
-            Number("will-vote", member.WillVote ? 1 : 0);
-            Text("condition", member.Condition?.ToName() ?? "unknown");
-            Number("lag", member.Lag);
+            reply.Field("id", member.Id);
+            reply.Field("address", member.Address);
+            reply.Field("role", member.Role.ToName());
+            reply.Field("votes", member.Votes ? 1 : 0);
+            reply.Field("will-vote", member.WillVote ? 1 : 0);
+            reply.Field("condition", member.Condition?.ToName() ?? "unknown");
+            reply.Field("lag", member.Lag);
         }
 
-        Number("server", Server);
-        Text("store", $"{Stage}".ToLowerInvariant());
-        Text("needs-operator", OperatorReason ?? "");
+        reply.Field("server", Server);
+        reply.Field("store", $"{Stage}".ToLowerInvariant());
+        reply.Field("needs-operator", OperatorReason ?? "");
         reply.Bulk("former");
         reply.Array(Former?.Count ?? 0);
         foreach (var id in Former ?? [])
@@ -147,18 +147,6 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
         reply.Array(Join.Count);
         foreach (var address in Join)
             reply.Bulk(address);
-
-        void Text(string name, string value)
-        {
-            reply.Bulk(name);
-            reply.Bulk(value);
-        }
-
-        void Number(string name, long value)
-        {
-            reply.Bulk(name);
-            reply.Integer(value);
-        }
     }
 
     private static bool Flag(RespValue map, string name) => Field(map, name).Integer == 1;

@@ -49,9 +49,7 @@ internal sealed class ClientMessage
         replies.Raw(Body.Span);
     }
 
-    /// <summary>Adds a reference.</summary>
-    /// <returns>True if it is the first.</returns>
-    public bool AddReference() => Interlocked.Increment(ref _references) == 1;
+    public void AddReference() => Interlocked.Increment(ref _references);
 
     /// <summary>Removes a reference.</summary>
     /// <returns>True if it was the last.</returns>

@@ -62,8 +62,8 @@ internal static class PubSubCommands
         arguments[2].Length > ReadSet.InlineBytesMax || context.Gateway.Channels.IsMatchingExpensive(arguments[1].Length);
 
     private static bool IsExpensiveQuery(CommandContext context, RequestArguments arguments) =>
-        (ArgumentText.Is(arguments[1], "CHANNELS"u8) && context.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
-        || (ArgumentText.Is(arguments[1], "SHARDCHANNELS"u8) && context.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
+        (arguments.Is(1, "CHANNELS"u8) && context.Gateway.Channels[ChannelKind.Channel].Names > ReadSet.InlineKeysMax)
+        || (arguments.Is(1, "SHARDCHANNELS"u8) && context.Gateway.Channels[ChannelKind.Shard].Names > ReadSet.InlineKeysMax);
 
     private static void Subscribe(CommandContext context, RequestArguments arguments, ChannelKind kind, string command)
     {
@@ -98,7 +98,7 @@ internal static class PubSubCommands
             }
 
             if (names.Length == 0)
-                Confirm(context, kind, command, null);
+                Confirm(context, kind, command, default, hasName: false);
         }
 
         for (var i = 1; i < arguments.Count; i++)
@@ -137,23 +137,22 @@ internal static class PubSubCommands
 
     private static void PubSub(CommandContext context, RequestArguments arguments)
     {
-        var subcommand = arguments[1];
         var count = arguments.Count;
-        var isShard = ArgumentText.Is(subcommand, "SHARDCHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8);
+        var isShard = arguments.Is(1, "SHARDCHANNELS"u8) || arguments.Is(1, "SHARDNUMSUB"u8);
         var table = context.Gateway.Channels[isShard ? ChannelKind.Shard : ChannelKind.Channel];
-        if ((ArgumentText.Is(subcommand, "CHANNELS"u8) || ArgumentText.Is(subcommand, "SHARDCHANNELS"u8)) && count <= 3)
+        if ((arguments.Is(1, "CHANNELS"u8) || arguments.Is(1, "SHARDCHANNELS"u8)) && count <= 3)
         {
             ListChannels(context, arguments, table);
         }
-        else if (ArgumentText.Is(subcommand, "NUMSUB"u8) || ArgumentText.Is(subcommand, "SHARDNUMSUB"u8))
+        else if (arguments.Is(1, "NUMSUB"u8) || arguments.Is(1, "SHARDNUMSUB"u8))
         {
             CountSubscribers(context, arguments, table);
         }
-        else if (ArgumentText.Is(subcommand, "NUMPAT"u8) && count == 2)
+        else if (arguments.Is(1, "NUMPAT"u8) && count == 2)
         {
             context.Replies.Integer(context.Gateway.Channels[ChannelKind.Pattern].Names);
         }
-        else if (ArgumentText.Is(subcommand, "HELP"u8) && count == 2)
+        else if (arguments.Is(1, "HELP"u8) && count == 2)
         {
             context.Replies.Lines("PUBSUB <subcommand> [<arg> ...]. Subcommands are:",
                 "CHANNELS [<pattern>], NUMPAT, NUMSUB [<channel> ...], SHARDCHANNELS [<pattern>], SHARDNUMSUB [<shardchannel> ...]");
@@ -192,10 +191,8 @@ internal static class PubSubCommands
     private static string? TooLong(ReadOnlySpan<byte> name, ChannelKind kind) => name.Length <= Limits.KeyBytesMax ? null
         : Errors.TooLong(kind == ChannelKind.Pattern ? "pattern" : "channel", Limits.KeyBytesMax);
 
-    /// <summary>Confirms a subscription or unsubscription. The name is null if there was nothing to unsubscribe from.</summary>
-    private static void Confirm(CommandContext context, ChannelKind kind, string command, byte[]? name) =>
-        Confirm(context, kind, command, name, name is not null);
-
+    /// <summary>Confirms a subscription or unsubscription.</summary>
+    /// <param name="hasName">False if there was nothing to unsubscribe from.</param>
     private static void Confirm(CommandContext context, ChannelKind kind, string command, ReadOnlySpan<byte> name, bool hasName = true)
     {
         context.Replies.Push(3);

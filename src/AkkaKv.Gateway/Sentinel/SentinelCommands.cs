@@ -139,9 +139,6 @@ internal static class SentinelCommands
     {
         replies.Map(fields.Length);
         foreach (var (name, value) in fields)
-        {
-            replies.Bulk(name);
-            replies.Bulk(value);
-        }
+            replies.Field(name, value);
     }
 }

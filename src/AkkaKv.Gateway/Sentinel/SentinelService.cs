@@ -91,18 +91,16 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
 
     private void Deliver(SentinelEvent change)
     {
-        var name = gateway.Settings.SentinelName;
         switch (change)
         {
             case SentinelEvent.ServerDown down:
-                Publish("+sdown"u8, down.WasPrimary ? $"master {name} {AddressOf(down.Server)}" : DescribeReplica(down.Server));
+                Publish("+sdown"u8, Describe(down.Server, down.WasPrimary));
                 break;
             case SentinelEvent.ServerUp up:
-                var isPrimary = up.Server == _policy.View.Primary;
-                Publish("-sdown"u8, isPrimary ? $"master {name} {AddressOf(up.Server)}" : DescribeReplica(up.Server));
+                Publish("-sdown"u8, Describe(up.Server, isPrimary: up.Server == _policy.View.Primary));
                 break;
             case SentinelEvent.PrimarySwitched switched:
-                Publish("+switch-master"u8, $"{name} {AddressOf(switched.From)} {AddressOf(switched.To)}");
+                Publish("+switch-master"u8, $"{gateway.Settings.SentinelName} {AddressOf(switched.From)} {AddressOf(switched.To)}");
                 break;
             case SentinelEvent.Demoted demoted when !gateway.Topology.IsClusterMode:
                 _demotion = demoted;
@@ -155,9 +153,10 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     private void Publish(ReadOnlySpan<byte> channel, string message) =>
         Channels.Publish(ChannelKind.Channel, channel, Encoding.UTF8.GetBytes(message));
 
-    private string DescribeReplica(ReplicaId replica) =>
-        $"slave {SentinelInstances.NameOf(ListingOf(replica))} {AddressOf(replica)} "
-        + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
+    private string Describe(ReplicaId server, bool isPrimary) => isPrimary
+        ? $"master {gateway.Settings.SentinelName} {AddressOf(server)}"
+        : $"slave {SentinelInstances.NameOf(ListingOf(server))} {AddressOf(server)} "
+            + $"@ {gateway.Settings.SentinelName} {AddressOf(_policy.View.Primary!.Value)}";
 
     private string AddressOf(ReplicaId server)
     {

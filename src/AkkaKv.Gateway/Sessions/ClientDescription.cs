@@ -25,8 +25,16 @@ internal static class ClientDescription
         return text.Length == 0 ? "N" : text;
     }
 
-    /// <summary>Appends the client's line.</summary>
-    public static void Append(StringBuilder text, ClientState client)
+    /// <summary>Returns one line for each client.</summary>
+    public static string Of(params IEnumerable<ClientState> clients)
+    {
+        var text = new StringBuilder();
+        foreach (var client in clients)
+            Append(text, client);
+        return text.ToString();
+    }
+
+    private static void Append(StringBuilder text, ClientState client)
     {
         var (status, transaction, subscriptions) = (client.Connection.Status, client.Transaction, client.Subscriptions);
         var free = Math.Max(0, status.InputCapacity - status.InputBytes);

@@ -105,7 +105,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     private ProcessorStep? AwaitEarlierMessages(CommandSpec command)
     {
         var publisher = _client.Publisher;
-        if (writes.HasScripts && publisher.Broadcasts(command))
+        if (writes.Batch.HasScripts && publisher.Broadcasts(command))
             return waits.Submit();
         if (publisher.Check(command, context.Now) is not { } until)
             return null;

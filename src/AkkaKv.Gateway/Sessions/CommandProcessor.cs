@@ -82,7 +82,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>
     /// True if more of a pipeline has probably arrived. A read under TLS ends with its record, so a short read does not prove otherwise.
     /// </summary>
-    public bool ExpectsMoreInput => !Requests.Input.IsEmpty || Requests.Input.WasFilled || _writes.Bytes >= PipelineBytesMin;
+    public bool ExpectsMoreInput => !Requests.Input.IsEmpty || Requests.Input.WasFilled || _writes.Batch.Bytes >= PipelineBytesMin;
 
     /// <summary>The memory of the writes that have no reply yet.</summary>
     public int PendingWriteBytes => _writes.HeldBytes;
@@ -100,7 +100,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Completes <see cref="ProcessorStep.Gather"/> with the number of bytes received, which may be 0.</summary>
     public void OnGathered(int bytes)
     {
-        _writes.CountGathered(bytes);
+        _writes.Batch.CountGathered(bytes);
         if (bytes == 0)
             Waits.Next = Continuation.Submit;
     }
@@ -149,7 +149,7 @@ internal sealed class CommandProcessor : IDisposable
             case Continuation.Submit:
                 return Waits.Submit();
             case Continuation.AfterSubmission when Call.Status == ReplyStatus.SlotPaused:
-                _writes.DeferAll();
+                _writes.Batch.DeferAll();
                 return ProcessorStep.Continue;
             case Continuation.AfterSubmission:
                 _writes.ReleaseBuffer();
@@ -185,7 +185,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         if (Replies.Length >= (Client.User is null ? UnauthenticatedOutputBytesMax : OutputBytesMax))
             return ProcessorStep.Send;
-        if (_writes.HasDeferred)
+        if (_writes.Batch.HasDeferred)
             return _writes.IsSlotPaused ? WaitForSlot() ?? RefuseDeferred() : Waits.Submit();
         if (Client.IsClosing)
             return Waits.SubmitOr(ProcessorStep.Close);
@@ -202,11 +202,11 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Makes the next request current. Returns null on success, otherwise the step to take.</summary>
     private ProcessorStep? ReadRequest()
     {
-        Requests.Claim.Set(Requests.Input.ReservedBytes + (Client.Transaction?.Bytes ?? 0) + _writes.Bytes);
+        Requests.Claim.Set(Requests.Input.ReservedBytes + (Client.Transaction?.Bytes ?? 0) + _writes.Batch.Bytes);
         switch (Requests.Read(isAuthenticated: Client.User is not null))
         {
             case RequestStatus.NeedMoreData:
-                return _writes.MayGather && !Waits.IsDraining ? ProcessorStep.Gather : Waits.SubmitOr(ProcessorStep.Receive);
+                return _writes.Batch.MayGather && !Waits.IsDraining ? ProcessorStep.Gather : Waits.SubmitOr(ProcessorStep.Receive);
             case RequestStatus.Malformed when !_writes.IsEmpty:
                 return Waits.Submit();
             case RequestStatus.Malformed:
@@ -353,8 +353,7 @@ internal sealed class CommandProcessor : IDisposable
         var blocking = Client.Blocking;
         if (!blocking.IsBlocked)
         {
-            var settings = _gateway.Settings;
-            var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, _gateway.View.State.Rules);
+            var error = _gateway.Validate(operation, arguments);
             if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(Requests)) is { } refusal)
                 return _current.Fail(refusal);
             if (error is not null)

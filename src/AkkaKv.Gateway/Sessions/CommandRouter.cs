@@ -22,7 +22,8 @@ internal static class CommandRouter
     /// <param name="slot">The slot of the request's keys or shard channels; null if it has none.</param>
     public static string? Locate(CommandSpec command, RequestArguments arguments, ShardState? shard, bool allowsCrossSlot, out int? slot)
     {
-        (slot, var foreign) = (null, (int?)null);
+        slot = null;
+        int? foreign = null;
         foreach (var next in new RequestSlots(RoutedArgumentsOf(command), arguments))
         {
             if ((slot ??= next) != next && !allowsCrossSlot)

@@ -28,7 +28,10 @@ internal sealed class RequestBudget(long bytesMax)
         {
             Volatile.Write(ref _bytes, _bytes + bytes - claim.Bytes);
             claim.Bytes = bytes;
-            _ = bytes > 0 ? _claims.Add(claim) : _claims.Remove(claim);
+            if (bytes > 0)
+                _claims.Add(claim);
+            else
+                _claims.Remove(claim);
         }
     }
 

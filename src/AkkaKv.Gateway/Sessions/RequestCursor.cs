@@ -174,7 +174,9 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     {
         var status = _parser.Skip(Input.Unread, out var skipped);
         Input.Consume(skipped);
-        (_skipError, Refusal) = status == RequestStatus.Complete ? ((string?)null, error) : (error, null);
+        var isSkipped = status == RequestStatus.Complete;
+        _skipError = isSkipped ? null : error;
+        Refusal = isSkipped ? error : null;
         return status;
     }
 }

@@ -41,7 +41,6 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
 
     private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
-    private readonly WriteBatch _batch = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
 
     /// <summary>The buffer that a large command needs: in a transaction's queue, or in the batch if that is null.</summary>
     private (TransactionQueue? Queue, int Bytes) _reservation;
@@ -50,48 +49,35 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <summary>The error for commands of this batch that need memory; null if they are allowed.</summary>
     private string? _growthError;
 
-    public bool IsEmpty => _batch.IsEmpty;
+    public WriteBatch Batch { get; } = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
 
-    /// <inheritdoc cref="WriteBatch.HasDeferred"/>
-    public bool HasDeferred => _batch.HasDeferred;
-
-    /// <inheritdoc cref="WriteBatch.HasScripts"/>
-    public bool HasScripts => _batch.HasScripts;
+    public bool IsEmpty => Batch.IsEmpty;
 
     /// <summary>True if the first deferred command would only be deferred again, because its slot is changing its owner.</summary>
     public bool IsSlotPaused
     {
         get
         {
-            var commands = _batch.Submitted.Span;
+            var commands = Batch.Submitted.Span;
             return _gateway.View.State.Shard is { IsPausing: true } shard && new OperationReader().TryRead(ref commands, out var first)
                 && shard.FindUnserved(first.Operation, first.Arguments) is { } slot && shard.AccessTo(slot) == SlotAccess.Paused;
         }
     }
 
-    /// <inheritdoc cref="WriteBatch.MayGather"/>
-    public bool MayGather => _batch.MayGather;
-
-    /// <inheritdoc cref="WriteBatch.Bytes"/>
-    public int Bytes => _batch.Bytes;
-
     /// <summary>The memory of the commands that are collected or deferred.</summary>
-    public int HeldBytes => _batch.Bytes + _batch.Submitted.Length;
+    public int HeldBytes => Batch.Bytes + Batch.Submitted.Length;
 
     /// <summary>True if copying the replica's results, or running the local commands of a transaction, would stall the loop.</summary>
-    public bool HasSlowReplies => call.Results.Length > InlineCopyBytesMax || _batch.HasSlowTransaction;
-
-    /// <inheritdoc cref="WriteBatch.CountGathered"/>
-    public void CountGathered(int bytes) => _batch.CountGathered(bytes);
+    public bool HasSlowReplies => call.Results.Length > InlineCopyBytesMax || Batch.HasSlowTransaction;
 
     /// <summary>Offers a data command to the batch.</summary>
     public WriteOutcome Add(Operation operation, RequestArguments arguments, int requestBytes)
     {
         if (Admit(requestBytes) is { } obstacle)
             return obstacle;
-        if (_batch.IsEmpty)
+        if (Batch.IsEmpty)
             _growthError = StatusErrors.ForGrowth(_gateway.View.Status);
-        _batch.Add(
+        Batch.Add(
             operation, arguments, _gateway.View.State.Rules, _growthError, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
@@ -101,7 +87,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         if (operation.Is(CommandFlags.DenyOutOfMemory) && StatusErrors.ForGrowth(_gateway.View.Status) is { } rejection)
             return rejection;
-        _batch.Add(operation, arguments, _gateway.View.State.Rules, null, _client.Database, isSuppressed: false, _client.User!);
+        Batch.Add(operation, arguments, _gateway.View.State.Rules, null, _client.Database, isSuppressed: false, _client.User!);
         return null;
     }
 
@@ -109,9 +95,9 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <param name="reply">See <see cref="ImmediateReply"/>.</param>
     public WriteOutcome AddReply(byte[] reply)
     {
-        if (_batch.IsFull(0))
+        if (Batch.IsFull(0))
             return WriteOutcome.BatchFull;
-        _batch.AddReply(reply, _client.TakeReplySuppression());
+        Batch.AddReply(reply, _client.TakeReplySuppression());
         return WriteOutcome.Added;
     }
 
@@ -128,7 +114,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     public WriteOutcome Queue(CommandSpec command, RequestArguments arguments, int requestBytes, bool isSlow)
     {
         var transaction = _client.Transaction!;
-        if (_batch.IsFull(requestBytes))
+        if (Batch.IsFull(requestBytes))
             return WriteOutcome.BatchFull;
         if (transaction.Validate(command, arguments, requestBytes, isSlow) is { } error)
             return AbortTransaction(error);
@@ -157,7 +143,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
 
         // After MOVED, StackExchange.Redis repeats the transaction but reports its commands as failed. A retry would then execute it twice.
         var hidesRedirect = _gateway.Topology.IsClusterMode && _client.IsStackExchangeRedis;
-        _batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
+        Batch.Add(transaction, replies, _client.TakeReplySuppression(), hidesRedirect);
         return WriteOutcome.Added;
     }
 
@@ -165,7 +151,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     public void ReserveBuffer()
     {
         var (queue, bytes) = _reservation;
-        var buffer = queue is null ? _batch.Reserve(bytes) : queue.Reserve(bytes);
+        var buffer = queue is null ? Batch.Reserve(bytes) : queue.Reserve(bytes);
         buffer.Clear(); // The first write faults the pages in.
         (_reservation, _isBufferReserved) = (default, true);
     }
@@ -173,27 +159,24 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     /// <summary>Submits the batch. Returns false if it needed no replica, and its replies have been written.</summary>
     public bool TrySubmit()
     {
-        if (_batch.Count == 0)
+        if (Batch.Count == 0)
         {
-            _batch.WriteReplies(context.Replies, ReplyStatus.Committed, default);
+            Batch.WriteReplies(context.Replies, ReplyStatus.Committed, default);
             recorder.CountBatch(default, null);
             return false;
         }
 
-        var count = _batch.Count;
-        call.Submit(_batch.Take(), count);
+        var count = Batch.Count;
+        call.Submit(Batch.Take(), count);
         return true;
     }
-
-    /// <inheritdoc cref="WriteBatch.DeferAll"/>
-    public void DeferAll() => _batch.DeferAll();
 
     /// <summary>Writes the replies from the replica's results.</summary>
     public void WriteReplies()
     {
-        var submitted = _batch.Submitted;
-        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
-        if (_batch.IsEmpty)
+        var submitted = Batch.Submitted;
+        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
+        if (Batch.IsEmpty)
             recorder.CountBatch(submitted.Span, call.Trace);
         call.ClearResults();
     }
@@ -203,24 +186,24 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         var isEmpty = call.Status == ReplyStatus.Committed && BlockingState.IsEmptyReply(call.Results.Span);
         context.BeginReply();
-        _batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
+        Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
         call.ClearResults();
         if (isEmpty)
             context.DiscardReply();
-        return !isEmpty && !_batch.HasDeferred;
+        return !isEmpty && !Batch.HasDeferred;
     }
 
     /// <summary>Releases an unused reservation, unless a large command waits in the batch.</summary>
     public void ReleaseBuffer()
     {
-        if (_isBufferReserved && _batch.Bytes <= InlineCopyBytesMax)
+        if (_isBufferReserved && Batch.Bytes <= InlineCopyBytesMax)
             Dispose();
     }
 
     public void Dispose()
     {
         (_reservation, _isBufferReserved) = (default, false);
-        _batch.CancelReservation();
+        Batch.CancelReservation();
     }
 
     /// <summary>Returns what prevents a command of this size from joining the batch, or null.</summary>
@@ -228,9 +211,9 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     {
         // The reads of a batch's scripts and transactions are either all tracked or all untracked.
         var tracker = _client.ActiveTracker;
-        if (_batch.Count == 0)
+        if (Batch.Count == 0)
             call.Observer = tracker;
-        return _batch.IsFull(bytes) || call.Observer != tracker ? WriteOutcome.BatchFull : Reserve(null, bytes, 0);
+        return Batch.IsFull(bytes) || call.Observer != tracker ? WriteOutcome.BatchFull : Reserve(null, bytes, 0);
     }
 
     /// <summary>Returns <see cref="WriteOutcome.NeedsBuffer"/> if a copy is too large for the loop's thread, or null.</summary>

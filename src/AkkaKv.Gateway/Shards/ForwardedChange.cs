@@ -11,12 +11,8 @@ internal sealed class ForwardedChange(CommandContext context)
     private Task<RespValue?>? _reply;
 
     /// <summary>Returns the error for a request that must not be sent to shard 0; otherwise null.</summary>
-    public string? Validate(Operation operation, RequestArguments arguments)
-    {
-        var gateway = context.Gateway;
-        return operation.Validate(arguments, gateway.Settings.KeyBytesMax, gateway.Settings.ValueBytesMax, gateway.View.State.Rules)
-            ?? (operation is ScriptLoad ? null : gateway.Definitions.Refusal);
-    }
+    public string? Validate(Operation operation, RequestArguments arguments) =>
+        context.Gateway.Validate(operation, arguments) ?? (operation is ScriptLoad ? null : context.Gateway.Definitions.Refusal);
 
     /// <summary>Sends the request. The connection gets <see cref="ClientSignals.Resume"/> when the wait is over.</summary>
     public void Start(Operation operation, RequestArguments arguments)

@@ -92,10 +92,7 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
         Encoded("listing", Listing is null ? null : ShardEncoder.Encode(Listing));
         Encoded("state", State is null ? null : ShardEncoder.Encode(State));
         foreach (var (name, value) in numbers)
-        {
-            reply.Bulk(name);
-            reply.Integer(value);
-        }
+            reply.Field(name, value);
 
         void Encoded(string name, byte[]? bytes)
         {

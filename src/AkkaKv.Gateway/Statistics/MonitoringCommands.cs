@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
@@ -125,8 +126,7 @@ internal static class MonitoringCommands
             var steps = statistics.Latencies.GetCumulativeBuckets().ToList();
             context.Replies.Bulk(name);
             context.Replies.Map(2);
-            context.Replies.Bulk("calls"u8);
-            context.Replies.Integer(statistics.Calls);
+            context.Replies.Field("calls", statistics.Calls);
             context.Replies.Bulk("histogram_usec"u8);
             context.Replies.Map(steps.Count);
             foreach (var (microseconds, count) in steps)
@@ -144,5 +144,5 @@ internal static class MonitoringCommands
             context.Gateway.Monitors.TryAdd(context.Client) ? null : $"ERR max number of MONITOR clients ({Monitors.ClientsMax}) reached");
     }
 
-    private static bool IsEvent(ReadOnlySpan<byte> name) => ArgumentText.Is(name, "COMMAND"u8);
+    private static bool IsEvent(ReadOnlySpan<byte> name) => Ascii.EqualsIgnoreCase(name, "COMMAND"u8);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.PubSub;
@@ -18,6 +19,10 @@ internal sealed class Monitors(IReplicaView view, Channels channels)
 
     private const int ArgumentBytesMax = 1024;
     private const int ArgumentsMax = 64;
+
+    /// <summary>The characters that are written as a backslash and the corresponding one of <see cref="EscapeLetters"/>.</summary>
+    private const string Escaped = "\"\\\n\r\t\a\b";
+    private const string EscapeLetters = "\"\\nrtab";
 
     private readonly Lock _lock = new();
     private volatile ClientState[] _clients = [];
@@ -55,49 +60,29 @@ internal sealed class Monitors(IReplicaView view, Channels channels)
         if (command.Is(CommandFlags.Admin))
             return;
         var now = view.UnixMicroseconds;
-        using var line = new ReplyWriter(256);
-        line.Raw("+"u8);
-        line.Raw(System.Text.Encoding.UTF8.GetBytes(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{now / 1_000_000}.{now % 1_000_000:000000} [{sender.Database} {sender.Address}]")));
+        var line = new StringBuilder();
+        line.Append(CultureInfo.InvariantCulture, $"{now / 1_000_000}.{now % 1_000_000:000000} [{sender.Database} {sender.Address}]");
         foreach (var argument in RedactedArguments.Of(command, arguments, ArgumentBytesMax, ArgumentsMax))
             Quote(line, argument);
-        line.Raw("\r\n"u8);
-        channels.Send(_clients, new ClientMessage(line));
+        using var writer = new ReplyWriter(256);
+        writer.SimpleString(Encoding.UTF8.GetBytes(line.ToString()));
+        channels.Send(_clients, new ClientMessage(writer));
     }
 
-    private static void Quote(ReplyWriter line, byte[] argument)
+    private static void Quote(StringBuilder line, byte[] argument)
     {
-        Span<byte> quoted = new byte[(4 * argument.Length) + 3];
-        var end = 0;
-        quoted[end++] = (byte)' ';
-        quoted[end++] = (byte)'"';
-        foreach (var character in argument)
+        line.Append(" \"");
+        foreach (var value in argument)
         {
-            var escape = character switch
-            {
-                (byte)'"' or (byte)'\\' => character,
-                (byte)'\n' => (byte)'n',
-                (byte)'\r' => (byte)'r',
-                (byte)'\t' => (byte)'t',
-                (byte)'\a' => (byte)'a',
-                (byte)'\b' => (byte)'b',
-                < 0x20 or > 0x7E => (byte)'x',
-                _ => (byte)0,
-            };
-            if (escape != 0)
-                quoted[end++] = (byte)'\\';
-            quoted[end++] = escape == 0 ? character : escape;
-            if (escape == 'x')
-            {
-                quoted[end++] = Digit(character >> 4);
-                quoted[end++] = Digit(character & 15);
-            }
+            var character = (char)value;
+            if (Escaped.IndexOf(character, StringComparison.Ordinal) is >= 0 and var escape)
+                line.Append('\\').Append(EscapeLetters[escape]);
+            else if (character is < ' ' or > '~')
+                line.Append(CultureInfo.InvariantCulture, $"\\x{value:x2}");
+            else
+                line.Append(character);
         }
 
-        quoted[end++] = (byte)'"';
-        line.Raw(quoted[..end]);
+        line.Append('"');
     }
-
-    private static byte Digit(int value) => (byte)"0123456789abcdef"[value];
 }

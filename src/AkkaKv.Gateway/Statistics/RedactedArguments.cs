@@ -38,7 +38,7 @@ internal static class RedactedArguments
     private static bool IsSecret(CommandSpec command, RequestArguments arguments, int i) => command.Name switch
     {
         "auth" => i > 0,
-        "hello" => (i > 1 && ArgumentText.Is(arguments[i - 1], "AUTH"u8)) || (i > 2 && ArgumentText.Is(arguments[i - 2], "AUTH"u8)),
+        "hello" => (i > 1 && arguments.Is(i - 1, "AUTH"u8)) || (i > 2 && arguments.Is(i - 2, "AUTH"u8)),
         "acl|setuser" or "acl|deluser" or "acl|load" => i > 1, // Their log form contains all users.
         "config|set" => i > 2 && i % 2 == 1 && ArgumentText.Decode(arguments[i - 1]).Contains("pass", StringComparison.OrdinalIgnoreCase),
         _ => false,

@@ -141,8 +141,10 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
         var keys = new List<byte[]>();
         foreach (var prefix in _prefixes.All)
         {
-            for (var i = 0; i < changes.Length; keys.Clear())
+            var i = 0;
+            while (i < changes.Length)
             {
+                keys.Clear();
                 var origin = changes[i].Origin;
                 for (; i < changes.Length && changes[i].Origin == origin; i++)
                 {

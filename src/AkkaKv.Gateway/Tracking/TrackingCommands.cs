@@ -1,3 +1,4 @@
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
@@ -30,8 +31,8 @@ internal static class TrackingCommands
     /// <summary>Executes CLIENT TRACKING ON or OFF. Returns an error, or null on success.</summary>
     private static string? Set(CommandContext context, RequestArguments arguments)
     {
-        var (isOn, before) = (ArgumentText.Is(arguments[2], "ON"u8), context.Client.Tracker);
-        if (!isOn && !ArgumentText.Is(arguments[2], "OFF"u8))
+        var (isOn, before) = (arguments.Is(2, "ON"u8), context.Client.Tracker);
+        if (!isOn && !arguments.Is(2, "OFF"u8))
             return Errors.Syntax;
         if (Read(context, arguments, before, out var tracker) is { } error)
             return error;
@@ -46,8 +47,8 @@ internal static class TrackingCommands
     {
         if (tracker is not ({ IsOptIn: true } or { IsOptOut: true }))
             return "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled";
-        var isYes = ArgumentText.Is(argument, "YES"u8);
-        if (!isYes && !ArgumentText.Is(argument, "NO"u8))
+        var isYes = Ascii.EqualsIgnoreCase(argument, "YES"u8);
+        if (!isYes && !Ascii.EqualsIgnoreCase(argument, "NO"u8))
             return Errors.Syntax;
         if (isYes && !tracker.IsOptIn)
             return "ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.";
@@ -77,8 +78,7 @@ internal static class TrackingCommands
         replies.Set(flags.Count);
         foreach (var flag in flags)
             replies.Bulk(flag);
-        replies.Bulk("redirect"u8);
-        replies.Integer(tracker?.Redirect ?? -1);
+        replies.Field("redirect", tracker?.Redirect ?? -1);
         replies.Bulk("prefixes"u8);
         replies.Array(tracker?.Prefixes.Length ?? 0);
         foreach (var prefix in tracker?.Prefixes ?? [])
@@ -108,7 +108,7 @@ internal static class TrackingCommands
         for (var i = 3; i < arguments.Count; i++)
         {
             var hasMore = i + 1 < arguments.Count;
-            if (ArgumentText.Is(arguments[i], "REDIRECT"u8) && hasMore)
+            if (arguments.Is(i, "REDIRECT"u8) && hasMore)
             {
                 if (redirect != 0)
                     return "ERR A client can only redirect to a single other client";
@@ -117,23 +117,23 @@ internal static class TrackingCommands
                 if (redirect != 0 && context.Gateway.Clients.Find(redirect) is null)
                     return "ERR The client ID you want redirect to does not exist";
             }
-            else if (ArgumentText.Is(arguments[i], "PREFIX"u8) && hasMore)
+            else if (arguments.Is(i, "PREFIX"u8) && hasMore)
             {
                 prefixes.Add(arguments[++i].ToArray());
             }
-            else if (ArgumentText.Is(arguments[i], "BCAST"u8))
+            else if (arguments.Is(i, "BCAST"u8))
             {
                 isBroadcast = true;
             }
-            else if (ArgumentText.Is(arguments[i], "OPTIN"u8))
+            else if (arguments.Is(i, "OPTIN"u8))
             {
                 isOptIn = true;
             }
-            else if (ArgumentText.Is(arguments[i], "OPTOUT"u8))
+            else if (arguments.Is(i, "OPTOUT"u8))
             {
                 isOptOut = true;
             }
-            else if (ArgumentText.Is(arguments[i], "NOLOOP"u8))
+            else if (arguments.Is(i, "NOLOOP"u8))
             {
                 skipsOwn = true;
             }
@@ -143,7 +143,7 @@ internal static class TrackingCommands
             }
         }
 
-        if (ArgumentText.Is(arguments[2], "OFF"u8))
+        if (arguments.Is(2, "OFF"u8))
             return null;
         var modes = (isBroadcast, isOptIn, isOptOut);
         var error = Conflict(modes, prefixes.Count > 0, before) ?? Overlap(prefixes, before?.Prefixes ?? []);
@@ -192,14 +192,9 @@ internal static class TrackingCommands
             if (prefixes[i].Length > Limits.KeyBytesMax)
                 return $"ERR prefix is longer than the {Limits.KeyBytesMax} bytes allowed";
             if (Array.Find(before, other => Overlaps(prefixes[i], other)) is { } existing)
-            {
                 return OverlapError(prefixes[i], "an existing", existing);
-            }
-
             if (prefixes.Find(other => other != prefixes[i] && Overlaps(prefixes[i], other)) is { } given)
-            {
                 return OverlapError(prefixes[i], "another provided", given);
-            }
         }
 
         return null;

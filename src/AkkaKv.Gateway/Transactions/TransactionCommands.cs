@@ -49,15 +49,10 @@ internal static class TransactionCommands
 
     private static void Discard(CommandContext context, RequestArguments arguments)
     {
-        if (context.Client.Transaction is { IsOpen: true })
-        {
+        var isOpen = context.Client.IsInTransaction;
+        if (isOpen)
             context.Client.Transaction = null;
-            context.Replies.Ok();
-        }
-        else
-        {
-            context.Replies.Error("ERR DISCARD without MULTI");
-        }
+        context.ReplyOkOrError(isOpen ? null : "ERR DISCARD without MULTI");
     }
 
     private static void Unwatch(CommandContext context, RequestArguments arguments)

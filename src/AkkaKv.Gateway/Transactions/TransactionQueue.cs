@@ -151,7 +151,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         LocalCommands ??= [];
         if (command == CommandTable.Select && DatabaseIndex.Check(arguments, 1) is null)
             _database = int.Parse(arguments[1], CultureInfo.InvariantCulture);
-        LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, arguments));
+        LocalCommands.Add(new QueuedCommand(Count, (LocalCommand)command, new OwnedRequest(arguments)));
         _hasMessages |= PubSubCommands.IsPublish(command);
         _changesSubscriptions |= PubSubCommands.ChangesSubscriptions(command);
         _localBytes += requestBytes + LocalCommandBytes;
@@ -172,13 +172,19 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (OnlyReads && tracker is not null)
             Track(gateway.TrackedKeys!, tracker);
-        return IsAborted ? Aborted
-            : _isCrossSlot ? CrossSlot
-            : HasLostShardChannel ? ImmediateReply.Error(StatusErrors.TransactionMoved)
-            : CheckPermissions(user) is { } denial ? ImmediateReply.Error(denial.ToError(user.Name))
-            : Watched.IsViolated ? ImmediateReply.NullArray
-            : NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection ? ImmediateReply.Error(rejection)
-            : TryPrepare(user) ? null : TooLargeWithContext;
+        if (IsAborted)
+            return Aborted;
+        if (_isCrossSlot)
+            return CrossSlot;
+        if (HasLostShardChannel)
+            return ImmediateReply.Error(StatusErrors.TransactionMoved);
+        if (CheckPermissions(user) is { } denial)
+            return ImmediateReply.Error(denial.ToError(user.Name));
+        if (Watched.IsViolated)
+            return ImmediateReply.NullArray;
+        if (NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection)
+            return ImmediateReply.Error(rejection);
+        return TryPrepare(user) ? null : TooLargeWithContext;
     }
 
     /// <summary>Gives the queued scripts, and the messages among them, the permissions and subscriber counts that hold at EXEC.</summary>
@@ -286,35 +292,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 }
 
 /// <summary>A connection or server command that is queued in a transaction.</summary>
-internal sealed class QueuedCommand
+/// <param name="Index">The command's index in the transaction.</param>
+internal sealed record QueuedCommand(int Index, LocalCommand Command, OwnedRequest Request)
 {
-    private readonly byte[] _data;
-    private readonly ArgumentRange[] _ranges;
-
-    /// <summary>Copies a request for later execution.</summary>
-    /// <param name="index">The command's index in the transaction.</param>
-    /// <param name="command">The command.</param>
-    /// <param name="arguments">The request's arguments.</param>
-    public QueuedCommand(int index, LocalCommand command, RequestArguments arguments)
-    {
-        Index = index;
-        Command = command;
-        _ranges = new ArgumentRange[arguments.Count];
-        var length = 0;
-        for (var i = 0; i < arguments.Count; i++)
-        {
-            _ranges[i] = new ArgumentRange(length, arguments[i].Length);
-            length += arguments[i].Length;
-        }
-
-        _data = new byte[length];
-        for (var i = 0; i < arguments.Count; i++)
-            arguments[i].CopyTo(_data.AsSpan(_ranges[i].Start));
-    }
-
-    public int Index { get; }
-
-    public LocalCommand Command { get; }
-
-    public RequestArguments Arguments => new(_data, _ranges);
+    public RequestArguments Arguments => Request.Arguments;
 }

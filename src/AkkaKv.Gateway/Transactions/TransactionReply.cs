@@ -34,7 +34,8 @@ internal sealed class TransactionReply(CommandContext context, int count, IReadO
             }
 
             context.BeginReply();
-            locals[next].Command.Run(context, locals[next++].Arguments);
+            var local = locals[next++];
+            local.Command.Run(context, local.Arguments);
 
             // A command with an effect has a short reply, and ERR would say that it was not executed.
             if (context.ReplyBytes <= Math.Max(StatusErrors.LocalReplyTooLarge.Length, bytesMax - localBytes))

@@ -22,9 +22,9 @@ internal static class CommandDocs
         var (arguments, subcommands) = (Arguments[command], CommandCatalog.SubcommandsOf(command));
         replies.Bulk(command.Name);
         replies.Map(3 + (arguments.IsEmpty ? 0 : 1) + (subcommands.IsEmpty ? 0 : 1));
-        WriteField(replies, "summary"u8, command.Summary);
-        WriteField(replies, "since"u8, "1.0.0");
-        WriteField(replies, "group"u8, command.Group);
+        replies.Field("summary", command.Summary);
+        replies.Field("since", "1.0.0");
+        replies.Field("group", command.Group);
         WriteArguments(replies, arguments);
         if (subcommands.IsEmpty) return;
         replies.Bulk("subcommands"u8);
@@ -40,10 +40,10 @@ internal static class CommandDocs
         {
             var flags = (argument.IsOptional ? 1 : 0) + (argument.IsMultiple ? 1 : 0) + (argument.RepeatsToken ? 1 : 0);
             replies.Map(3 + (argument.Token is null ? 0 : 1) + (flags == 0 ? 0 : 1));
-            WriteField(replies, "name"u8, argument.Name);
-            WriteField(replies, "type"u8, argument.Type);
-            if (argument.Children.IsEmpty) WriteField(replies, "display_text"u8, argument.Name);
-            if (argument.Token is { } token) WriteField(replies, "token"u8, token);
+            replies.Field("name", argument.Name);
+            replies.Field("type", argument.Type);
+            if (argument.Children.IsEmpty) replies.Field("display_text", argument.Name);
+            if (argument.Token is { } token) replies.Field("token", token);
             if (flags > 0)
             {
                 replies.Bulk("flags"u8);
@@ -55,11 +55,5 @@ internal static class CommandDocs
 
             WriteArguments(replies, argument.Children);
         }
-    }
-
-    private static void WriteField(ReplyWriter replies, ReadOnlySpan<byte> name, string value)
-    {
-        replies.Bulk(name);
-        replies.Bulk(value);
     }
 }

@@ -83,8 +83,7 @@ internal static class KeySpecifications
     {
         replies.Bulk(name);
         replies.Map(2);
-        replies.Bulk("type"u8);
-        replies.Bulk(search.Type);
+        replies.Field("type", search.Type);
         replies.Bulk("spec"u8);
         replies.Map(search.Fields.Length);
         foreach (var (field, value) in search.Fields)

@@ -88,10 +88,12 @@ internal static class SyntaxParser
     private static List<string> Split(string text, char separator)
     {
         var parts = new List<string>();
-        for (var (i, start, depth) = (0, 0, 0); i <= text.Length; i++)
+        var (start, depth) = (0, 0);
+        foreach (var (i, character) in (text + separator).Index())
         {
-            if (i < text.Length) depth += text[i] == '[' ? 1 : text[i] == ']' ? -1 : 0;
-            if (i < text.Length && (depth > 0 || text[i] != separator)) continue;
+            if (character == '[') depth++;
+            if (character == ']') depth--;
+            if (character != separator || depth > 0) continue;
             if (i > start) parts.Add(text[start..i]);
             start = i + 1;
         }
