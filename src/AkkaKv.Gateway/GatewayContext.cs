@@ -50,7 +50,7 @@ internal sealed class GatewayContext
         ShardChannels = new ShardChannelMonitor(view, Channels);
         Log = new RecentLog(view);
         Scripts = new ScriptEncoder(this);
-        Definitions = new DefinitionForwarder(this);
+        Definitions = new DefinitionForwarder(settings, view);
         AbsentKeys = new AbsentKeyMonitor(view);
         settings.Statistics.Attach(this);
     }

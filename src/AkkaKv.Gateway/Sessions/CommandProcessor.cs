@@ -301,7 +301,7 @@ internal sealed class CommandProcessor : IDisposable
             case RouteKind.NotQueueable:
                 return Follow(_writes.AbortTransaction("ERR Command not allowed inside a transaction"));
             case RouteKind.Forwarded when Client.IsInTransaction:
-                return Follow(_writes.AbortTransaction(DefinitionForwarder.InTransactionError));
+                return Follow(_writes.AbortTransaction(ForwardedChange.InTransactionError));
             case RouteKind.Exec when Client.Transaction!.Prepare(Client.User!, Client.ActiveTracker) is { } refusal:
                 return Follow(_writes.AddReply(refusal));
             case RouteKind.Exec when route.Tier == ExecutionTier.Log:
@@ -391,7 +391,7 @@ internal sealed class CommandProcessor : IDisposable
         // Shard 0 trusts this server's permission check, which must not rest on the users that a new shard had before it joined.
         if (!Client.Authentication.IsCurrent)
             return Gates.RefreshUser();
-        _forwarded.Start(operation, arguments);
+        _forwarded.Start(arguments);
         return Waits.Suspend(Continuation.AfterForwarding);
     }
 

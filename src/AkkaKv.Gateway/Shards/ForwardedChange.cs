@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -8,24 +9,27 @@ namespace AkkaKv.Gateway.Shards;
 /// <summary>One client's command while the <see cref="DefinitionForwarder"/> executes it. Used on the loop's thread.</summary>
 internal sealed class ForwardedChange(CommandContext context)
 {
-    private Task<RespValue?>? _reply;
+    public const string InTransactionError =
+        "ERR a change of users, functions or scripts applies to all shards, and so is not allowed inside a transaction";
+
+    private RespValue? _reply;
 
     /// <summary>Returns the error for a request that must not be sent to shard 0; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
-        context.Gateway.Validate(operation, arguments) ?? (operation is ScriptLoad ? null : context.Gateway.Definitions.Refusal);
+        context.Gateway.Validate(operation, arguments)
+        ?? (operation is ScriptLoad ? null : DefinitionCoordinator.FindRefusal(context.Gateway.View.State.Shard));
 
     /// <summary>Sends the request. The connection gets <see cref="ClientSignals.Resume"/> when the wait is over.</summary>
-    public void Start(Operation operation, RequestArguments arguments)
+    public void Start(RequestArguments arguments) => context.Gateway.Definitions.Begin(new OwnedRequest(arguments), reply =>
     {
-        var connection = context.Client.Connection;
-        _reply = context.Gateway.Definitions.ExecuteAsync(operation, arguments);
-        _reply.ConfigureAwait(false).GetAwaiter().OnCompleted(() => connection.Signal(ClientSignals.Resume));
-    }
+        _reply = reply;
+        context.Client.Connection.Signal(ClientSignals.Resume);
+    });
 
     /// <summary>Writes the reply. Returns false if there is none, because the client's own shard executes the command.</summary>
     public bool TryWriteReply()
     {
-        var reply = _reply!.GetAwaiter().GetResult();
+        var reply = _reply;
         _reply = null;
         switch (reply?.Kind)
         {

@@ -18,6 +18,7 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
     private readonly GatewayFixture _fixture;
     private readonly ConcurrentQueue<string> _changes = new();
     private volatile int _downShard = -1;
+    private volatile int _silentShard = -1;
     private volatile bool _losesChanges;
 
     public DefinitionForwardingTests()
@@ -56,6 +57,17 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
     }
 
     [Fact]
+    public void Shard_that_never_answers_delays_a_change_only_until_the_timeout()
+    {
+        Define();
+        _silentShard = 2;
+
+        var reply = _fixture.Connect().Do("ACL", "DELUSER", "app");
+
+        Assert.StartsWith($"-{DefinitionCoordinator.AcceptedPrefix}, but shard 2", reply, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Script_load_bypasses_shard_0_while_that_is_down()
     {
         Define();
@@ -78,7 +90,7 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
         client.Run("MULTI => OK", "SCRIPT LOAD return(1) => QUEUED");
         Assert.Equal($"[{ScriptId.Of("return(1)"u8)}]", client.Do("EXEC"));
         client.Run("MULTI => OK");
-        Assert.Equal("-" + DefinitionForwarder.InTransactionError, client.Do("ACL", "SETUSER", "app"));
+        Assert.Equal("-" + ForwardedChange.InTransactionError, client.Do("ACL", "SETUSER", "app"));
         Assert.StartsWith("-EXECABORT", client.Do("EXEC"), StringComparison.Ordinal);
         Assert.Empty(_changes);
     }
@@ -111,6 +123,7 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
     void IShardLinks.Call(int shard, OwnedRequest request, Action<RespValue?> onReply)
     {
         var operation = OperationTable.Find(request.Arguments)!;
+        if (shard == _silentShard) return;
         if (shard == _downShard)
         {
             onReply(null);

@@ -20,6 +20,9 @@ internal sealed class DefinitionChecks
     /// <summary>The number of versions that shards have received from shard 0.</summary>
     public int Copies { get; private set; }
 
+    /// <summary>The number of changes that a <see cref="SimulatedForwarder"/> has acknowledged.</summary>
+    public int Acknowledged { get; set; }
+
     /// <summary>Returns true if a shard has the version of shard 0, and no script that shard 0 lacks.</summary>
     public static bool HasConverged(KeyValueState state, ShardState first) =>
         state.Shard!.Definitions.Version == first.Definitions.Version

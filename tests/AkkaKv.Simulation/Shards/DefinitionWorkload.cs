@@ -1,26 +1,44 @@
 using System.Text;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Shards;
 
 /// <summary>
-/// Changes users, functions and scripts until the faults end. Most changes go to shard 0. The others go to any store, which may not have
-/// joined yet, or may have joined while the change was in flight.
+/// Changes users, functions and scripts until the faults end. Some changes take the route of a client's, through any shard's
+/// <see cref="SimulatedForwarder"/>. Most of the rest go straight to shard 0, and the others to any store, which may not have joined yet,
+/// or may have joined while the change was in flight.
 /// </summary>
 internal sealed class DefinitionWorkload(SimulatedDeployment deployment, Prng random)
 {
     private const int PauseMillisecondsMax = 200;
 
+    private readonly Dictionary<SimulatedServer, SimulatedForwarder> _forwarders = [];
+
+    /// <summary>True once every server that still runs has replied to all forwarded changes.</summary>
+    public bool IsIdle => _forwarders.Values.All(static forwarder => forwarder.Pending == 0 || !forwarder.IsRunning);
+
     public void Begin() => deployment.Timeline.After(Timeline.Milliseconds(random.Next(PauseMillisecondsMax)), () =>
     {
         if (deployment.IsHealed) return;
-        var (store, tokens) = (deployment.Stores[random.Chance(0.6) ? 0 : random.Next(deployment.Stores.Count)], Draw());
+        var tokens = Draw();
         var request = new OwnedRequest(tokens[0], [.. tokens.Skip(1).Select(Encoding.ASCII.GetBytes)]);
-        store.Call(store.PickServer(random), request, static _ => { });
+        var isForwarded = random.Chance(0.25);
+        var store = deployment.Stores[!isForwarded && random.Chance(0.6) ? 0 : random.Next(deployment.Stores.Count)];
+        var server = store.PickServer(random);
+        if (isForwarded && server?.Replica?.State.Shard is { } shard && DefinitionCoordinator.FindRefusal(shard) is null)
+            ForwarderOf(store, server).Forward(request);
+        else
+            store.Call(server, request, static _ => { });
         Begin();
     });
+
+    private SimulatedForwarder ForwarderOf(SimulatedShard store, SimulatedServer server) =>
+        _forwarders.GetValueOrDefault(server) is { IsRunning: true } running
+            ? running
+            : _forwarders[server] = new SimulatedForwarder(deployment, store, server);
 
     /// <summary>The names are few, so that changes collide, and functions move between libraries.</summary>
     private string[] Draw() => random.Next(12) switch

@@ -52,6 +52,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
         },
         new("late definitions are applied", "I18") { InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)) },
+        new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
+        new("silent shard counts as confirmed", "I20")
+        {
+            Misread = static (call, reply) =>
+                reply ?? (call.Shard == 0 ? null : new RespValue(RespKind.Integer, default, long.MaxValue, [])),
+            Scenario = DeploymentScenarios.ShardMissesAChangeOfDefinitions,
+        },
         new("dead target holds up other moves", "liveness")
         {
             InShards = Replacing(Variant.Of<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
@@ -105,6 +112,9 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     /// <summary>Returns the request that a link carries instead of an agent's. It may also reply to the agent.</summary>
     public Func<OwnedRequest, Action<RespValue?>, OwnedRequest> Tamper { get; init; } = static (request, _) => request;
+
+    /// <summary>Returns what a <see cref="DefinitionCoordinator"/> takes the reply to a call for.</summary>
+    public Func<ShardCall, RespValue?, RespValue?> Misread { get; init; } = static (_, reply) => reply;
 
     /// <summary>False if a store uses links to shards that list another in its place.</summary>
     public bool ChecksRecognition { get; init; } = true;
@@ -182,6 +192,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         if (x.Integer(2) < shard.Definitions.Version)
             x.Log.Shard = shard with { Definitions = shard.Definitions with { Version = x.Integer(3), Offered = 0 } };
         Run<ShardDefine>(ref x);
+    }
+
+    private static void ListNoRecipients(ref Execution x, ShardState shard)
+    {
+        x.Reply.Array(1);
+        x.Reply.Integer(shard.Definitions.Version);
     }
 
     private static void AbandonSealedCopy(ref Execution x, ShardState shard)

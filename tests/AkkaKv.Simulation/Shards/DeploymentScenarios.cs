@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
@@ -89,6 +90,28 @@ internal static class DeploymentScenarios
         deployment.Change(Request<ShardMove>(Slot + 1, 2));
         deployment.RunUntil(() => target.State!.Owned.IsEmpty ? "a move between two healthy shards waits for a third" : null);
         dead.Cluster.PowerOn();
+    }
+
+    /// <summary>A client of shard 1 makes one change while shard 2 is down, and another once it is back.</summary>
+    public static void ShardMissesAChangeOfDefinitions(SimulatedDeployment deployment)
+    {
+        deployment.Assemble();
+        var shards = deployment.Stores.OrderBy(static store => store.State!.Id).ToList();
+        var forwarder = new SimulatedForwarder(deployment, shards[1], shards[1].Leader!);
+        shards[2].Cluster.PowerOff();
+        Expect($"{DefinitionCoordinator.AcceptedPrefix}, but shard 2");
+        shards[2].Cluster.PowerOn();
+        deployment.Settle();
+        Expect("OK");
+
+        void Expect(string prefix)
+        {
+            RespValue? reply = null;
+            forwarder.Forward(new OwnedRequest("SCRIPT", "FLUSH"u8.ToArray()), result => reply = result);
+            deployment.RunUntil(() => reply is null ? "a change of definitions is not answered" : null);
+            if (!reply!.Text.StartsWith(prefix, StringComparison.Ordinal))
+                throw new SafetyViolationException($"a change of definitions gets '{reply}' instead of '{prefix}'");
+        }
     }
 
     /// <summary>A removal does not fit. A cache makes room for it, and any other shard waits until it is cancelled.</summary>

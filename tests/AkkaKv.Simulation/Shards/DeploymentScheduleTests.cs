@@ -26,6 +26,7 @@ public sealed class DeploymentScheduleTests
             coverage is { Moves: > 40, MovedKeys: > 150, Aborts: > 20, Removals: > 0, SnapshotsOfMoves: > 5, Pauses: > 20 },
             $"Too little coverage: {coverage}");
         Assert.InRange(coverage.DefinitionCopies, 50, int.MaxValue);
+        Assert.InRange(coverage.AcknowledgedDefinitions, 10, int.MaxValue);
         Assert.True(
             patches.Count > 50 && patches.Distinct().Count() == Enum.GetValues<ItemType>().Length,
             $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");

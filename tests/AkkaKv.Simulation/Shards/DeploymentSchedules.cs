@@ -43,7 +43,7 @@ internal static class DeploymentSchedules
 /// <summary>What some schedules have exercised together.</summary>
 internal readonly record struct DeploymentCoverage(
     int Schedules, long Steps, int Operations, int Transactions, int Redirections, int Pauses, int Moves, int MovedKeys, int Aborts,
-    int Removals, int SnapshotsOfMoves, int DefinitionCopies)
+    int Removals, int SnapshotsOfMoves, int DefinitionCopies, int AcknowledgedDefinitions)
 {
     public DeploymentCoverage Add(SimulatedDeployment run) => new(
         Schedules + 1, Steps + run.Timeline.Steps, Operations + run.Keys.Operations,
@@ -51,5 +51,6 @@ internal readonly record struct DeploymentCoverage(
         Redirections + run.Clients.Sum(static client => client.Router.Redirections),
         Pauses + run.Clients.Sum(static client => client.Router.Pauses), Moves + run.Checks.MovedKeys.Moves,
         MovedKeys + run.Checks.MovedKeys.Keys, Aborts + run.Checks.Aborts, Removals + run.Stores.Count(run.IsRemoved),
-        SnapshotsOfMoves + run.Checks.SnapshotsOfMoves, DefinitionCopies + run.Checks.Definitions.Copies);
+        SnapshotsOfMoves + run.Checks.SnapshotsOfMoves, DefinitionCopies + run.Checks.Definitions.Copies,
+        AcknowledgedDefinitions + run.Checks.Definitions.Acknowledged);
 }

@@ -89,13 +89,15 @@ internal sealed class SimulatedDeployment
 
         Start();
         Administrator.Begin();
-        new DefinitionWorkload(this, _random.Fork()).Begin();
+        var definitions = new DefinitionWorkload(this, _random.Fork());
+        definitions.Begin();
         while (Members.Count() < 2 && Timeline.Now < Timeline.Milliseconds(10_000)) RunFor(20);
         for (var step = 0; step < Plan.Steps; step++) Timeline.Step();
         IsHealed = true;
         _nemesis.Heal();
         if (Members.Count() > 1 && _random.Chance(0.5)) RunOutage();
         Finish();
+        RunUntil(() => definitions.IsIdle ? null : "a change of definitions is not answered");
     }
 
     /// <summary>Starts the stores of a <see cref="DeploymentPlan.Quiet"/> plan, and makes them shards.</summary>

@@ -8,19 +8,21 @@ internal readonly record struct Suspension(Instant Until, ShardEffect? Effect = 
 }
 
 /// <summary>
-/// Runs an endless iterator as a sequential process. Unlike an async method it needs no scheduler, so the simulation can replay it.
+/// Runs an iterator as a sequential process. Unlike an async method it needs no scheduler, so the simulation can replay it.
 /// </summary>
 internal sealed class Routine(IEnumerable<Suspension> process) : IDisposable
 {
     private readonly IEnumerator<Suspension> _process = process.GetEnumerator();
     private Suspension _current = Suspension.Idle;
 
+    public bool HasEnded { get; private set; }
+
     /// <summary>Resumes the process if its wait is over, and returns the time of its next timeout.</summary>
     public Instant Step(Instant now, List<ShardEffect> effects)
     {
         if (_current != Suspension.Idle && now < _current.Until && _current.Effect?.IsDone != true) return _current.Until;
-        Invariant.Holds(_process.MoveNext());
-        _current = _process.Current;
+        HasEnded = !_process.MoveNext();
+        _current = HasEnded ? Suspension.Idle : _process.Current;
         if (_current.Effect is { } effect) effects.Add(effect);
         return _current.Until;
     }

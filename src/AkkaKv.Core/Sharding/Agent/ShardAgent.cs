@@ -52,6 +52,7 @@ internal sealed class ShardAgent : IDisposable
 
         var wake = Instant.Never;
         foreach (var routine in _routines) wake = Instant.Min(wake, routine.Step(inputs.Now, effects));
+        Invariant.Holds(!_routines.Exists(static routine => routine.HasEnded));
         return wake;
     }
 

@@ -4,8 +4,8 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
-/// Work that the <see cref="ShardAgent"/> asks its host to do. The host completes it on the agent's thread, or never: the agent has its own
-/// timeouts.
+/// Work that the <see cref="ShardAgent"/> or the <see cref="DefinitionCoordinator"/> asks its host to do. The host completes it between two
+/// steps, or never: both have their own timeouts.
 /// </summary>
 internal abstract class ShardEffect
 {

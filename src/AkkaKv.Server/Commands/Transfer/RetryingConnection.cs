@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
 using AkkaKv.Cli;
-using AkkaKv.Gateway.Shards;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -63,7 +63,7 @@ internal sealed class RetryingConnection(ImmutableArray<ServerAddress> servers) 
 
     /// <summary>Returns true for the error of a change that reaches the remaining shards by itself. Release 0.2.0 sends ERR.</summary>
     public static bool IsAccepted(RespValue reply) => reply.IsError
-        && (reply.Text.StartsWith(DefinitionForwarder.AcceptedPrefix, StringComparison.Ordinal)
+        && (reply.Text.StartsWith(DefinitionCoordinator.AcceptedPrefix, StringComparison.Ordinal)
             || reply.Text.StartsWith("ERR the change is accepted", StringComparison.Ordinal));
 
     /// <summary>Returns true for an error that another attempt may not get.</summary>
