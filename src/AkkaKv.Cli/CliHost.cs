@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 

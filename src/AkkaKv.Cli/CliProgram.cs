@@ -1,4 +1,4 @@
-using System.Text;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -42,7 +42,7 @@ internal static class CliProgram
 
     private static int Repeat(Shell shell, CliHost host, CliOptions options)
     {
-        var command = options.Command.Select(argument => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(argument)).ToList();
+        var command = options.Command.Select(Arg.Of).ToList();
         if (options.ReadsLastArgumentFromInput)
             command.Add(host.ReadAll());
         var exitCode = Success;

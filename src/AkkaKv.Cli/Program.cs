@@ -1,3 +1,3 @@
 using AkkaKv.Cli;
 
-return Terminal.Run(args);
+return CliProgram.Run(args, CliHost.ForCurrentProcess());

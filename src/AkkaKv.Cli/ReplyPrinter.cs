@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -20,7 +21,7 @@ internal static class ReplyPrinter
     };
 
     /// <summary>Returns advice for the user about an error reply; null if the error needs no explanation.</summary>
-    public static string? Explain(string error) => error.Split(' ')[0] switch
+    public static string? Explain(string error) => ErrorReplies.PrefixOf(error) switch
     {
         "LOADING" => "Not executed. This server is starting or catching up; retry shortly, or use another server.",
         "TRYAGAIN" => "Not executed. It is safe to retry.",

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Text;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -31,7 +31,7 @@ internal sealed class Shell
     {
         try
         {
-            if (Encoding.Latin1.GetString(command[0].Span).ToUpperInvariant() is "SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "MONITOR")
+            if (Arg.Upper(command[0]) is "SUBSCRIBE" or "PSUBSCRIBE" or "SSUBSCRIBE" or "MONITOR")
                 return Subscribe(command);
 
             var started = Stopwatch.GetTimestamp();
@@ -155,7 +155,7 @@ internal sealed class Shell
         try
         {
             if (_reference.IsEmpty)
-                _reference.Load(_connection.Execute(["COMMAND"u8.ToArray(), "DOCS"u8.ToArray()]));
+                _reference.Load(_connection.Execute(Arg.Command("COMMAND", "DOCS")));
         }
         catch (ServerLostException failure)
         {

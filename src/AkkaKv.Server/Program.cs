@@ -2,4 +2,6 @@ using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
 
 // The console bypasses System.CommandLine, so that it starts quickly.
-return SubcommandArguments.Arrange(args) is { } arguments ? await ServerCommandLine.RunAsync(arguments) : Terminal.Run(args);
+return SubcommandArguments.Arrange(args) is { } arguments
+    ? await ServerCommandLine.RunAsync(arguments)
+    : CliProgram.Run(args, CliHost.ForCurrentProcess());

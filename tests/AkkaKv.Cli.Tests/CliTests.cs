@@ -35,6 +35,14 @@ public sealed class CliTests
     }
 
     [Fact]
+    public void Invalid_URI_is_not_repeated_in_the_error()
+    {
+        Assert.Null(CliOptions.Parse(["-u", "redis://ops:secret@127.0.0.1:port"], out var error));
+        Assert.StartsWith("-u: invalid URI", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("secret", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_command_is_run_and_its_reply_is_printed()
     {
         using var server = new ScriptedServer("$4\r\nblue\r\n");

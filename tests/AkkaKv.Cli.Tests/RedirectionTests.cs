@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -132,23 +133,6 @@ public sealed class RedirectionTests
         using var first = new ScriptedServer(Moved(owner), NoSlots);
 
         Assert.Equal((1, "ssubscribe|ERR closing|", ""), Run(first, "SSUBSCRIBE news"));
-    }
-
-    [Theory]
-    [InlineData("MOVED 7 other:2", "other:2")]
-    [InlineData("MOVED 7 :2", "sender:2")]
-    [InlineData("MOVED 7 ::1:2", "::1:2")]
-    [InlineData("MOVED x other:2", null)]
-    [InlineData("MOVED 7 other", null)]
-    [InlineData("ASK 7 other:2", null)]
-    public void Named_server_inherits_the_tls_settings(string error, string? expected)
-    {
-        var sender = new ServerAddress("sender", 1) { Tls = new Tls() };
-
-        var server = Redirection.Parse(new(Resp.RespKind.Error, Encoding.ASCII.GetBytes(error), 0, []), sender)?.Server;
-
-        Assert.Equal(expected, server?.ToString());
-        Assert.Same(expected is null ? null : sender.Tls, server?.Tls);
     }
 
     private static string Moved(ScriptedServer server) => $"-MOVED 7 {server.Address}\r\n";

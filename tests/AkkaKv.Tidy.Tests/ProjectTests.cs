@@ -20,17 +20,18 @@ public sealed partial class ProjectTests
         ["AkkaKv.Storage"] = ["AkkaKv.Core"],
         ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
         ["AkkaKv.Gateway"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", Akka],
-        ["AkkaKv.Cli"] = ["AkkaKv.Resp"],
-        ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "HdrHistogram"],
+        ["AkkaKv.RespClient"] = ["AkkaKv.Resp"],
+        ["AkkaKv.Cli"] = ["AkkaKv.Resp", "AkkaKv.RespClient"],
+        ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "AkkaKv.RespClient", "HdrHistogram"],
         ["AkkaKv.Hosting"] =
         [
             "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
-            "Microsoft.Extensions",
+            "AkkaKv.RespClient", "Microsoft.Extensions",
         ],
         ["AkkaKv.Server"] =
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
-            "AkkaKv.Polling", "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
         ],
         ["AkkaKv.Coordination"] = ["AkkaKv.Hosting", Akka, "StackExchange.Redis"],
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],

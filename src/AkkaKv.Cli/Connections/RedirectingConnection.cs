@@ -1,4 +1,5 @@
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -23,13 +24,13 @@ internal sealed class RedirectingConnection : IDisposable
     public RedirectingConnection(IReadOnlyList<ServerAddress> servers, string database)
     {
         _seeds = servers;
-        _connection = new FailoverConnection(servers) { Database = database };
+        _connection = new FailoverConnection(servers) { Session = { Database = database } };
     }
 
     /// <inheritdoc cref="FailoverConnection.Server"/>
     public ServerAddress? Server => _connection.Server;
 
-    public string Database => _connection.Database;
+    public string Database => _connection.Session.Database;
 
     /// <inheritdoc cref="FailoverConnection.OnFailover"/>
     public Action<string> OnFailover
@@ -48,8 +49,8 @@ internal sealed class RedirectingConnection : IDisposable
         try
         {
             var reply = SendToShard(command);
-            if (TransactionRecord.NameOf(command) == "EXEC" && _transaction.FindSelectedDatabase(reply) is { } database)
-                _connection.Database = database;
+            if (command[0].Is("EXEC") && _transaction.FindSelectedDatabase(reply) is { } database)
+                _connection.Session.Database = database;
             _transaction.Add(command, reply);
             return reply;
         }
@@ -106,7 +107,7 @@ internal sealed class RedirectingConnection : IDisposable
                 continue;
 
             // The refusal has made the server abort the transaction, which now only waits for its end.
-            if (TransactionRecord.NameOf(command) == "EXEC")
+            if (command[0].Is("EXEC"))
                 _connection.Execute("DISCARD");
             return refusal;
         }
@@ -116,7 +117,7 @@ internal sealed class RedirectingConnection : IDisposable
     /// <param name="redirects">The number of redirections that the command has already followed.</param>
     private bool TryFollow(RespValue reply, ServerAddress sender, int redirects)
     {
-        if (Redirection.Parse(reply, sender) is not { } redirection)
+        if (!reply.IsError || Redirection.Parse(reply.Text, sender) is not { } redirection)
             return false;
         if (redirects == RedirectsMax || _transaction.IsWatching || _transaction.HasFailed)
             return false;
@@ -125,14 +126,15 @@ internal sealed class RedirectingConnection : IDisposable
 
         // Outside cluster mode, the error can only be the result of a script.
         var slots = QuerySlots();
-        if (!_transaction.IsOpen && slots is { IsError: true } && slots.Text.StartsWith("ERR", StringComparison.Ordinal))
+        if (!_transaction.IsOpen && slots.HasErrorPrefix("ERR"))
             return false;
+        var listed = SlotTable.FromSlots(slots, redirection.Server, usesReplicas: true).ServersOf(redirection.Slot);
 
         var onFailover = OnFailover;
         try
         {
             (_isRedirected, OnFailover) = (true, static _ => { });
-            _connection.SwitchTo(redirection.ServersIn(slots));
+            _connection.SwitchTo(listed.IsEmpty ? [redirection.Server] : listed);
             _connection.EnsureConnected();
         }
         finally
@@ -145,7 +147,7 @@ internal sealed class RedirectingConnection : IDisposable
     }
 
     /// <summary>Asks the server that has redirected, because the one that it names may be dead.</summary>
-    private RespValue? QuerySlots()
+    private RespValue QuerySlots()
     {
         try
         {
@@ -155,7 +157,7 @@ internal sealed class RedirectingConnection : IDisposable
         }
         catch (ServerLostException)
         {
-            return null;
+            return RespValue.Null;
         }
     }
 

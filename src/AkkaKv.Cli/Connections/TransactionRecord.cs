@@ -1,5 +1,5 @@
-using System.Text;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -19,18 +19,15 @@ internal sealed class TransactionRecord
     /// <summary>The commands after MULTI that the server has accepted.</summary>
     public IReadOnlyList<IReadOnlyList<ReadOnlyMemory<byte>>> Queued => _queued;
 
-    public static string NameOf(IReadOnlyList<ReadOnlyMemory<byte>> command) =>
-        Encoding.Latin1.GetString(command[0].Span).ToUpperInvariant();
-
     /// <summary>Returns the database that the transaction leaves selected; null if it selects none.</summary>
     /// <param name="results">The reply to EXEC.</param>
     public string? FindSelectedDatabase(RespValue results) => _queued.Zip(results.Items)
-        .Where(static pair => NameOf(pair.First) == "SELECT" && !pair.Second.IsError)
-        .Select(static pair => Encoding.ASCII.GetString(pair.First[1].Span)).LastOrDefault();
+        .Where(static pair => pair.First[0].Is("SELECT") && !pair.Second.IsError)
+        .Select(static pair => Arg.Text(pair.First[1])).LastOrDefault();
 
     public void Add(IReadOnlyList<ReadOnlyMemory<byte>> command, RespValue reply)
     {
-        switch (NameOf(command))
+        switch (Arg.Upper(command[0]))
         {
             case "EXEC" when IsOpen:
             case "DISCARD" or "RESET" when !reply.IsError:
@@ -46,7 +43,7 @@ internal sealed class TransactionRecord
                 IsOpen = true;
                 break;
             case "WATCH" or "UNWATCH" when !reply.IsError:
-                IsWatching = NameOf(command) == "WATCH";
+                IsWatching = command[0].Is("WATCH");
                 break;
             default:
                 break;

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
 
@@ -19,8 +20,8 @@ internal sealed class CommandReference
         {
             var fields = docs.Items[i + 1];
             _commands[docs.Items[i].Text.ToLowerInvariant().Replace('|', ' ')] =
-                (FormatArguments(fields, ' '), Field(fields, "summary")?.Text ?? "", Field(fields, "group")?.Text ?? "");
-            if (Field(fields, "subcommands") is { } subcommands)
+                (FormatArguments(fields, ' '), fields.Field("summary")?.Text ?? "", fields.Field("group")?.Text ?? "");
+            if (fields.Field("subcommands") is { } subcommands)
                 Load(subcommands);
         }
     }
@@ -78,35 +79,24 @@ internal sealed class CommandReference
     }
 
     private static string FormatArguments(RespValue parent, char separator) =>
-        string.Join(separator, Field(parent, "arguments")?.Items.Select(FormatArgument) ?? []);
+        string.Join(separator, parent.Field("arguments")?.Items.Select(FormatArgument) ?? []);
 
     /// <summary>Formats one structured argument, with brackets if it is optional and an ellipsis if it may be repeated.</summary>
     private static string FormatArgument(RespValue argument)
     {
-        var value = Field(argument, "type")?.Text switch
+        var value = argument.Field("type")?.Text switch
         {
             "pure-token" => "",
             "oneof" => FormatArguments(argument, '|'),
             "block" => FormatArguments(argument, ' '),
-            _ => (Field(argument, "display_text") ?? Field(argument, "name"))?.Text,
+            _ => (argument.Field("display_text") ?? argument.Field("name"))?.Text,
         };
-        var text = $"{Field(argument, "token")?.Text} {value}".Trim();
+        var text = $"{argument.Field("token")?.Text} {value}".Trim();
         var repeated = Has("multiple_token") ? text : value;
         if (Has("multiple"))
             text += Has("optional") && repeated == text ? " ..." : $" [{repeated} ...]";
         return Has("optional") ? $"[{text}]" : text;
 
-        bool Has(string flag) => Field(argument, "flags")?.Items.Any(item => item.Text == flag) == true;
-    }
-
-    private static RespValue? Field(RespValue map, string name)
-    {
-        for (var i = 0; i + 1 < map.Items.Count; i += 2)
-        {
-            if (map.Items[i].Text == name)
-                return map.Items[i + 1];
-        }
-
-        return null;
+        bool Has(string flag) => argument.Field("flags")?.Items.Any(item => item.Text == flag) == true;
     }
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Gateway.Replies;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Hosting;
 
@@ -32,8 +33,8 @@ public sealed class KeyValueStoreException : Exception
     /// <summary>Returns the exception for an error reply, classified by its prefix, such as TRYAGAIN or UNCERTAIN.</summary>
     public static KeyValueStoreException FromError(string error) => new(error)
     {
-        IsUncertain = error.Split(' ', 2)[0] is "UNCERTAIN",
-        IsTransient = error.Split(' ', 2)[0] is "LOADING" or "TRYAGAIN" or "NOREPLICAS" or "CLUSTERDOWN",
+        IsUncertain = ErrorReplies.KindOf(error) is ErrorKind.Uncertain,
+        IsTransient = ErrorReplies.KindOf(error) is ErrorKind.Transient or ErrorKind.ClusterDown,
     };
 
     internal static KeyValueStoreException FromStatus(ReplyStatus status, IReplicaView? replica = null) =>

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Hosting;
 
@@ -16,9 +17,7 @@ internal sealed record FetchedRoster(ClusterId Cluster, Roster? Roster, IReadOnl
     /// <exception cref="IOException">The reply has another form.</exception>
     public static FetchedRoster Parse(RespValue reply)
     {
-        var fields = new Dictionary<string, string>();
-        foreach (var pair in reply.Items.Chunk(2))
-            fields[pair[0].Text] = pair[^1].Text;
+        var fields = reply.ToFields();
         if (fields.Remove("cluster", out var id) && Guid.TryParse(id, out var cluster) && fields.Remove("roster", out var text))
         {
             var bytes = new byte[text.Length];

@@ -1,10 +1,10 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using AkkaKv.Polling;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Hosting;
 
@@ -43,14 +43,17 @@ internal sealed class ServerClient(JoinOptions login)
         timeout.CancelAfter(Timeout);
         try
         {
-            using var client = new TcpClient();
-            await client.ConnectAsync(ServerEndpoint.Dialable(server.Host), server.Port, timeout.Token).ConfigureAwait(false);
-            await using var stream = login.Secure is { } secure
-                ? await secure(client.GetStream(), server.Host, timeout.Token).ConfigureAwait(false)
-                : client.GetStream();
+            using var connection = await RespConnection.OpenAsync(
+                ServerEndpoint.Dialable(server.Host), server.Port, plain => login.Secure?.Invoke(plain, server.Host, timeout.Token),
+                timeout.Token).ConfigureAwait(false);
+            connection.ReplyBytesMax = ReplyBytesMax;
             if (login.Password is { Length: > 0 } password)
-                await ExchangeAsync(stream, name, ["AUTH", login.User, password], timeout.Token).ConfigureAwait(false);
-            return await ExchangeAsync(stream, name, command, timeout.Token).ConfigureAwait(false);
+                await ExchangeAsync(connection, name, ["AUTH", login.User, password], timeout.Token).ConfigureAwait(false);
+            return await ExchangeAsync(connection, name, command, timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is EndOfStreamException or InvalidDataException)
+        {
+            throw new IOException($"{name}: no valid reply (check that this is a client port, and whether it needs TLS)", e);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -62,28 +65,12 @@ internal sealed class ServerClient(JoinOptions login)
         }
     }
 
-    private static async Task<RespValue> ExchangeAsync(Stream stream, string server, string[] command, CancellationToken cancellation)
+    private static async Task<RespValue> ExchangeAsync(
+        RespConnection connection, string server, string[] command, CancellationToken cancellation)
     {
-        var request = new ArrayBufferWriter<byte>();
-        RequestWriter.Write(request, command);
-        await stream.WriteAsync(request.WrittenMemory, cancellation).ConfigureAwait(false);
-        var reply = await ReadAsync(stream, cancellation).ConfigureAwait(false);
+        var reply = await connection.ExecuteAsync(command, cancellation).ConfigureAwait(false);
         return !reply.IsError ? reply
             : KeyValueStoreException.FromError(reply.Text).IsTransient ? throw new IOException(reply.Text)
             : throw new KeyValueStoreException($"{server} replied to {command[0]} with '{reply.Text}'");
-    }
-
-    private static async Task<RespValue> ReadAsync(Stream stream, CancellationToken cancellation)
-    {
-        var (reader, buffer, length) = (new ReplyReader(), new byte[ReplyBytesMax], 0);
-        while (await stream.ReadAsync(buffer.AsMemory(length), cancellation).ConfigureAwait(false) is var read and > 0)
-        {
-            length += read;
-            var status = reader.Read(buffer.AsSpan(0, length), out var reply, out _);
-            if (status == OperationStatus.Done) return reply!;
-            if (status == OperationStatus.InvalidData || length == buffer.Length) break;
-        }
-
-        throw new IOException("no valid reply (check that this is a client port, and whether it needs TLS)");
     }
 }

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using AkkaKv.Cli;
-using AkkaKv.Verification;
+using AkkaKv.RespClient;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Server.Commands;
@@ -43,7 +42,7 @@ internal sealed class BenchCommand(ImmutableArray<ServerAddress> servers, LoadOp
             throw new IOException("`bench` does not support TLS.");
         if (!OperatingSystem.IsLinux())
             throw new IOException("`bench` runs only on Linux. The servers that it measures may run on any system.");
-        using var connection = Terminal.Connect(servers);
+        using var connection = new FailoverConnection(servers);
         connection.EnsureConnected();
         output.WriteLine($"{"",-12}{"ops/s",12}{"p50",10}{"p99",10}{"p99.9",10}{"max",10}  (latency in ms)");
         var succeeded = true;

@@ -1,8 +1,8 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands;

@@ -1,6 +1,6 @@
-using AkkaKv.Cli;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 

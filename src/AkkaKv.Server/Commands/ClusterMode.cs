@@ -1,5 +1,4 @@
-using AkkaKv.Cli;
-using AkkaKv.Verification;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 
@@ -10,17 +9,12 @@ internal static class ClusterMode
     /// <exception cref="IOException">The server is in cluster mode, but does not list the slots.</exception>
     public static SlotTable? ReadSlots(FailoverConnection connection)
     {
-        if (!connection.Execute("HELLO").Items.Chunk(2).Any(static field => field is [{ Text: "mode" }, { Text: "cluster" }]))
+        if (!connection.Execute("HELLO").ShowsClusterMode())
             return null;
         var isAkkaKv = connection.Execute("INFO", "server").Text.Contains("akkakv_version:", StringComparison.Ordinal);
         var reply = connection.Execute("CLUSTER", "SLOTS");
-        return SlotTable.Parse(reply, ToEndpoint(connection.Server!, id: 0), usesReplicas: isAkkaKv)
-            ?? throw new IOException($"{connection.Server} is in cluster mode, but CLUSTER SLOTS lists no slots: {reply}");
+        return SlotTable.FromSlots(reply, connection.Server!, usesReplicas: isAkkaKv) is { IsUsable: true } slots
+            ? slots
+            : throw new IOException($"{connection.Server} is in cluster mode, but CLUSTER SLOTS lists no slots: {reply}");
     }
-
-    public static ClientEndpoint ToEndpoint(ServerAddress server, int id) => new(id, server.Host, server.Port)
-    {
-        AuthCommand = server.Credentials?.ToAuthCommand(),
-        StartTls = server.Tls is { } tls ? tls.AuthenticateAsync : null,
-    };
 }

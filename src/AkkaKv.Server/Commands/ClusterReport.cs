@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 

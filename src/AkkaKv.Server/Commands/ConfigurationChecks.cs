@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Storage;
 

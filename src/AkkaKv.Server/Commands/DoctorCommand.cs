@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Polling;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Shards;
 

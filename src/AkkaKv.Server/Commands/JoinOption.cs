@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using System.Net;
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 

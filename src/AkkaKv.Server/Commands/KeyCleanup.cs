@@ -1,6 +1,4 @@
-using System.Text;
-using AkkaKv.Cli;
-using AkkaKv.Verification;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 
@@ -21,19 +19,17 @@ internal static class KeyCleanup
         }
 
         // A pass misses the keys that move to a shard which it has already visited.
-        while (ClusterMode.ReadSlots(connection)?.Shards.Sum(shard => DeleteInShard(shard, connection.Server!, prefix)) > 0)
+        while (ClusterMode.ReadSlots(connection)?.Shards.Sum(shard => DeleteInShard(shard, prefix)) > 0)
             continue;
     }
 
     /// <summary>Returns the number of deleted keys. One command may name only keys of one slot, so each key has its own.</summary>
-    private static long DeleteInShard(IEnumerable<ClientEndpoint> shard, ServerAddress login, string prefix)
+    private static long DeleteInShard(IEnumerable<ServerAddress> shard, string prefix)
     {
-        using var connection = Terminal.Connect([.. shard.Select(server => login with { Host = server.Host, Port = server.ClientPort })]);
+        using var connection = new FailoverConnection(shard);
         return Scan(connection, prefix)
-            .SelectMany(batch => connection.ExecuteAll([.. batch.Select(Unlink)]))
+            .SelectMany(batch => connection.ExecuteAll([.. batch.Select(static key => Arg.Command("UNLINK", key))]))
             .Sum(static reply => reply.Integer);
-
-        static ReadOnlyMemory<byte>[] Unlink(string key) => ["UNLINK"u8.ToArray(), Encoding.UTF8.GetBytes(key)];
     }
 
     private static IEnumerable<string[]> Scan(FailoverConnection connection, string prefix)

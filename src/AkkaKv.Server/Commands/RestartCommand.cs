@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
-using AkkaKv.Cli;
 using AkkaKv.Core.Replication;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Recovery;

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Globalization;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Health;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 
@@ -88,17 +88,14 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     }
 
     /// <summary>Parses a reply to INFO.</summary>
-    public static ServerReport Read(ServerAddress server, string info) => new(
-        server,
-        info.Split('\n').Select(line => line.Trim().Split(':', 2)).Where(pair => pair.Length == 2)
-            .GroupBy(pair => pair[0]).ToImmutableDictionary(pairs => pairs.Key, pairs => pairs.Last()[1]),
-        null);
+    public static ServerReport Read(ServerAddress server, string info) =>
+        new(server, ReplyExtensions.ParseInfo(info).ToImmutableDictionary(), null);
 
     private static ServerReport Query(ServerAddress server)
     {
         try
         {
-            using var connection = Terminal.Connect([server]);
+            using var connection = new FailoverConnection([server]);
             connection.EnsureConnected();
             var started = Stopwatch.GetTimestamp();
             var reply = connection.Execute("INFO", "everything");
@@ -126,15 +123,10 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
     }
 
     /// <summary>Older releases have only voters, and report no roles.</summary>
-    private ClusterMember MemberOf(int id) => new(id, AddressOf(id))
+    private ClusterMember MemberOf(int id) => new(id, Server.At(Text($"member{id}")))
     {
         Role = Enum.GetValues<RosterRole>().FirstOrDefault(role => role.ToName() == Text($"member{id}_role"), RosterRole.Voter),
     };
-
-    /// <summary>The member is reached with the same TLS settings and credentials as this server.</summary>
-    private ServerAddress? AddressOf(int id) => ServerAddress.TryParseList(Text($"member{id}"), out var listed)
-        ? Server with { Host = listed[0].Host, Port = listed[0].Port }
-        : null;
 
     private static long Parse(string text) =>
         long.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) ? number : 0;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 
@@ -14,7 +14,7 @@ internal sealed class ServerSurvey(Func<ServerAddress, Task<ServerReport>> query
     private readonly List<ServerReport> _answers = [];
 
     public ServerSurvey()
-        : this(ServerReport.QueryAsync, FailoverConnection.ShortConnectTimeout)
+        : this(ServerReport.QueryAsync, ServerRotation.ShortConnectTimeout)
     {
     }
 
@@ -33,7 +33,7 @@ internal sealed class ServerSurvey(Func<ServerAddress, Task<ServerReport>> query
             }
 
             if (Pending().Where(i => !IsLost(servers[i])).ToList() is [])
-                return [.. servers.Select((server, i) => reports[i] ?? ServerReport.Failed(server, FailoverConnection.TimedOut))];
+                return [.. servers.Select((server, i) => reports[i] ?? ServerReport.Failed(server, ServerRotation.TimedOut))];
             await Task.WhenAny(Pending().Select(i => queries[i])).ConfigureAwait(false);
         }
 

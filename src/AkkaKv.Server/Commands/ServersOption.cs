@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 

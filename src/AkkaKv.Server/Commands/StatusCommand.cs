@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands;

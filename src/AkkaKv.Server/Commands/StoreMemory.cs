@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands;
 
@@ -11,11 +12,9 @@ internal readonly record struct StoreMemory(long Used, long Max, bool Evicts)
     /// <summary>Reads the reply to INFO memory. A user without permission for it sees no limit.</summary>
     public static StoreMemory Parse(RespValue info)
     {
-        var lines = info.Text.Split("\r\n");
-        return new(Number("used_memory:"), Number("maxmemory:"), Field("maxmemory_policy:") is not (null or "noeviction"));
+        var fields = ReplyExtensions.ParseInfo(info.Text);
+        return new(Number("used_memory"), Number("maxmemory"), fields.GetValueOrDefault("maxmemory_policy") is not (null or "noeviction"));
 
-        string? Field(string name) => lines.FirstOrDefault(line => line.StartsWith(name, StringComparison.Ordinal))?[name.Length..];
-
-        long Number(string name) => long.Parse(Field(name) ?? "0", CultureInfo.InvariantCulture);
+        long Number(string name) => long.Parse(fields.GetValueOrDefault(name, "0"), CultureInfo.InvariantCulture);
     }
 }

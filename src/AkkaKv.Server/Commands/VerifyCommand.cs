@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Verification;
 
 namespace AkkaKv.Server.Commands;
@@ -22,20 +22,20 @@ internal static class VerifyCommand
     public static async Task<int> RunAsync(ImmutableArray<ServerAddress> servers, TimeSpan duration, int clients, TextWriter output)
     {
         SlotTable? slots;
-        using (var connection = Terminal.Connect(servers))
+        using (var connection = new FailoverConnection(servers))
         {
             // Without a login every command would be refused, and the result would read like a consistency violation.
-            if (connection.Execute("PING") is { IsError: true, Text: var error } && error.StartsWith("NOAUTH", StringComparison.Ordinal))
-                throw new IOException(error);
+            if (connection.Execute("PING") is var reply && reply.HasErrorPrefix("NOAUTH"))
+                throw new IOException(reply.Text);
             slots = ClusterMode.ReadSlots(connection);
         }
 
         if (slots is null)
             servers = await FollowRosterAsync(servers).ConfigureAwait(false);
         else
-            output.WriteLine($"Cluster mode: {slots.Shards.Sum(static shard => shard.Length)} servers in {slots.Shards.Length} shard(s).");
+            output.WriteLine($"Cluster mode: {slots.Shards.Sum(static shard => shard.Length)} servers in {slots.Shards.Count} shard(s).");
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
-        var connect = slots is null ? KvClient.ForEach(ToTargets(servers)) : ClusterClient.ForEachRank(slots);
+        var connect = slots is null ? KvClient.ForEach(servers) : ClusterClient.ForEachRank(slots);
         await using var workload = new RegisterWorkload(connect, name, clients, Environment.ProcessId);
         var started = Stopwatch.GetTimestamp();
         output.WriteLine(
@@ -72,8 +72,8 @@ internal static class VerifyCommand
     private static async Task<HistoryReport> CheckStoreAsync(ImmutableArray<ServerAddress> servers, RegisterWorkload workload)
     {
         servers = await FollowRosterAsync(servers).ConfigureAwait(false);
-        var report = await HistoryCheck.CheckAsync(ToTargets(servers), workload, isOnlyWriter: false).ConfigureAwait(false);
-        using var connection = Terminal.Connect(servers);
+        var report = await HistoryCheck.CheckAsync(servers, workload, isOnlyWriter: false).ConfigureAwait(false);
+        using var connection = new FailoverConnection(servers);
         foreach (var batch in KeysOf(workload).Chunk(KeysPerDelete))
             connection.Execute(["DEL", .. batch]);
         return report;
@@ -92,7 +92,7 @@ internal static class VerifyCommand
             return report;
         }
 
-        var shares = KeysOf(workload).GroupBy(SlotTable.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
+        var shares = KeysOf(workload).GroupBy(ClusterClient.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
         await Task.WhenAll(shares.Select(async share =>
         {
             using var client = new ClusterClient(slots, share.Key, DeleteTimeout);
@@ -118,7 +118,4 @@ internal static class VerifyCommand
                 .Select(static report => report.Server),
         ];
     }
-
-    private static List<ClientEndpoint> ToTargets(ImmutableArray<ServerAddress> servers) =>
-        [.. servers.Select(static (server, i) => ClusterMode.ToEndpoint(server, i + 1))];
 }

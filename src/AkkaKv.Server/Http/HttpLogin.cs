@@ -1,8 +1,8 @@
 using System.Buffers.Text;
 using System.Text;
-using AkkaKv.Cli;
 using AkkaKv.Core.Access;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Http;

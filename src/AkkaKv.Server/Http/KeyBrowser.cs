@@ -2,10 +2,10 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using AkkaKv.Cli;
 using AkkaKv.Core.Operations;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 using Microsoft.AspNetCore.Http;
 
 namespace AkkaKv.Server.Http;
@@ -46,11 +46,11 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
                 return (StatusCodes.Status400BadRequest, Problem("only read-only commands are allowed, up to 256 per request"));
 
             var address = HttpLogin.ToClientAddress(store.Options, request.Headers.Authorization);
-            using var connection = new FailoverConnection([address]) { Database = $"{(int)body["database"]!}" };
+            using var connection = new FailoverConnection([address]) { Session = { Database = $"{(int)body["database"]!}" } };
             var replies = await Task.Run(() => connection.ExecuteAll(
                 [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())]))
                 .ConfigureAwait(false);
-            return replies.Any(static reply => reply.IsError && reply.Text.StartsWith("NOAUTH", StringComparison.Ordinal))
+            return replies.Any(static reply => reply.HasErrorPrefix("NOAUTH"))
                 ? (StatusCodes.Status401Unauthorized, Problem("authentication required"))
                 : (StatusCodes.Status200OK, new JsonArray([.. replies.Select(ToJson)]).ToJsonString());
         }

@@ -1,3 +1,6 @@
+using AkkaKv.Core.Sharding;
+using AkkaKv.RespClient;
+
 namespace AkkaKv.Verification;
 
 /// <summary>
@@ -9,10 +12,13 @@ namespace AkkaKv.Verification;
 /// <param name="timeout">The time allowed for each attempt.</param>
 internal sealed class ClusterClient(SlotTable slots, int rank, TimeSpan timeout) : ICommandClient
 {
-    private readonly Dictionary<ClientEndpoint, KvClient> _connections = [];
+    /// <summary>A client gives up after this many redirections of one command, because the servers then contradict each other.</summary>
+    public const int RedirectionsMax = 16;
+
+    private readonly Dictionary<ServerAddress, KvClient> _connections = [];
 
     /// <summary>Every server that a table has listed. Tables omit servers that are down, which may be the only ones left later.</summary>
-    private readonly List<ClientEndpoint> _known = [.. slots.Shards.SelectMany(static servers => servers)];
+    private readonly List<ServerAddress> _known = [.. slots.Shards.SelectMany(static servers => servers)];
 
     private SlotTable _slots = slots;
     private int _nextInformant;
@@ -24,6 +30,8 @@ internal sealed class ClusterClient(SlotTable slots, int rank, TimeSpan timeout)
     public static ClientFactory ForEachRank(SlotTable slots) =>
         timeout => [.. Enumerable.Range(0, slots.Width).Select(rank => new ClusterClient(slots, rank, timeout))];
 
+    public static int SlotOf(string key) => HashSlot.Of(Arg.Of(key).Span);
+
     /// <summary>Returns the index of the first key in a command of the workloads.</summary>
     public static int KeyIndexOf(string[] command) => command[0] is "EVAL" or "FCALL" ? 3 : 1;
 
@@ -31,14 +39,14 @@ internal sealed class ClusterClient(SlotTable slots, int rank, TimeSpan timeout)
     {
         if (_hasFailed)
             await ReadSlotsAsync(_known[_nextInformant++ % _known.Count]);
-        var slot = SlotTable.SlotOf(command[KeyIndexOf(command)]);
+        var slot = SlotOf(command[KeyIndexOf(command)]);
         for (var redirections = 0; ; redirections++)
         {
             var servers = _slots.Shards[_slots.ShardOf(slot)];
             var server = servers[rank % servers.Length];
             var outcome = await ConnectionTo(server).ExecuteAsync(command);
             _hasFailed = !outcome.IsDone;
-            if (outcome.Prefix != "MOVED" || redirections == SlotTable.RedirectionsMax)
+            if (outcome.Prefix != "MOVED" || redirections == RedirectionsMax)
                 return outcome;
 
             // MOVED names one server and one slot. The whole table also has the shard's other servers, and the other slots of the move.
@@ -52,13 +60,13 @@ internal sealed class ClusterClient(SlotTable slots, int rank, TimeSpan timeout)
             connection.Dispose();
     }
 
-    private async Task ReadSlotsAsync(ClientEndpoint server)
+    private async Task ReadSlotsAsync(ServerAddress server)
     {
         if (await ConnectionTo(server).ExecuteAsync("CLUSTER", "SLOTS") is { Reply: { } reply })
-            _slots = _slots.Update(reply, server) ?? _slots;
+            _slots = _slots.Update(reply, server);
         _known.AddRange([.. _slots.Shards.SelectMany(static servers => servers).Except(_known)]);
     }
 
-    private KvClient ConnectionTo(ClientEndpoint server) =>
+    private KvClient ConnectionTo(ServerAddress server) =>
         _connections.TryGetValue(server, out var connection) ? connection : _connections[server] = new KvClient(server, timeout);
 }

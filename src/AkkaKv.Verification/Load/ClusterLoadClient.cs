@@ -61,7 +61,7 @@ internal sealed class ClusterLoadClient : ILoadClient
     /// <returns>False if the error is the request's result.</returns>
     public bool TryRedirect(LoadRequest request, ReadOnlySpan<byte> error, IPEndPoint origin)
     {
-        if (request.Redirections == SlotTable.RedirectionsMax || _routes.Learn(error, origin) is not { } shard)
+        if (request.Redirections == ClusterClient.RedirectionsMax || _routes.Learn(error, origin) is not { } shard)
             return false;
         if (TryConnect(shard))
             _shards[shard].Connection.Issue([request with { Redirections = (byte)(request.Redirections + 1) }]);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification.Load;
 

@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Net;
 using System.Text;
 using AkkaKv.Core.Sharding;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification.Load;
 
@@ -12,11 +12,11 @@ internal sealed class SlotRoutes
     private readonly short[] _shardOfSlot;
 
     /// <summary>The shard for each address that a redirection has named, so that a host is resolved only once.</summary>
-    private readonly Dictionary<string, short> _shardOfAddress = [];
+    private readonly Dictionary<ServerAddress, short> _shardOfAddress = [];
 
     public SlotRoutes(SlotTable table)
     {
-        _shards = [.. table.Shards.Select(shard => shard.Select(server => Resolve(server.Host, server.ClientPort)).ToArray())];
+        _shards = [.. table.Shards.Select(shard => shard.Select(server => Resolve(server.Host, server.Port)).ToArray())];
         _shardOfSlot = [.. Enumerable.Range(0, HashSlot.Count).Select(slot => (short)table.ShardOf(slot))];
     }
 
@@ -34,17 +34,13 @@ internal sealed class SlotRoutes
     /// <param name="origin">The server that sent the error. An empty host stands for its address.</param>
     public int? Learn(ReadOnlySpan<byte> error, IPEndPoint origin)
     {
-        if (Encoding.UTF8.GetString(error).Split(' ') is not ["-MOVED", var slotText, var address]
-            || !ushort.TryParse(slotText, CultureInfo.InvariantCulture, out var slot) || slot >= HashSlot.Count
-            || address.LastIndexOf(':') is not (>= 0 and var colon)
-            || !ushort.TryParse(address.AsSpan(colon + 1), CultureInfo.InvariantCulture, out var port))
-        {
+        var sender = new ServerAddress($"{origin.Address}", origin.Port);
+        if (error is not [(byte)'-', .. var text] || Redirection.Parse(Encoding.UTF8.GetString(text), sender) is not var (slot, address))
             return null;
-        }
 
         if (!_shardOfAddress.TryGetValue(address, out var shard))
         {
-            var server = colon == 0 ? new IPEndPoint(origin.Address, port) : Resolve(address[..colon], port);
+            var server = Resolve(address.Host, address.Port);
             if (!_shards.Exists(servers => servers.Contains(server)))
                 _shards.Add([server]);
             _shardOfAddress[address] = shard = (short)_shards.FindIndex(servers => servers.Contains(server));

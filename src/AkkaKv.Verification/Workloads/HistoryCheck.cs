@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification;
 
@@ -14,22 +15,22 @@ internal static class HistoryCheck
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Runs the check.</summary>
+    /// <summary>Runs the check. "Server 2" in a violation is the second one in the list.</summary>
     /// <param name="servers">All servers, which must be healthy.</param>
     /// <param name="workload">The workload, which must have stopped.</param>
     /// <param name="isOnlyWriter">
     /// Whether the workload was the only writer, in which case the servers must agree on the number of keys.
     /// </param>
     public static async Task<HistoryReport> CheckAsync(
-        IReadOnlyList<ClientEndpoint> servers, RegisterWorkload workload, bool isOnlyWriter = true)
+        IReadOnlyList<ServerAddress> servers, RegisterWorkload workload, bool isOnlyWriter = true)
     {
         var report = new HistoryReport();
         var sizes = new List<string>();
-        foreach (var server in servers)
+        foreach (var (index, server) in servers.Index())
         {
             using var client = new KvClient(server, CommandTimeout);
-            await AddFinalReadsAsync(client, server.Id, workload, report);
-            await FindLostWritesAsync(client, server.Id, workload.Acknowledged.Chunk(KeysPerBatch), report);
+            await AddFinalReadsAsync(client, index + 1, workload, report);
+            await FindLostWritesAsync(client, index + 1, workload.Acknowledged.Chunk(KeysPerBatch), report);
             sizes.Add((await RetryAsync(client, "DBSIZE")).Outcome.ToString());
         }
 
@@ -45,7 +46,8 @@ internal static class HistoryCheck
     public static async Task<HistoryReport> CheckAsync(SlotTable slots, RegisterWorkload workload)
     {
         var report = new HistoryReport();
-        var batches = workload.Acknowledged.GroupBy(static pair => SlotTable.SlotOf(pair.Key)).SelectMany(slot => slot.Chunk(KeysPerBatch));
+        var batches = workload.Acknowledged.GroupBy(static pair => ClusterClient.SlotOf(pair.Key))
+            .SelectMany(slot => slot.Chunk(KeysPerBatch));
         for (var rank = 0; rank < slots.Width; rank++)
         {
             using var client = new ClusterClient(slots, rank, CommandTimeout);

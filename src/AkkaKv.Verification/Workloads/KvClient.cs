@@ -1,6 +1,6 @@
-using System.Buffers;
 using System.Net.Sockets;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification;
 
@@ -29,7 +29,7 @@ internal sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason
     public bool IsDone => Kind == OutcomeKind.Done;
 
     /// <summary>The error's prefix, such as TRYAGAIN.</summary>
-    public string Prefix => Reason.Split(' ')[0];
+    public string Prefix => ErrorReplies.PrefixOf(Reason);
 
     public override string ToString() => IsDone ? $"{Reply}" : $"{Kind}: {Reason}";
 }
@@ -38,104 +38,52 @@ internal sealed record Outcome(OutcomeKind Kind, RespValue? Reply, string Reason
 /// A client of one server, with one command in flight at a time. It never retries, because the checks need the outcome of each attempt.
 /// After a lost connection, the next command reconnects.
 /// </summary>
-internal sealed class KvClient(ClientEndpoint server, TimeSpan timeout) : ICommandClient
+internal sealed class KvClient(ServerAddress server, TimeSpan timeout) : ICommandClient
 {
-    private readonly ArrayBufferWriter<byte> _request = new();
-    private readonly ArrayBufferWriter<byte> _input = new();
-    private Socket? _socket;
-    private Stream? _stream;
-    private ReplyReader _reader = new();
+    private RespConnection? _connection;
 
     /// <summary>Creates a client that uses neither TLS nor authentication.</summary>
     public KvClient(string host, int port, TimeSpan timeout)
-        : this(new ClientEndpoint(0, host, port), timeout)
+        : this(new ServerAddress(host, port), timeout)
     {
     }
 
     /// <summary>Returns a factory of one client for each server.</summary>
-    public static ClientFactory ForEach(IReadOnlyList<ClientEndpoint> servers) =>
+    public static ClientFactory ForEach(IReadOnlyList<ServerAddress> servers) =>
         timeout => [.. servers.Select(server => new KvClient(server, timeout))];
 
     public async Task<Outcome> ExecuteAsync(params string[] command)
     {
         using var deadline = new CancellationTokenSource(timeout);
+        var isSent = false;
         try
         {
-            await EnsureConnectedAsync(deadline.Token);
+            var connection = await ConnectAsync(deadline.Token);
+            isSent = true;
+            var reply = await connection.ExecuteAsync(command, deadline.Token);
+            return reply.IsError
+                ? new Outcome(reply.IsUncertain() ? OutcomeKind.Unknown : OutcomeKind.Refused, reply, reply.Text)
+                : new Outcome(OutcomeKind.Done, reply, "");
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException or IOException)
         {
-            Close();
-            return new Outcome(OutcomeKind.NotSent, null, e.Message);
-        }
-
-        try
-        {
-            var reply = await ExchangeAsync(command, deadline.Token);
-            return reply.IsError ? ClassifyError(reply) : new Outcome(OutcomeKind.Done, reply, "");
-        }
-        catch (Exception e) when (e is SocketException or OperationCanceledException or IOException)
-        {
-            Close();
-            return new Outcome(OutcomeKind.Unknown, null, e is OperationCanceledException ? "timed out waiting for a reply" : e.Message);
+            Dispose();
+            return isSent
+                ? new Outcome(OutcomeKind.Unknown, null, e is OperationCanceledException ? "timed out waiting for a reply" : e.Message)
+                : new Outcome(OutcomeKind.NotSent, null, e.Message);
         }
     }
 
-    public void Dispose() => Close();
+    public void Dispose() => _connection?.Dispose();
 
-    private static Outcome ClassifyError(RespValue error)
+    private async Task<RespConnection> ConnectAsync(CancellationToken deadline)
     {
-        var isUncertain = error.Text.StartsWith("UNCERTAIN", StringComparison.Ordinal);
-        return new Outcome(isUncertain ? OutcomeKind.Unknown : OutcomeKind.Refused, error, error.Text);
-    }
-
-    // A server that has stopped has closed the connection. Detecting that before sending avoids an unknown outcome.
-    private async Task EnsureConnectedAsync(CancellationToken deadline)
-    {
-        if (_socket is not null && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0)
-            Close();
-        if (_socket is not null)
-            return;
-
-        _socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        await _socket.ConnectAsync(server.Host, server.ClientPort, deadline);
-        _stream = new NetworkStream(_socket);
-        if (server.StartTls is not null)
-            _stream = await server.StartTls(_stream, server.Host, deadline);
-        if (server.AuthCommand is not null)
-            await ExchangeAsync(server.AuthCommand, deadline); // If AUTH fails, later commands report NOAUTH.
-    }
-
-    private async Task<RespValue> ExchangeAsync(string[] command, CancellationToken deadline)
-    {
-        _request.ResetWrittenCount();
-        RequestWriter.Write(_request, command);
-        await _stream!.WriteAsync(_request.WrittenMemory, deadline);
-
-        _input.ResetWrittenCount();
-        while (true)
-        {
-            var received = await _stream.ReadAsync(_input.GetMemory(4096), deadline);
-            if (received == 0)
-                throw new EndOfStreamException("the server closed the connection");
-            _input.Advance(received);
-            switch (_reader.Read(_input.WrittenSpan, out var reply, out _))
-            {
-                case OperationStatus.Done:
-                    return reply!;
-                case OperationStatus.InvalidData:
-                    throw new InvalidDataException($"Malformed reply to {command[0]}.");
-                default:
-                    continue;
-            }
-        }
-    }
-
-    private void Close()
-    {
-        _stream?.Dispose();
-        _socket?.Dispose();
-        (_stream, _socket) = (null, null);
-        _reader = new ReplyReader();
+        if (_connection?.IsAlive() == true)
+            return _connection;
+        Dispose();
+        _connection = await RespConnection.OpenAsync(server, deadline);
+        if (server.Credentials is { } credentials)
+            await _connection.ExecuteAsync(credentials.ToAuthCommand(), deadline); // If AUTH fails, later commands report NOAUTH.
+        return _connection;
     }
 }

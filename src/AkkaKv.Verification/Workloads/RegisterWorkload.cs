@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification;
 
@@ -24,7 +25,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     private long _unknown;
 
     /// <summary>Starts clients that each connect to all of these servers.</summary>
-    public RegisterWorkload(IReadOnlyList<ClientEndpoint> servers, string name, int clients, int seed)
+    public RegisterWorkload(IReadOnlyList<ServerAddress> servers, string name, int clients, int seed)
         : this(KvClient.ForEach(servers), name, clients, seed)
     {
     }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using AkkaKv.Benchmarks.Targets;
+using AkkaKv.RespClient;
 using AkkaKv.Verification;
 
 namespace AkkaKv.Benchmarks.Commands;
@@ -76,9 +77,6 @@ internal static class FuzzCommand
         return latencies;
     }
 
-    private static Verification.ClientEndpoint TargetOf(IPEndPoint server, CertificateFolder? certificates) => new(
-        1, "127.0.0.1", server.Port)
-    {
-        StartTls = certificates is null ? null : new Cli.Tls { CaFile = certificates.AuthorityFile }.AuthenticateAsync,
-    };
+    private static ServerAddress TargetOf(IPEndPoint server, CertificateFolder? certificates) =>
+        new("127.0.0.1", server.Port) { Tls = certificates is null ? null : new Tls { CaFile = certificates.AuthorityFile } };
 }

@@ -1,8 +1,7 @@
 using AkkaKv.Benchmarks.Targets;
-using AkkaKv.Cli;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
-using AkkaKv.Verification;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Shards;

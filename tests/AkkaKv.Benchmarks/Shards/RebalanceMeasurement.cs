@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Core.Sharding;
+using AkkaKv.RespClient;
 using AkkaKv.Verification;
 using AkkaKv.Verification.Load;
 
@@ -69,7 +70,7 @@ internal static class RebalanceMeasurement
         [.. Enumerable.Range(0, MovingProbes).Select(static probe => HashSlot.Count - 1 - (probe * FirstMovingSlot / MovingProbes))];
 
     private static string KeyIn(int slot) =>
-        Enumerable.Range(0, int.MaxValue).Select(static number => $"probe:{number}").First(key => SlotTable.SlotOf(key) == slot);
+        Enumerable.Range(0, int.MaxValue).Select(static number => $"probe:{number}").First(key => ClusterClient.SlotOf(key) == slot);
 
     /// <summary>Returns the longest time between two acknowledged writes to a key, in milliseconds.</summary>
     private static async Task<double> LongestPauseAsync(SlotTable slots, string key, int rank, Task until)

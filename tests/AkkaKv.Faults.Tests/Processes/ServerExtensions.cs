@@ -1,4 +1,5 @@
 using AkkaKv.Gateway.Members;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Faults.Tests.Processes;
 
@@ -17,8 +18,8 @@ internal static class ServerExtensions
         public KvClient NewClient(TimeSpan timeout) => new(server.Host, server.ClientPort, timeout);
     }
 
-    public static IReadOnlyList<ClientEndpoint> Endpoints(this IEnumerable<ServerUnderTest> servers) =>
-        [.. servers.Select(static server => new ClientEndpoint(server.Id, server.Host, server.ClientPort))];
+    public static IReadOnlyList<ServerAddress> Endpoints(this IEnumerable<ServerUnderTest> servers) =>
+        [.. servers.Select(static server => new ServerAddress(server.Host, server.ClientPort))];
 
     /// <summary>Waits until a running server that is ready lists the members in a certain state, and returns that listing.</summary>
     public static async Task<MemberListing> WaitForAsync(this ProcessCluster cluster, Func<MemberListing, bool> condition)

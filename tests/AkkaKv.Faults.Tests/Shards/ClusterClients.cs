@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Faults.Tests.Clients;
+using AkkaKv.RespClient;
 using StackExchange.Redis;
 
 namespace AkkaKv.Faults.Tests.Shards;
@@ -92,5 +93,5 @@ internal sealed class ClusterClients : IAsyncDisposable
     }
 
     private static string KeyIn(int range, string prefix) => Enumerable.Range(0, int.MaxValue)
-        .Select(number => $"{prefix}-{number}").First(key => SlotTable.SlotOf(key) * CounterRanges / HashSlot.Count == range);
+        .Select(number => $"{prefix}-{number}").First(key => ClusterClient.SlotOf(key) * CounterRanges / HashSlot.Count == range);
 }

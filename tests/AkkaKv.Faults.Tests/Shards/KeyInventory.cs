@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using AkkaKv.Cli;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Faults.Tests.Shards;
 
@@ -39,7 +39,7 @@ internal sealed class KeyInventory
 
     /// <summary>Describes the keys that are on another shard than that of their slot.</summary>
     public IEnumerable<string> FindMisplaced(Func<int, int> shardOfSlot) => _shards
-        .Where(entry => shardOfSlot(SlotTable.SlotOf(entry.Key.Key)) != entry.Value)
+        .Where(entry => shardOfSlot(ClusterClient.SlotOf(entry.Key.Key)) != entry.Value)
         .Select(static entry => $"{entry.Key} is on shard {entry.Value}, which does not own its slot.");
 
     /// <summary>Describes the keys that have changed or appeared since an earlier inventory, or are gone before their expiry.</summary>

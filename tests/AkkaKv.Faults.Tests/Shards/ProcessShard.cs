@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Faults.Tests.Processes;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Faults.Tests.Shards;
@@ -23,7 +23,7 @@ internal sealed class ProcessShard(int id) : IDisposable
     /// <summary>The value of <c>--servers</c> that names all servers.</summary>
     public string Addresses => ProcessCluster.AddressesOf(Servers);
 
-    public IReadOnlyList<ClientEndpoint> Endpoints => Servers.Endpoints();
+    public IReadOnlyList<ServerAddress> Endpoints => Servers.Endpoints();
 
     /// <summary>Switches cluster mode on, for each server from its next start on.</summary>
     public void EnableClusterMode() => Cluster.Configure("redis-cluster = on");

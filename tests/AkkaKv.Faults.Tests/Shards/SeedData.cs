@@ -1,6 +1,6 @@
 using System.Text;
-using AkkaKv.Cli;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Faults.Tests.Shards;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using AkkaKv.RespClient;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Faults.Tests.Shards;
@@ -204,9 +205,9 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         foreach (var server in _shards.Except(survivors).SelectMany(static shard => shard.Servers))
             server.Kill();
         var slots = survivors[^1].ReadSlots();
-        Assert.Equal(survivors.Length, slots.Shards.Length);
+        Assert.Equal(survivors.Length, slots.Shards.Count);
         using var client = new ClusterClient(slots, rank: 1, Timeout);
-        foreach (var (key, value) in SeedData.Samples.DistinctBy(sample => slots.ShardOf(SlotTable.SlotOf(sample.Key))))
+        foreach (var (key, value) in SeedData.Samples.DistinctBy(sample => slots.ShardOf(ClusterClient.SlotOf(sample.Key))))
             Assert.Equal(value, (await HistoryCheck.RetryAsync(client, "FCALL", SeedData.Function, "1", key)).Outcome.ToString());
     }
 

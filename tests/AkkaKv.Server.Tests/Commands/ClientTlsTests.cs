@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using AkkaKv.Cli;
 using AkkaKv.Polling;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Tests.Commands;
 

@@ -1,6 +1,6 @@
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Hosting;
 

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Commands;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Commands;
@@ -42,7 +42,7 @@ public sealed class SlowServerTests
         dead.Start();
         busy.Start();
         ServerAddress[] servers = [AddressOf(dead), AddressOf(busy)];
-        using var connection = Terminal.Connect(servers);
+        using var connection = new FailoverConnection(servers);
 
         var connecting = Task.Factory.StartNew(
             connection.EnsureConnected, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 using static AkkaKv.Server.Tests.Import.SourceData;
@@ -116,7 +116,8 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
         target.Call("FLUSHALL");
         using var relay = new TcpListener(IPAddress.Loopback, 0);
         relay.Start();
-        using var connection = Terminal.Connect([target.Address with { Port = ((IPEndPoint)relay.LocalEndpoint).Port }, target.Address]);
+        using var connection = new FailoverConnection(
+            [target.Address with { Port = ((IPEndPoint)relay.LocalEndpoint).Port }, target.Address]);
         var writer = new ChangeWriter(connection, new ImportWarnings(TextWriter.Null));
         var writing = Task.Run(() => writer.Write([[new SourceChange(0, Arg.Command("INCR", "n"))]]));
 

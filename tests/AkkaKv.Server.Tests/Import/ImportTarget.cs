@@ -1,4 +1,4 @@
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 using static AkkaKv.Server.Tests.Import.SourceData;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -38,7 +38,7 @@ public sealed class BackupCommandTests : ProcessTestBase
         await server.Process.EventuallyAsync(
             async () => await Start(["status", .. options]).ExitCodeAsync() == ExitCode.Success, "the server is ready");
         var tls = new Tls { CaFile = certificates.AuthorityFile, CertificateFile = certificate, KeyFile = key };
-        using var client = Terminal.Connect([server.ToAddress() with { Tls = tls }]);
+        using var client = new FailoverConnection([server.ToAddress() with { Tls = tls }]);
         Assert.DoesNotContain(Writes.Select(line => client.Execute(line.Split(' '))), reply => reply.IsError);
         client.Execute("SELECT", "0");
         client.Execute(["RPUSH", "long", .. Enumerable.Range(0, 2000).Select(i => i.ToString(CultureInfo.InvariantCulture))]);

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -107,7 +107,7 @@ public sealed class ClusterCommandTests : ProcessTestBase
     {
         var kill = $"kill $(cat {Folder.At("data")}/{{id}}/lock)";
         var restart = Start(["restart", "--servers", ProcessCluster.AddressesOf(servers), "--", "sh", "-c", kill]);
-        using var client = Terminal.Connect([.. servers.Select(static server => server.ToAddress())]);
+        using var client = new FailoverConnection([.. servers.Select(static server => server.ToAddress())]);
         var (exited, count, lost) = (restart.ExitCodeAsync(), 0, 0);
         while (!exited.IsCompleted)
         {

@@ -2,10 +2,10 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Transfer;
 
@@ -87,10 +87,10 @@ public sealed class RestoreTests : ProcessTestBase
         Send(0, "SET", "watched", "1");
         var file = Backup();
         Send(0, "DEL", "jobs");
-        using var client = Terminal.Connect(_servers);
+        using var client = new FailoverConnection(_servers);
         client.Execute("WATCH", "watched");
         var before = client.Execute("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
-        using var worker = Terminal.Connect(_servers);
+        using var worker = new FailoverConnection(_servers);
         var blocked = Task.Run(() => worker.Execute("BLPOP", "jobs", "0"));
         await Wait.UntilAsync(() => Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal));
 
@@ -166,7 +166,7 @@ public sealed class RestoreTests : ProcessTestBase
 
     private string Send(int server, params string[] command)
     {
-        using var connection = Terminal.Connect([_servers[server]]);
+        using var connection = new FailoverConnection([_servers[server]]);
         var reply = connection.Execute(command);
         return reply.Kind == Resp.RespKind.Integer ? $"{reply.Integer}" : reply.Text;
     }

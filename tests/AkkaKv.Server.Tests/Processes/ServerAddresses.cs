@@ -1,4 +1,4 @@
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Tests.Processes;
 
@@ -8,5 +8,5 @@ internal static class ServerAddresses
     public static ServerAddress ToAddress(this ServerUnderTest server) => new(server.Host, server.ClientPort);
 
     /// <summary>Connects with the client of the console.</summary>
-    public static FailoverConnection ConnectConsole(this ServerUnderTest server) => Terminal.Connect([server.ToAddress()]);
+    public static FailoverConnection ConnectConsole(this ServerUnderTest server) => new FailoverConnection([server.ToAddress()]);
 }

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
 

@@ -1,4 +1,4 @@
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
@@ -17,7 +17,7 @@ public sealed class SubcommandLoginTests : ProcessTestBase
         await server.ExpectAsync("SET color blue", "+OK");
         Assert.Equal("+OK", server.Ask($"ACL SETUSER ops on >{Password} ~* &* +@all"));
         var address = server.ToAddress() with { Credentials = new("ops", Password) };
-        using (var client = Terminal.Connect([address]))
+        using (var client = new FailoverConnection([address]))
             client.Execute("ACL", "SETUSER", "default", "off").ThrowIfError();
         string[] named = ["--servers", $"{address}", "--user", "ops", "-a", Password];
         string[] uri = ["-u", $"redis://ops:{Uri.EscapeDataString(Password)}@{address}"];

@@ -1,6 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Transfer;
 
 namespace AkkaKv.Server.Tests.Transfer;

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;

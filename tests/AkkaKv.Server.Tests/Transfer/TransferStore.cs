@@ -1,6 +1,6 @@
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 

@@ -1,9 +1,8 @@
 using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
-using static AkkaKv.Server.Commands.Transfer.RetryingConnection;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -73,7 +72,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         }
     }
 
-    private static ReadOnlyMemory<byte>[] Select(int database) => [Arg.Of("SELECT"), Arg.Of(database)];
+    private static ReadOnlyMemory<byte>[] Select(int database) => Arg.Command("SELECT", database);
 
     private static IOException Refused(SourceChange change, string error) =>
         new($"The target refused {string.Join(' ', change.Command.Take(2).Select(static argument => Arg.Quote(argument.Span)))}: {error}");
@@ -84,7 +83,8 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         var steps = BuildTransaction(changes);
         var commands = steps.ConvertAll(static step => step.Command);
         var isInDoubt = false;
-        for (var started = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryPause))
+        var started = Stopwatch.GetTimestamp();
+        while (true)
         {
             string problem;
             try
@@ -105,9 +105,9 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
                 }
 
                 var error = replies.FirstOrDefault(static reply => reply.IsError);
-                if (outcome.IsError && !IsTransient(error!))
+                if (outcome.IsError && !error!.IsWorthRepeating())
                     return isInDoubt ? throw Refused(changes[0], error!.Text) : error!.Text;
-                isInDoubt |= outcome.Text.StartsWith("UNCERTAIN", StringComparison.Ordinal);
+                isInDoubt |= outcome.IsUncertain();
                 problem = error?.Text ?? "the transaction was aborted";
             }
             catch (ServerLostException lost)
@@ -117,6 +117,7 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
 
             if (Stopwatch.GetElapsedTime(started) > RetryTimeout)
                 throw new IOException($"The target accepted no write for {RetryTimeout.TotalSeconds:0} s: {problem}");
+            Thread.Sleep(RetryPause);
         }
 
         _sequence++;
@@ -131,7 +132,12 @@ internal sealed class ChangeWriter(FailoverConnection target, ImportWarnings war
         var replies = target.ExecuteAll(
             [.. setup, Arg.Command("UNWATCH"), Select(MarkerDatabase), Arg.Command("WATCH", _marker), Arg.Command("GET", _marker)]);
         if (replies.FirstOrDefault(static reply => reply.IsError) is { } error)
-            throw IsTransient(error) ? new ServerLostException(error.Text) : new IOException($"The target refused a read: {error.Text}");
+        {
+            throw error.IsWorthRepeating()
+                ? new ServerLostException(error.Text)
+                : new IOException($"The target refused a read: {error.Text}");
+        }
+
         var value = RespNumber.TryParse(replies[^1].Bytes.Span, out var number) ? number : 0;
         return value >= _sequence ? value : throw new IOException($"Another client removed the key '{_marker}' from the target.");
     }

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Strings;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -124,7 +125,6 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
             options = [.. options, Arg.Of("RETRYCOUNT"), Arg.Of(long.MaxValue)];
         if (!hasCount && command[3].Is("SILENT"))
             warnings.Add($"XNACK SILENT on stream {Arg.Quote(command[1].Span)} released its entries, but kept their delivery counts.");
-        return ids.Select(ReadOnlyMemory<byte>[] (id) =>
-            [Arg.Of("XCLAIM"), command[1], command[2], Arg.Of(""), Arg.Of(0), id, .. Arg.Command("TIME", "0", "JUSTID"), .. options]);
+        return ids.Select(id => Arg.Command(["XCLAIM", command[1], command[2], "", 0, id, "TIME", 0, "JUSTID", .. options]));
     }
 }

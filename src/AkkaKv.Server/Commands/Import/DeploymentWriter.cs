@@ -1,4 +1,4 @@
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 
@@ -15,7 +15,7 @@ internal sealed class DeploymentWriter : IDisposable
     private readonly List<ChangeWriter> _writers;
 
     /// <summary>The connection to shard 0, which changes the functions of all shards; null outside a deployment.</summary>
-    private readonly RetryingConnection? _functions;
+    private readonly ServerRotation? _functions;
 
     /// <param name="map">The shards, whose slots must not move.</param>
     public DeploymentWriter(DeploymentMap map, ImportWarnings warnings)
@@ -23,10 +23,12 @@ internal sealed class DeploymentWriter : IDisposable
         var shards = map.Shards.Where(static shard => !shard.Slots.IsEmpty).ToList();
         _distributor = new CommandDistributor(shards.ConvertAll(static shard => shard.Slots));
         _warnings = warnings;
-        _connections = shards.ConvertAll(static shard => Terminal.Connect(shard.Servers));
+        _connections = shards.ConvertAll(static shard => new FailoverConnection(shard.Servers));
         _writers =
             [.. shards.Zip(_connections, (shard, target) => new ChangeWriter(target, warnings, map.IsClusterMode ? shard.Slots : null))];
-        _functions = map.Directory is null ? null : new RetryingConnection(map.Shards[0].Servers);
+        _functions = map.Directory is null
+            ? null
+            : new ServerRotation(map.Shards[0].Servers) { ReplyTimeout = StagingClient.ReplyTimeout };
     }
 
     /// <summary>Applies the units. Each shard receives its part of them in order, and its part of each unit atomically.</summary>
@@ -64,7 +66,7 @@ internal sealed class DeploymentWriter : IDisposable
     /// <summary>A deployment refuses FUNCTION in a transaction. The command is idempotent there, so it needs no marker.</summary>
     private void ChangeFunctions(ReadOnlyMemory<byte>[] command)
     {
-        if (_functions!.Send(RetryTimeout, [.. command.Cast<object>()]) is { IsError: true } reply && !RetryingConnection.IsAccepted(reply))
+        if (_functions!.ExecuteIdempotent(RetryTimeout, command) is { IsError: true } reply && !reply.IsAcceptedChange())
             throw new IOException($"The target refused a FUNCTION command: {reply.Text}");
     }
 }

@@ -1,3 +1,5 @@
+using AkkaKv.RespClient;
+
 namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>Applies the replication streams of the source's shards to the target, until it is asked to stop and has caught up.</summary>

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Server.Commands.Transfer;
 

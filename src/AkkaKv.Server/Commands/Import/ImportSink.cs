@@ -4,6 +4,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -68,7 +69,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
     }
 
     /// <summary>Loads a function library. Every shard of a cluster has its own copy, so a later one replaces an earlier one.</summary>
-    public void AddLibrary(ReadOnlyMemory<byte> code) => Execute(0, [.. Arg.Command("FUNCTION", "LOAD", "REPLACE"), code]);
+    public void AddLibrary(ReadOnlyMemory<byte> code) => Execute(0, Arg.Command("FUNCTION", "LOAD", "REPLACE", code));
 
     public void Execute(int database, ReadOnlyMemory<byte>[] command)
     {

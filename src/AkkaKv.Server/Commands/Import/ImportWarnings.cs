@@ -1,3 +1,5 @@
+using AkkaKv.RespClient;
+
 namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>Prints each distinct warning once. Thread-safe.</summary>

@@ -3,6 +3,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -18,7 +19,7 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
     private const string KeysPerScan = "256";
 
     /// <summary>PEXPIRETIME, since Redis 7, is exact. PTTL is off by the time that its reply takes.</summary>
-    private readonly bool _hasExpireTime = !source.Call("PEXPIRETIME", "akkakv").Text.StartsWith("ERR", StringComparison.Ordinal);
+    private readonly bool _hasExpireTime = !source.Call("PEXPIRETIME", "akkakv").HasErrorPrefix("ERR");
 
     /// <summary>Returns the number of keys in each database that has any.</summary>
     public static Dictionary<int, KeyCount> CountKeys(SourceConnection source)
@@ -99,12 +100,9 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
     private void LoadLibraries()
     {
         var libraries = source.Call("FUNCTION", "LIST", "WITHCODE");
-        if (libraries.IsError && !libraries.Text.StartsWith("ERR unknown command", StringComparison.Ordinal))
+        if (libraries.IsError && !libraries.IsUnknownCommand())
             sink.Warnings.Add($"Functions were not imported, because the source {source.Address} refused FUNCTION LIST: {libraries.Text}");
-        foreach (var pair in libraries.Items.SelectMany(static library => library.Items.Chunk(2)))
-        {
-            if (pair is [{ Text: "library_code" }, var code])
-                sink.AddLibrary(code.Bytes);
-        }
+        foreach (var code in libraries.Items.Select(static library => library.Field("library_code")).OfType<RespValue>())
+            sink.AddLibrary(code.Bytes);
     }
 }

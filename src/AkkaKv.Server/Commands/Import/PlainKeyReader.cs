@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -77,7 +78,7 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
 
     private bool ReadStream()
     {
-        var info = source.Call([.. Arg.Command("XINFO", "STREAM"), key, .. Arg.Command("FULL", "COUNT", "0")]);
+        var info = source.Call(Arg.Command("XINFO", "STREAM", key, "FULL", "COUNT", 0));
         if (info is { IsError: true, Text: "ERR no such key" })
             return false;
         new StreamInfoEncoder(_dump).Write(source.Require($"XINFO STREAM {Arg.Quote(key.Span)}", info));

@@ -4,6 +4,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 

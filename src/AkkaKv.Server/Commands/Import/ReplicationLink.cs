@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -88,7 +89,7 @@ internal sealed class ReplicationLink : IDisposable
         try
         {
             if (AppliedOffset is >= 0 and var offset)
-                _source.Send([Arg.Of("REPLCONF"), Arg.Of("ACK"), Arg.Of(offset)]);
+                _source.Send(Arg.Command("REPLCONF", "ACK", offset));
             else
                 _source.SendBytes("\n"u8);
         }

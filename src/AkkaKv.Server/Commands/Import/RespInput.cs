@@ -28,7 +28,7 @@ internal static class RespInput
         switch (line)
         {
             case "$-1" or "*-1":
-                return new RespValue(RespKind.Null, default, 0, []);
+                return RespValue.Null;
             case ['+' or '-', .. var text]:
                 return new RespValue(line[0] == '+' ? RespKind.SimpleString : RespKind.Error, Encoding.UTF8.GetBytes(text), 0, []);
             case [':', .. var digits] when long.TryParse(digits, CultureInfo.InvariantCulture, out var number):

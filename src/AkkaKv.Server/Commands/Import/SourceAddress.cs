@@ -1,5 +1,5 @@
-using AkkaKv.Cli;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 

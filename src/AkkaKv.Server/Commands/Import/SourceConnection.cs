@@ -1,7 +1,6 @@
-using System.Buffers;
 using System.Net.Sockets;
-using AkkaKv.Cli;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -13,17 +12,17 @@ internal sealed class SourceConnection : IDisposable
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
-    private readonly Socket _socket = new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+    private readonly RespConnection _connection;
     private readonly Lock _sending = new();
-    private readonly Stream _stream;
 
     public SourceConnection(SourceAddress address)
     {
         Address = address;
+        _connection = Connect();
         try
         {
-            _stream = Connect();
-            Input = new InputBuffer(_stream);
+            _connection.SetTimeout(address.Timeout);
+            Input = new InputBuffer(_connection.Stream);
             Authenticate();
         }
         catch
@@ -35,6 +34,7 @@ internal sealed class SourceConnection : IDisposable
 
     public SourceAddress Address { get; }
 
+    /// <summary>Replies are read from here too: a snapshot follows them unframed, and a DUMP may exceed the usual limit.</summary>
     public InputBuffer Input { get; }
 
     /// <summary>Returns true for an exception that means that the link has failed or carried invalid data.</summary>
@@ -66,23 +66,19 @@ internal sealed class SourceConnection : IDisposable
     }
 
     /// <summary>Returns the fields of an INFO section, or null if the source refuses INFO.</summary>
-    public Dictionary<string, string>? Info(string section) => Call("INFO", section) is { IsError: false } reply
-        ? reply.Text.Split('\n').Select(static line => line.Trim().Split(':', 2)).Where(static pair => pair.Length == 2)
-            .DistinctBy(static pair => pair[0]).ToDictionary(static pair => pair[0], static pair => pair[1])
-        : null;
+    public Dictionary<string, string>? Info(string section) =>
+        Call("INFO", section) is { IsError: false } reply ? ReplyExtensions.ParseInfo(reply.Text) : null;
 
     public void Send(params IReadOnlyList<ReadOnlyMemory<byte>[]> commands)
     {
-        var request = new ArrayBufferWriter<byte>();
-        foreach (var command in commands)
-            RequestWriter.Write(request, command);
-        SendBytes(request.WrittenSpan);
+        lock (_sending)
+            _connection.Send(commands);
     }
 
     public void SendBytes(ReadOnlySpan<byte> bytes)
     {
         lock (_sending)
-            _stream.Write(bytes);
+            _connection.Stream.Write(bytes);
     }
 
     /// <summary>Turns a failure of the link into an error that names the source.</summary>
@@ -97,22 +93,13 @@ internal sealed class SourceConnection : IDisposable
         },
         failure);
 
-    public void Dispose()
-    {
-        _socket.Dispose();
-        _stream?.Dispose();
-    }
+    public void Dispose() => _connection.Dispose();
 
-    private Stream Connect()
+    private RespConnection Connect()
     {
-        var server = Address.Server;
-        using var limit = new CancellationTokenSource(ConnectTimeout);
         try
         {
-            _socket.ConnectAsync(server.Host, server.Port, limit.Token).AsTask().GetAwaiter().GetResult();
-            _socket.ReceiveTimeout = _socket.SendTimeout = (int)Address.Timeout.TotalMilliseconds;
-            var stream = new NetworkStream(_socket);
-            return server.Tls is null ? stream : server.Tls.AuthenticateAsync(stream, server.Host, limit.Token).GetAwaiter().GetResult();
+            return RespConnection.Open(Address.Server, ConnectTimeout);
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
@@ -125,15 +112,17 @@ internal sealed class SourceConnection : IDisposable
     /// <summary>Uses AUTH, which every version has. Redis 5 knows only the form without a user name.</summary>
     private void Authenticate()
     {
-        var (user, password) = (Address.User ?? "default", Address.Password ?? "");
-        if (user == "default" && password.Length == 0)
+        var (user, password) = (Address.User ?? Credentials.DefaultUser, Address.Password ?? "");
+        if (user == Credentials.DefaultUser && password.Length == 0)
             return;
-        var reply = user == "default" ? Call("AUTH", password) : Call("AUTH", user, password);
-        if (!reply.IsError || (user == "default" && !Call("PING").IsError)) // The second case is a source that needs no password.
+        var reply = Call(new Credentials(user, password).ToAuthCommand());
+
+        // The second case is a source that needs no password.
+        if (!reply.IsError || (user == Credentials.DefaultUser && !Call("PING").IsError))
             return;
 
         // The error for an unknown command repeats the arguments, perhaps shortened.
-        var error = reply.Text.StartsWith("ERR unknown command", StringComparison.Ordinal) ? "ERR unknown command" : reply.Text;
+        var error = reply.IsUnknownCommand() ? "ERR unknown command" : reply.Text;
         if (password.Length > 0)
             error = error.Replace(password, "***", StringComparison.Ordinal);
         throw new IOException($"The source {Address} refused the login of user '{user}': {error}");

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 

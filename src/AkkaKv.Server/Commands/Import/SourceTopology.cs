@@ -1,16 +1,14 @@
-using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
 /// <summary>The servers that hold the source's data: the given one, or the primary of each shard if it runs in cluster mode.</summary>
 internal sealed class SourceTopology
 {
-    private const int SlotCount = 16384;
-
     private readonly SourceAddress _seed;
 
     /// <summary>The owner of each slot; empty unless the source is a cluster.</summary>
-    private readonly SourceAddress?[] _owners = [];
+    private readonly SourceAddress[] _owners = [];
 
     /// <exception cref="IOException">The source is unreachable, or is a cluster that does not serve every slot.</exception>
     public SourceTopology(SourceAddress seed)
@@ -19,7 +17,7 @@ internal sealed class SourceTopology
         using var connection = new SourceConnection(seed);
         if (IsClusterNode(connection))
             _owners = ReadOwners(connection);
-        Shards = _owners.Length == 0 ? [seed] : [.. _owners.OfType<SourceAddress>().Distinct()];
+        Shards = _owners.Length == 0 ? [seed] : [.. _owners.Distinct()];
         RequireNoMigration();
     }
 
@@ -44,37 +42,21 @@ internal sealed class SourceTopology
 
         // HELLO needs no permission, so it also works for a user who may only replicate.
         var hello = connection.Call("HELLO", "2");
-        return hello.IsError
-            ? !connection.Call("CLUSTER", "SLOTS").IsError
-            : hello.Items.Chunk(2).Any(static pair => pair is [{ Text: "mode" }, { Text: "cluster" }]);
+        return hello.IsError ? !connection.Call("CLUSTER", "SLOTS").IsError : hello.ShowsClusterMode();
     }
 
-    private SourceAddress?[] ReadOwners(SourceConnection connection)
+    private SourceAddress[] ReadOwners(SourceConnection connection)
     {
-        var owners = new SourceAddress?[SlotCount];
-        foreach (var range in connection.Require("CLUSTER", "SLOTS").Items)
-        {
-            if (range.Items is not [{ Integer: >= 0 and var first }, { Integer: < SlotCount and var last }, { Items.Count: > 1 } node, ..]
-                || first > last)
-            {
-                throw new IOException($"The source {_seed} sent an invalid reply to CLUSTER SLOTS.");
-            }
+        // A certificate is usually issued for the host name.
+        var table = SlotTable.FromSlots(
+            connection.Require("CLUSTER", "SLOTS"), _seed.Server, usesReplicas: false, prefersHostNames: _seed.Server.Tls is not null);
+        if (table.IsMalformed)
+            throw new IOException($"The source {_seed} sent an invalid reply to CLUSTER SLOTS.");
+        return [.. Enumerable.Range(0, SlotTable.SlotCount).Select(OwnerOf)];
 
-            owners.AsSpan((int)first..((int)last + 1)).Fill(AddressOf(node.Items));
-        }
-
-        return Array.IndexOf(owners, null) is >= 0 and var slot
-            ? throw new IOException($"No node of the source cluster serves slot {slot}, so the import would be incomplete.")
-            : owners;
-    }
-
-    /// <param name="node">Endpoint, port, node id and, since Redis 7, further names.</param>
-    private SourceAddress AddressOf(IReadOnlyList<RespValue> node)
-    {
-        var host = node[0].Text is "" or "?" ? _seed.Server.Host : node[0].Text;
-        if (_seed.Server.Tls is not null && node.Count > 3) // A certificate is usually issued for the host name.
-            host = node[3].Items.Chunk(2).FirstOrDefault(static pair => pair is [{ Text: "hostname" }, { Text: not "" }])?[1].Text ?? host;
-        return _seed with { Server = _seed.Server with { Host = host, Port = (int)Math.Clamp(node[1].Integer, 0, ushort.MaxValue) } };
+        SourceAddress OwnerOf(int slot) => table.ServersOf(slot) is [var primary]
+            ? _seed with { Server = primary }
+            : throw new IOException($"No node of the source cluster serves slot {slot}, so the import would be incomplete.");
     }
 
     private void RequireNoMigration()

@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Import;
 
@@ -23,8 +24,7 @@ internal sealed class StreamInfoEncoder(DumpWriter dump)
     }
 
     /// <summary>Returns null for a field that is nil, or that the source's version does not report.</summary>
-    private static RespValue? Field(RespValue map, string name) =>
-        map.Items.Chunk(2).FirstOrDefault(pair => pair is [_, { IsNull: false }] && pair[0].Text == name)?[1];
+    private static RespValue? Field(RespValue map, string name) => map.Field(name) is { IsNull: false } value ? value : null;
 
     private static IReadOnlyList<RespValue> ListOf(RespValue map, string name) => Field(map, name)?.Items ?? [];
 

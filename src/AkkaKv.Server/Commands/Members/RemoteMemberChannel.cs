@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Members;
 
@@ -16,15 +16,11 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
     /// <summary>MEMBER is answered within a second, so a server that takes this long is frozen.</summary>
     private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly List<ServerAddress> _servers = [.. named];
-    private FailoverConnection? _connection;
+    private readonly ServerRotation _servers = new(named) { ReplyTimeout = ReplyTimeout };
 
     /// <summary>The cluster of the first ready server. From this machine, a listed address may lead to another cluster.</summary>
     private string? _cluster;
     private bool _hasAnswered;
-
-    /// <summary>A server that has answered late when no other did, and is waited for.</summary>
-    private ServerAddress? _busy;
 
     public int? OnlyServer => null;
 
@@ -32,35 +28,26 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
     /// <exception cref="ServerLostException">No server has ever answered, so the named addresses are probably wrong.</exception>
     public Task<MemberListing> ListAsync(CancellationToken cancellation)
     {
-        MemberListing? newest = null;
-        var failures = new List<string>();
-        for (var tried = 0; tried < _servers.Count; tried++, MoveToNextServer())
-        {
-            try
-            {
-                var listing = MemberListing.Parse(Execute("LIST"));
-                if (listing.Cluster != (_cluster ?? listing.Cluster))
-                    continue;
-                if (listing.IsReady)
-                {
-                    Learn(listing);
-                    return Task.FromResult(listing);
-                }
-
-                newest = newest?.Version >= listing.Version ? newest : listing;
-            }
-            catch (Exception e) when (e is ServerLostException or KeyValueStoreException { IsTransient: true })
-            {
-                failures.Add($"{_servers[0]} ({(e as ServerLostException)?.Reason ?? e.Message})");
-            }
-        }
-
-        if (!_hasAnswered && _busy is null && (_busy = BusyServers.AwaitFirst(_servers)) is not null)
-            return ListAsync(cancellation);
+        MemberListing? best = null;
+        _servers.TryEach(IsReady, out var failures);
+        if (!_hasAnswered && _servers.Busy is null && _servers.TryAwaitBusy(_servers.All))
+            _servers.TryEach(IsReady, out failures);
+        if (best is not null)
+            return Task.FromResult(best);
         var message = $"Could not query any server: {string.Join(", ", failures)}.";
-        return newest is not null ? Task.FromResult(newest)
-            : _hasAnswered ? throw KeyValueStoreException.FromError($"TRYAGAIN {message}")
-            : throw new ServerLostException(message);
+        throw _hasAnswered ? KeyValueStoreException.FromError($"TRYAGAIN {message}") : new ServerLostException(message);
+
+        bool IsReady()
+        {
+            var listing = ListCurrent();
+            if (_cluster is not null && listing.Cluster != _cluster)
+                return false;
+            if (listing.IsReady || best is null || listing.Version > best.Version)
+                best = listing;
+            if (listing.IsReady)
+                Learn(listing);
+            return listing.IsReady;
+        }
     }
 
     public Task RequestAsync(MembershipChange change, CancellationToken cancellation)
@@ -76,17 +63,31 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
         }
     }
 
-    public void Dispose() => _connection?.Dispose();
+    public void Dispose() => _servers.Dispose();
+
+    private MemberListing ListCurrent()
+    {
+        try
+        {
+            return MemberListing.Parse(Execute("LIST"));
+        }
+        catch (KeyValueStoreException refusal) when (refusal.IsTransient)
+        {
+            throw new ServerLostException(refusal.Message, refusal);
+        }
+    }
 
     private RespValue Execute(params string[] arguments)
     {
-        _connection ??= new FailoverConnection([_servers[0]]) { ReplyTimeout = ReplyTimeout, IsPatient = _servers[0] == _busy };
-        var reply = _connection.Execute(["MEMBER", .. arguments]);
+        var reply = _servers.Execute(Arg.Command(["MEMBER", .. arguments]));
         _hasAnswered = true;
-        return !reply.IsError ? reply
-            : throw KeyValueStoreException.FromError(reply.Text.StartsWith("ERR unknown command", StringComparison.Ordinal)
-                ? $"ERR {_servers[0]} runs a release without membership changes; upgrade all servers first"
-                : reply.Text);
+        if (reply.IsUnknownCommand())
+        {
+            throw new KeyValueStoreException(
+                $"ERR {_servers.Current} runs a release without membership changes; upgrade all servers first");
+        }
+
+        return reply.IsError ? throw KeyValueStoreException.FromError(reply.Text) : reply;
     }
 
     /// <summary>The members are reached with the same TLS settings and credentials as the named servers.</summary>
@@ -96,14 +97,6 @@ internal sealed class RemoteMemberChannel(ImmutableArray<ServerAddress> named) :
         var listed = listing.Members.Select(static member => member.ToEndpoint())
             .Where(static server => !ServerEndpoint.IsWildcard(server.Host))
             .Select(server => named[0] with { Host = server.Host, Port = server.ClientPort });
-        _servers.AddRange([.. listed.Except(_servers)]);
-    }
-
-    private void MoveToNextServer()
-    {
-        _connection?.Dispose();
-        _connection = null;
-        _servers.Add(_servers[0]);
-        _servers.RemoveAt(0);
+        _servers.Add(listed);
     }
 }

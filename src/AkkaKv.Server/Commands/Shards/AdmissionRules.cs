@@ -1,9 +1,9 @@
 using System.Globalization;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Hosting;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -16,7 +16,7 @@ internal sealed record StoreFacts(ServerAddress Server, ShardReport Report, IRea
     public IReadOnlyList<ServerAddress> Standalone { get; init; } = [];
 
     /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
-    public static StoreFacts Read(StoreClient store)
+    public static StoreFacts Read(ShardClient store)
     {
         var report = store.Read();
         if (report is not { IsReady: true, Listing: { } listing })

@@ -7,7 +7,7 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <param name="map">A map that has a directory.</param>
 internal sealed class DeploymentClient(DeploymentMap map) : IDisposable
 {
-    private readonly Dictionary<int, StoreClient> _clients = [];
+    private readonly Dictionary<int, ShardClient> _clients = [];
     private ShardDirectory _directory = map.Directory!;
 
     /// <summary>Queries the shards in parallel, and then those that their directories add. A shard that is down causes no error.</summary>
@@ -31,14 +31,14 @@ internal sealed class DeploymentClient(DeploymentMap map) : IDisposable
     public void Learn(ShardDirectory other) => _directory = _directory.Merge(other);
 
     /// <summary>Returns the client of a shard in the directory. This object disposes it.</summary>
-    public StoreClient ClientOf(int shard)
+    public ShardClient ClientOf(int shard)
     {
         var listing = _directory.Shards[shard];
         if (!_clients.TryGetValue(shard, out var client))
         {
             var servers = map.Shards.FirstOrDefault(mapped => mapped.Id == shard)?.Servers
                 ?? [DeploymentMap.AddressOf(listing.Primary, map.Shards[0].Servers[0])];
-            _clients[shard] = client = new StoreClient(servers) { IsExpected = report => IsFrom(shard, report) };
+            _clients[shard] = client = new ShardClient(servers) { IsExpected = report => IsFrom(shard, report) };
         }
 
         client.Learn(listing);

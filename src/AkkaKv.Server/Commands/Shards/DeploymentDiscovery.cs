@@ -1,8 +1,6 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
-using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -20,65 +18,51 @@ internal static class DeploymentDiscovery
     /// <param name="responsive">A named server that has just answered. It is asked first, and is waited for if it is busy.</param>
     public static DeploymentMap Discover(ImmutableArray<ServerAddress> named, ServerAddress? responsive = null)
     {
-        var candidates = named.OrderBy(server => server != responsive).ToList();
-        var single = DeploymentMap.OfSingleStore([.. candidates]);
-        DeploymentMap? outdated = null;
-        for (var i = 0; i < candidates.Count; i++)
+        using var servers = new ServerRotation(named.OrderBy(server => server != responsive))
         {
-            var server = candidates[i];
-            try
+            ReplyTimeout = ReplyTimeout,
+            Busy = responsive,
+        };
+        var single = DeploymentMap.OfSingleStore([.. servers.All]);
+        DeploymentMap? found = null;
+        servers.TryEach(IsConclusive, out _);
+        return found ?? single;
+
+        bool IsConclusive()
+        {
+            if (!servers.Execute(Arg.Command("HELLO", "3")).ShowsClusterMode())
+                return true;
+            single = single with { IsClusterMode = true };
+            if (servers.Execute(Arg.Command("SHARD", "STATE")) is not { IsError: false } reply)
             {
-                using var connection = new FailoverConnection([server]) { ReplyTimeout = ReplyTimeout, IsPatient = server == responsive };
-                if (Field(connection.Execute("HELLO", "3"), "mode").Text != "cluster")
-                    return outdated ?? single;
-
-                single = single with { IsClusterMode = true };
-                if (connection.Execute("SHARD", "STATE") is not { IsError: false } reply)
-                {
-                    if (connection.Execute("CLUSTER", "SHARDS") is { IsError: false } shards)
-                        return shards.Items.Count > 1 ? ReadClusterShards(shards, server) : single;
-                    continue;
-                }
-
-                var report = ShardReport.Parse(reply);
-                var map = report.State is null ? null : DeploymentMap.Of(report.State, server, report.ServerId);
-                if (report is { IsReady: true, State: null or { Listing.IsRemoved: false } })
-                    return map ?? single;
-
-                // No shard announces changes to a removed one, so its directory only leads to the servers that know better.
-                outdated ??= map;
-                if (report.State is { Listing.IsRemoved: true })
-                    candidates.AddRange([.. map!.Shards.SelectMany(static shard => shard.Servers).Except(candidates)]);
+                if (servers.Execute(Arg.Command("CLUSTER", "SHARDS")) is not { IsError: false } shards)
+                    return false;
+                found = shards.Items.Count > 1 ? DeploymentMap.Of(SlotTable.FromShards(shards, servers.Current)) : single;
+                return true;
             }
-            catch (ServerLostException)
+
+            var report = ShardReport.Parse(reply);
+            var map = report.State is null ? null : DeploymentMap.Of(report.State, servers.Current, report.ServerId);
+            if (report is { IsReady: true, State: null or { Listing.IsRemoved: false } })
             {
-                // The next server is tried.
+                found = map ?? single;
+                return true;
             }
+
+            // This map may be outdated. No shard announces changes to a removed one, which only leads to the servers that know better.
+            found ??= map;
+            if (report.State is { Listing.IsRemoved: true })
+                servers.Add(map!.Shards.SelectMany(static shard => shard.Servers));
+            return false;
         }
-
-        return outdated ?? single;
     }
 
     /// <summary>Like <see cref="Discover"/>, for a caller that must not mistake an unreachable deployment for a single store.</summary>
     /// <exception cref="ServerLostException">No server is reachable.</exception>
     public static DeploymentMap DiscoverReachable(ImmutableArray<ServerAddress> named)
     {
-        using var probe = Terminal.Connect(named);
+        using var probe = new FailoverConnection(named);
         probe.EnsureConnected();
         return Discover(named, probe.Server);
     }
-
-    private static DeploymentMap ReadClusterShards(RespValue reply, ServerAddress contact)
-    {
-        var shards = reply.Items.Select((shard, position) => new MappedShard(
-            position,
-            SlotSet.Of(Field(shard, "slots").Items.Chunk(2).Select(static ends => ((int)ends[0].Integer, (int)ends[^1].Integer))),
-            [.. Field(shard, "nodes").Items.Select(node => contact with { Host = Field(node, "endpoint").Text, Port = PortOf(node) })]));
-        return new([.. shards]) { IsClusterMode = true };
-
-        static int PortOf(RespValue node) => (int)Math.Max(Field(node, "port").Integer, Field(node, "tls-port").Integer);
-    }
-
-    private static RespValue Field(RespValue map, string name) =>
-        map.Items.Chunk(2).FirstOrDefault(pair => pair[0].Text == name) is [_, var value] ? value : RespValue.Null;
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -40,15 +40,14 @@ internal sealed record DeploymentMap(ImmutableArray<MappedShard> Shards)
         return new([.. shards]) { IsClusterMode = true, Directory = directory };
     }
 
+    /// <summary>Returns a map without a directory.</summary>
+    public static DeploymentMap Of(SlotTable table) =>
+        new([.. table.Shards.Select((servers, position) => new MappedShard(position, SlotSet.Of(table.SlotsOf(position)), servers))])
+        {
+            IsClusterMode = true,
+        };
+
     /// <summary>Returns the announced address of a server, with the login and TLS settings of another server.</summary>
     public static ServerAddress AddressOf(ShardServer server, ServerAddress template) =>
         template with { Host = server.ClientHost, Port = server.ClientPort };
-
-    /// <summary>Returns the shard of a slot; null if the map has no owner for it.</summary>
-    public MappedShard? OwnerOf(int slot)
-    {
-        foreach (var shard in Shards)
-            if (shard.Slots.Contains(slot)) return shard;
-        return null;
-    }
 }

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -14,8 +13,6 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
 {
     /// <summary>A store raises its feature level shortly after all its servers are ready.</summary>
     private static readonly TimeSpan LevelTimeout = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns once all stores have joined and no slot is left to move.</summary>
     /// <exception cref="IOException">A store cannot be queried or added.</exception>
@@ -62,13 +59,9 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
     /// <summary>Waits until the first server of a store, which <c>shard add</c> asks, knows that the store can be a shard.</summary>
     private async Task<ShardReport> ReadAsync(LocalStore store, CancellationToken cancellation)
     {
-        using var client = new StoreClient(AddressesOf(store));
-        for (var started = Stopwatch.GetTimestamp(); ; await Task.Delay(PollInterval, cancellation).ConfigureAwait(false))
-        {
-            var report = client.Read();
-            var isLate = Stopwatch.GetElapsedTime(started) > LevelTimeout;
-            if (isLate || report is { IsReady: true, Listing: not null, Rules.HasShards: true })
-                return report;
-        }
+        using var client = new ShardClient(AddressesOf(store));
+        return await Wait.UntilAsync(
+            client.Read, static report => report is { IsReady: true, Listing: not null, Rules.HasShards: true }, LevelTimeout, cancellation)
+            .ConfigureAwait(false);
     }
 }

@@ -1,8 +1,7 @@
-using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.RespClient;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -10,12 +9,10 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <summary>Adds a store to a deployment. Every step is idempotent, so another run continues an interrupted one.</summary>
 /// <param name="first">Shard 0, or the store that becomes it.</param>
 /// <param name="added">The new store.</param>
-internal sealed class ShardAdmission(StoreClient first, StoreClient added)
+internal sealed class ShardAdmission(ShardClient first, ShardClient added)
 {
     /// <summary>A working link delivers the first announcement within a second, or after a failover.</summary>
     private static readonly TimeSpan JoinTimeout = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns the shard's id once shard 0 lists it as joined.</summary>
     /// <exception cref="IOException">The store cannot be added, or has not joined. The message says what to do.</exception>
@@ -30,18 +27,12 @@ internal sealed class ShardAdmission(StoreClient first, StoreClient added)
         if (existing.Report.State is null)
             first.Submit(Request<ShardCreate>(ShardEncoder.Encode(existing.Report.Listing!)));
         var id = fresh.Report.State?.Id ?? Join(fresh.Report.Listing!);
-        for (var started = Stopwatch.GetTimestamp(); !HasJoined(id); await Task.Delay(PollInterval, cancellation).ConfigureAwait(false))
-        {
-            if (Stopwatch.GetElapsedTime(started) < JoinTimeout)
-                continue;
-            var ports = existing.Report.Listing!.Servers.Select(static server => $"{server.PeerHost}:{server.StreamPort}");
-            throw new IOException(
-                $"Shard {id} has not reached shard 0 within {JoinTimeout.TotalSeconds:0} s. Its servers must be able to connect to "
-                + $"{string.Join(", ", ports)}, and with TLS both stores must trust each other's certificates; see their logs. "
-                + Remedy(id));
-        }
-
-        return id;
+        if (await Wait.UntilAsync(() => HasJoined(id), static hasJoined => hasJoined, JoinTimeout, cancellation).ConfigureAwait(false))
+            return id;
+        var ports = existing.Report.Listing!.Servers.Select(static server => $"{server.PeerHost}:{server.StreamPort}");
+        throw new IOException(
+            $"Shard {id} has not reached shard 0 within {JoinTimeout.TotalSeconds:0} s. Its servers must be able to connect to "
+            + $"{string.Join(", ", ports)}, and with TLS both stores must trust each other's certificates; see their logs. {Remedy(id)}");
     }
 
     private static string Remedy(int id) => $"Fix that and run `akkakv shard add` again, or give up with `akkakv shard remove {id}`.";
@@ -51,11 +42,11 @@ internal sealed class ShardAdmission(StoreClient first, StoreClient added)
         .Select(server => server.Id == store.Report.ServerId ? store.Server : DeploymentMap.AddressOf(server, store.Server))
         .Where(static address =>
         {
-            using var server = new StoreClient([address]);
+            using var server = new ShardClient([address]);
             return TryRead(server) is { IsRedisClusterOn: false };
         });
 
-    private static ShardReport? TryRead(StoreClient store)
+    private static ShardReport? TryRead(ShardClient store)
     {
         try
         {

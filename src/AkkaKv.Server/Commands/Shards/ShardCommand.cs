@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -43,10 +43,10 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     public async Task<int> AddAsync(ServerAddress server)
     {
         var contact = ReadNamed();
-        using var added = new StoreClient([named[0] with { Host = server.Host, Port = server.Port }]);
+        using var added = new ShardClient([named[0] with { Host = server.Host, Port = server.Port }]);
         if (contact.Report.State is null)
         {
-            using var only = new StoreClient([contact.Server]);
+            using var only = new ShardClient([contact.Server]);
             return await new ShardAdmission(only, added).RunAsync(cancellation).ConfigureAwait(false);
         }
 
@@ -59,7 +59,7 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     /// <param name="backup">See <see cref="ShardReplacement"/>, also for the later parameters.</param>
     public async Task ReplaceAsync(int shard, ServerAddress server, string? backup, bool acceptsLoss, int[] alsoLost, bool ignoresClock)
     {
-        using var store = new StoreClient([named[0] with { Host = server.Host, Port = server.Port }]);
+        using var store = new ShardClient([named[0] with { Host = server.Host, Port = server.Port }]);
         using var deployment = Connect(ReadNamed());
         var replacement = new ShardReplacement(deployment, shard, store, output)
         {
@@ -129,7 +129,7 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
 
     private (ShardReport Report, ServerAddress Server) ReadNamed()
     {
-        using var store = new StoreClient(named);
+        using var store = new ShardClient(named);
         return (store.Read(), store.Server);
     }
 
@@ -163,15 +163,19 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     private async Task<DeploymentView> WaitAsync(DeploymentClient deployment, ShardDirectory start)
     {
         var (progress, started) = (new PlanProgress(start), Stopwatch.GetTimestamp());
-        for (var (reported, reportedAt) = ("", started); ; await Task.Delay(PollInterval, cancellation).ConfigureAwait(false))
+        var (reported, reportedAt) = ("", started);
+        while (true)
         {
             var view = await deployment.ReadAsync().ConfigureAwait(false);
             if (progress.Describe(view, Stopwatch.GetElapsedTime(started)) is not { } line)
                 return view;
-            if (line == reported || Stopwatch.GetElapsedTime(reportedAt) < ReportInterval)
-                continue;
-            (reported, reportedAt) = (line, Stopwatch.GetTimestamp());
-            output.WriteLine(line);
+            if (line != reported && Stopwatch.GetElapsedTime(reportedAt) >= ReportInterval)
+            {
+                (reported, reportedAt) = (line, Stopwatch.GetTimestamp());
+                output.WriteLine(line);
+            }
+
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
     }
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Shards;
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
@@ -8,12 +7,10 @@ namespace AkkaKv.Server.Commands.Shards;
 
 /// <summary>Puts a store in the place of a shard (rule S7). Another run continues an interrupted one.</summary>
 /// <param name="store">The store, which is empty or has the shard's data.</param>
-internal sealed class ShardReplacement(DeploymentClient deployment, int id, StoreClient store, TextWriter output)
+internal sealed class ShardReplacement(DeploymentClient deployment, int id, ShardClient store, TextWriter output)
 {
     /// <summary>A working link delivers the users and functions within seconds, or after a failover.</summary>
     private static readonly TimeSpan DefinitionsTimeout = TimeSpan.FromSeconds(30);
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The backup that fills an empty store; null for none.</summary>
     public string? Backup { get; init; }
@@ -105,15 +102,10 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Stor
 
     private async Task<ShardState> AwaitDefinitionsAsync(CancellationToken cancellation)
     {
-        var started = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(started) < DefinitionsTimeout)
-        {
-            if (store.Read() is { IsReady: true, State: { HasDefinitions: true } state })
-                return state;
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
-        }
-
-        throw new IOException(
+        var received = await Wait.UntilAsync(
+            () => store.Read() is { IsReady: true, State: { HasDefinitions: true } state } ? state : null,
+            static state => state is not null, DefinitionsTimeout, cancellation).ConfigureAwait(false);
+        return received ?? throw new IOException(
             $"The store has not received the users and functions from {(id == 0 ? "another shard" : "shard 0")}. That must be up, and able "
             + "to connect to the store's stream ports; see its log.");
     }

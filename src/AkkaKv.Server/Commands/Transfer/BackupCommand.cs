@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -43,7 +43,8 @@ internal static class BackupCommand
     public static ServerAddress? Download(
         ImmutableArray<ServerAddress> servers, BackupFile.ChunkSink sink, ProgressReporter progress, bool allowsPartial)
     {
-        for (var started = Stopwatch.GetTimestamp(); ; Thread.Sleep(RetryPause))
+        var started = Stopwatch.GetTimestamp();
+        while (true)
         {
             var map = DeploymentDiscovery.DiscoverReachable(servers);
             if (map.Shards is [var store])
@@ -53,6 +54,7 @@ internal static class BackupCommand
                 return null;
             if (Stopwatch.GetElapsedTime(started) > RetryTimeout)
                 throw new IOException($"For {RetryTimeout.TotalSeconds:0} s, no snapshots fit together: {mismatch}. See `shard list`.");
+            Thread.Sleep(RetryPause);
         }
     }
 
@@ -116,7 +118,8 @@ internal static class BackupCommand
                 return mismatch;
 
             DeploymentBackupFormat.WriteHeader(sink, downloads.Count, isPartial: lacking is not null);
-            for (var unfinished = new Queue<int>(Enumerable.Range(0, downloads.Count)); unfinished.TryDequeue(out var part);)
+            var unfinished = new Queue<int>(Enumerable.Range(0, downloads.Count));
+            while (unfinished.TryDequeue(out var part))
             {
                 if (downloads[part].Next() is not { IsEmpty: false } chunk)
                     continue;

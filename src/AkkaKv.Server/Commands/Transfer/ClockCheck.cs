@@ -1,5 +1,5 @@
 using System.Globalization;
-using AkkaKv.Cli;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -55,7 +55,7 @@ internal static class ClockCheck
 
     private static DateTimeOffset? ReadTime(IEnumerable<ServerAddress> servers, TextWriter output)
     {
-        using var connection = Terminal.Connect([.. servers]);
+        using var connection = new FailoverConnection(servers);
         var reply = connection.Execute("TIME");
         if (reply.IsError)
         {

@@ -1,7 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Transfer;
 

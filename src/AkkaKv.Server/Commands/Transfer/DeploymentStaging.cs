@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using AkkaKv.Cli;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands.Transfer;

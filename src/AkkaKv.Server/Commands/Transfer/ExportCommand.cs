@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.RespClient;
 using AkkaKv.Storage;
 
 namespace AkkaKv.Server.Commands.Transfer;

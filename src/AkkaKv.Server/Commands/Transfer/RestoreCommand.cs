@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
-using AkkaKv.Cli;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
 
 namespace AkkaKv.Server.Commands.Transfer;
@@ -102,7 +102,7 @@ internal sealed class RestoreCommand(ImmutableArray<ServerAddress> servers, bool
     private void CheckMemory(MappedShard shard, string where)
     {
         // A user without permission for INFO learns of the limit when the servers refuse a chunk.
-        using var connection = Terminal.Connect(shard.Servers);
+        using var connection = new FailoverConnection(shard.Servers);
         var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
         if (max == 0 || used + needed <= max)

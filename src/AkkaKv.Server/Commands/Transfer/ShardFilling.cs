@@ -6,7 +6,7 @@ using AkkaKv.Server.Commands.Shards;
 namespace AkkaKv.Server.Commands.Transfer;
 
 /// <summary>Copies the keys of some slots from a backup into the empty store that replaces a lost shard.</summary>
-internal sealed class ShardFilling(string file, StoreClient store, TextWriter output) : IDisposable
+internal sealed class ShardFilling(string file, ShardClient store, TextWriter output) : IDisposable
 {
     private readonly FileStream _content = BackupFile.Open(file);
 

@@ -1,6 +1,6 @@
-using AkkaKv.Cli;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -12,7 +12,7 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers) : I
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
-    private readonly FailoverConnection _connection = Terminal.Connect(servers);
+    private readonly FailoverConnection _connection = new(servers);
 
     /// <summary>The chunks that <see cref="PeekShardState"/> has received.</summary>
     private readonly Queue<ReadOnlyMemory<byte>> _peeked = new();
@@ -45,11 +45,12 @@ internal sealed class SnapshotDownload(IReadOnlyList<ServerAddress> servers) : I
 
     private ReadOnlyMemory<byte> Receive()
     {
-        for (; ; Thread.Sleep(PollInterval))
+        while (true)
         {
             // The reply is empty until the server has begun its snapshot.
             if (_connection.Execute("BACKUP", "NEXT", _number).ThrowIfError() is var reply && (reply.IsNull || !reply.Bytes.IsEmpty))
                 return reply.Bytes;
+            Thread.Sleep(PollInterval);
         }
     }
 }

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using System.Text;
-using AkkaKv.Cli;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
@@ -11,7 +9,7 @@ using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Server.Commands.Transfer;
 
@@ -28,10 +26,13 @@ internal sealed class StagingClient : IDisposable
     /// <summary>The timeout of the first and the last command, and the interval between renewals.</summary>
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>A frozen server must be abandoned well before a staging area times out.</summary>
+    public static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(20);
+
     private readonly long _id = (BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue) | 1;
     private readonly ImmutableArray<ServerAddress> _servers;
     private readonly StagingMode _mode;
-    private readonly RetryingConnection _connection;
+    private readonly ServerRotation _connection;
     private readonly RecordWriter _records;
     private readonly ArrayBufferWriter<byte> _chunk = new();
     private readonly int _chunkBytes;
@@ -48,12 +49,12 @@ internal sealed class StagingClient : IDisposable
     private StagingClient(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
         (_servers, _mode) = (servers, mode);
-        _connection = new RetryingConnection(servers);
+        _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
         object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
-        _chunkBytes = (int)Require(_connection.Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
+        _chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
-        var report = _connection.Send(ShortTimeout, "SHARD", "STATE");
+        var report = Send(ShortTimeout, "SHARD", "STATE");
         _rules = report.IsError ? null : ShardReport.Parse(report).Rules;
         _records = new RecordWriter(Append) { Rules = _rules ?? Rules.V3 };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
@@ -63,7 +64,7 @@ internal sealed class StagingClient : IDisposable
     public static StagingClient Begin(ImmutableArray<ServerAddress> servers, StagingMode mode)
     {
         // A wrong address or password is reported at once, and not after the retries.
-        using (var probe = Terminal.Connect(servers))
+        using (var probe = new FailoverConnection(servers))
             probe.EnsureConnected();
         return new StagingClient(servers, mode);
     }
@@ -78,7 +79,7 @@ internal sealed class StagingClient : IDisposable
         foreach (var argument in command)
             arguments.Add(argument.Span);
         var operation = OperationTable.Find(arguments.Arguments)
-            ?? throw new IOException($"The command '{Encoding.UTF8.GetString(command[0].Span)}' is not supported. {Unchanged}");
+            ?? throw new IOException($"The command '{Arg.Text(command[0])}' is not supported. {Unchanged}");
         if (database is < 0 or >= Limits.DatabasesMax)
             throw new IOException($"Database {database} does not exist: there are {Limits.DatabasesMax}. {Unchanged}");
         _records.Write(database, operation, arguments.Arguments);
@@ -91,9 +92,9 @@ internal sealed class StagingClient : IDisposable
     public ShardState? ReadShardState()
     {
         // SHARD STATE reports what one server has applied, so a write through that server precedes it.
-        using var connection = Terminal.Connect(_servers);
-        var replies = connection.ExecuteAll([[.. Arg.Command("STAGE", "RENEW"), Arg.Of(_id)], Arg.Command("SHARD", "STATE")]);
-        if (RetryingConnection.IsTransient(replies[0]))
+        using var connection = new FailoverConnection(_servers);
+        var replies = connection.ExecuteAll([Arg.Command("STAGE", "RENEW", _id), Arg.Command("SHARD", "STATE")]);
+        if (replies[0].IsWorthRepeating())
             Require(replies[0]);
         return ShardReport.Parse(Require(replies[1])).State;
     }
@@ -160,7 +161,7 @@ internal sealed class StagingClient : IDisposable
         try
         {
             if (_needsEnd)
-                _connection.Send(ShortTimeout, "STAGE", "END", _id);
+                Send(ShortTimeout, "STAGE", "END", _id);
         }
         catch (IOException)
         {
@@ -189,7 +190,7 @@ internal sealed class StagingClient : IDisposable
         RespValue reply;
         try
         {
-            reply = _connection.Send(Timeout, ["STAGE", "COMMIT", _id, _offset, _checksum, .. options]);
+            reply = Send(Timeout, ["STAGE", "COMMIT", _id, _offset, _checksum, .. options]);
         }
         catch (IOException failure)
         {
@@ -217,12 +218,14 @@ internal sealed class StagingClient : IDisposable
             Flush();
     }
 
-    private RespValue SendBeforeCommit(params ReadOnlySpan<object> command)
+    private RespValue Send(TimeSpan timeout, params object[] command) => _connection.ExecuteIdempotent(timeout, Arg.Command(command));
+
+    private RespValue SendBeforeCommit(params object[] command)
     {
         RespValue reply;
         try
         {
-            reply = _connection.Send(Timeout, command);
+            reply = Send(Timeout, command);
         }
         catch (IOException failure)
         {
@@ -235,12 +238,12 @@ internal sealed class StagingClient : IDisposable
     /// <summary>Keeps the area alive while the caller waits for its source.</summary>
     private void Renew()
     {
-        using var connection = new RetryingConnection(_servers);
+        using var connection = new ServerRotation(_servers) { ReplyTimeout = ReplyTimeout };
         while (_lost is null && !_stop.Wait(ShortTimeout))
         {
             try
             {
-                if (connection.Send(Timeout, "STAGE", "RENEW", _id) is { IsError: true } refusal)
+                if (connection.ExecuteIdempotent(Timeout, Arg.Command("STAGE", "RENEW", _id)) is { IsError: true } refusal)
                     _lost = refusal.Text;
             }
             catch (IOException failure)

@@ -1,4 +1,4 @@
-namespace AkkaKv.Cli;
+namespace AkkaKv.RespClient;
 
 /// <summary>The ACL user and the password with which a client authenticates.</summary>
 internal sealed record Credentials(string User, string Password)

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 
-namespace AkkaKv.Cli;
+namespace AkkaKv.RespClient;
 
 /// <summary>The client address of a server, with the settings needed to connect to it.</summary>
 internal sealed record ServerAddress(string Host, int Port)
@@ -12,7 +12,7 @@ internal sealed record ServerAddress(string Host, int Port)
     /// <summary>The credentials for each new connection; null for no authentication.</summary>
     public Credentials? Credentials { get; init; }
 
-    /// <summary>How long a patient connection waits for the server to accept it, and again for the login; null for no patience.</summary>
+    /// <summary>How long to wait for a busy server to accept a connection, and again for the login; null not to wait.</summary>
     public TimeSpan? ConnectTimeout { get; init; }
 
     /// <summary>
@@ -58,6 +58,10 @@ internal sealed record ServerAddress(string Host, int Port)
 
         static string? Unescape(string part) => part.Length == 0 ? null : Uri.UnescapeDataString(part);
     }
+
+    /// <summary>Returns the server at <c>host:port</c>, with the settings of this one; null if the text is no address.</summary>
+    public ServerAddress? At(string address) =>
+        TryParseList(address, out var parsed) ? this with { Host = parsed[0].Host, Port = parsed[0].Port } : null;
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Host}:{Port}");
 }

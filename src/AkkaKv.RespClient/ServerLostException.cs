@@ -1,6 +1,6 @@
-namespace AkkaKv.Cli;
+namespace AkkaKv.RespClient;
 
-/// <summary>Thrown when no server is reachable, or the connection is lost before the reply arrives.</summary>
+/// <summary>Thrown when a server is unreachable or cannot be used, or the connection is lost before the reply arrives.</summary>
 internal sealed class ServerLostException : Exception
 {
     public ServerLostException()

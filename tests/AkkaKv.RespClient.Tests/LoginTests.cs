@@ -1,4 +1,4 @@
-namespace AkkaKv.Cli.Tests;
+namespace AkkaKv.RespClient.Tests;
 
 public sealed class LoginTests
 {
@@ -45,13 +45,5 @@ public sealed class LoginTests
         connection.Execute(command.Split(' '));
         Assert.Equal("1", connection.Execute("GET", "a").Text);
         Assert.Equal([$"HELLO 3 AUTH {expected}", "GET a"], next.Received);
-    }
-
-    [Fact]
-    public void Invalid_URI_is_not_repeated_in_the_error()
-    {
-        Assert.Null(CliOptions.Parse(["-u", "redis://ops:secret@127.0.0.1:port"], out var error));
-        Assert.StartsWith("-u: invalid URI", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("secret", error, StringComparison.Ordinal);
     }
 }

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace AkkaKv.Server.Commands.Import;
+namespace AkkaKv.RespClient;
 
 /// <summary>Converts between command arguments and text.</summary>
 internal static class Arg
@@ -12,7 +12,11 @@ internal static class Arg
 
     public static ReadOnlyMemory<byte> Of(long number) => Of(number.ToString(CultureInfo.InvariantCulture));
 
-    public static ReadOnlyMemory<byte>[] Command(params string[] arguments) => Array.ConvertAll(arguments, Of);
+    /// <param name="arguments">Strings, numbers and <see cref="ReadOnlyMemory{T}"/> of bytes.</param>
+    public static ReadOnlyMemory<byte>[] Command(params object[] arguments) => Array.ConvertAll(
+        arguments, static argument => argument as ReadOnlyMemory<byte>? ?? Of(Convert.ToString(argument, CultureInfo.InvariantCulture)!));
+
+    public static string Text(ReadOnlyMemory<byte> argument) => Encoding.UTF8.GetString(argument.Span);
 
     /// <summary>Returns a command name or an option in upper case.</summary>
     public static string Upper(ReadOnlyMemory<byte> argument) => Encoding.Latin1.GetString(argument.Span).ToUpperInvariant();

@@ -2,8 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Resp;
+using AkkaKv.RespClient;
 
-namespace AkkaKv.Cli.Tests;
+namespace AkkaKv.Testing;
 
 /// <summary>
 /// A fake server that replies to HELLO and then sends the scripted replies in order. It disconnects at an empty reply or at the end of the

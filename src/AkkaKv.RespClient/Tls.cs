@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace AkkaKv.Cli;
+namespace AkkaKv.RespClient;
 
 /// <summary>The TLS settings of a client.</summary>
 internal sealed record Tls
