@@ -23,6 +23,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.RespClient"] = ["AkkaKv.Resp"],
         ["AkkaKv.Cli"] = ["AkkaKv.Resp", "AkkaKv.RespClient"],
         ["AkkaKv.Verification"] = ["AkkaKv.Core", "AkkaKv.Resp", "AkkaKv.RespClient", "HdrHistogram"],
+        ["AkkaKv.Transfer"] = ["AkkaKv.Core", "AkkaKv.Gateway", "AkkaKv.Resp", "AkkaKv.RespClient", "AkkaKv.Storage"],
         ["AkkaKv.Hosting"] =
         [
             "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
@@ -31,7 +32,8 @@ public sealed partial class ProjectTests
         ["AkkaKv.Server"] =
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
-            "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", "AkkaKv.Transfer", Akka, "Microsoft.AspNetCore",
+            "Microsoft.Extensions", "OpenTelemetry",
         ],
         ["AkkaKv.Coordination"] = ["AkkaKv.Hosting", Akka, "StackExchange.Redis"],
         ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],

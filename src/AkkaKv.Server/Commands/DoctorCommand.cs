@@ -5,6 +5,7 @@ using AkkaKv.Polling;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
@@ -111,7 +112,7 @@ internal static class DoctorCommand
             if (max > 0 && used > max * 0.9)
             {
                 yield return new(
-                    Severity.Warning, $"{report.Server}: the data uses {TextTable.FormatBytes(used)} of {TextTable.FormatBytes(max)}",
+                    Severity.Warning, $"{report.Server}: the data uses {TextFormat.Bytes(used)} of {TextFormat.Bytes(max)}",
                     "Delete keys, raise max-memory, or enable eviction with max-memory-policy.");
             }
         }

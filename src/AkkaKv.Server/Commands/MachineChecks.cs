@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using AkkaKv.Hosting;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
@@ -67,7 +68,7 @@ internal static partial class MachineChecks
     /// <summary>ZFS reports success for preallocation but reserves nothing, so the file <c>reserve</c> cannot free a full disk.</summary>
     public static Finding JudgeDiskSpace(string directory, long free, string fileSystem)
     {
-        var text = $"{TextTable.FormatBytes(free)} of disk space is free in {directory}";
+        var text = $"{TextFormat.Bytes(free)} of disk space is free in {directory}";
         return free < FreeBytesMin ? new(Severity.Problem, text, "A server needs four times the size of its largest snapshot, plus 400 MB.")
             : fileSystem == "zfs" ? new(
                 Severity.Warning, $"{text}, but on ZFS the server's reserve holds no space",
@@ -105,7 +106,7 @@ internal static partial class MachineChecks
     private static Finding CheckMemory(long max)
     {
         var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-        var text = $"{TextTable.FormatBytes(total)} of memory, and {(max == 0 ? "no limit" : TextTable.FormatBytes(max))} for the data";
+        var text = $"{TextFormat.Bytes(total)} of memory, and {(max == 0 ? "no limit" : TextFormat.Bytes(max))} for the data";
         return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most half of the memory, or clients can exhaust it.")
             : max > total / 2 ? new(Severity.Warning, text, "The process needs two to three times the data size. Lower max-memory.")
             : new(Severity.Good, text);

@@ -1,12 +1,11 @@
 using System.CommandLine;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Recovery;
 using AkkaKv.Server.Commands.Shards;
-using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
+using AkkaKv.Transfer;
 using AkkaKv.Verification.Load;
 using static AkkaKv.Server.Commands.CommonOptions;
 
@@ -172,14 +171,14 @@ internal static class ServerCommandLine
         {
             file, force, users, ignoreClock,
         };
-        command.SetAction((parsed, _) => Task.Run(() =>
+        command.SetAction(parsed =>
         {
-            var restore = new RestoreCommand(servers.Read(parsed), parsed.GetValue(force), parsed.GetValue(users), Console.Out)
+            var restore = new Restorer(servers.Read(parsed), parsed.GetValue(force), parsed.GetValue(users), Console.Out)
             {
                 IgnoresClock = parsed.GetValue(ignoreClock),
             };
-            return restore.Run(parsed.GetValue(file)!);
-        }));
+            restore.Run(parsed.GetValue(file)!);
+        });
         return servers.AddTo(command);
     }
 
@@ -201,10 +200,14 @@ internal static class ServerCommandLine
         sourceOptions.AddTo(command);
         command.SetAction((parsed, cancellation) => Task.Run(() =>
         {
-            var (import, from) = (new ImportCommand(servers.Read(parsed), parsed.GetValue(force), Console.Out), parsed.GetValue(source)!);
-            return !SourceAddress.IsUrl(from) ? import.ImportFiles(from)
-                : parsed.GetValue(follow) ? import.Follow(sourceOptions.Read(parsed, from), cancellation)
-                : import.ImportLive(sourceOptions.Read(parsed, from));
+            var (import, from) = (new Importer(servers.Read(parsed), parsed.GetValue(force), Console.Out), parsed.GetValue(source)!);
+            if (!SourceOptions.IsUrl(from))
+                import.ImportFiles(from);
+            else if (parsed.GetValue(follow))
+                import.Follow(sourceOptions.Read(parsed, from), cancellation);
+            else if (!import.ImportLive(sourceOptions.Read(parsed, from)))
+                return ExitCode.RuntimeFailure;
+            return ExitCode.Success;
         }));
         return servers.AddTo(command);
     }
@@ -223,9 +226,9 @@ internal static class ServerCommandLine
         {
             file, backup, partial,
         };
-        command.SetAction((parsed, _) => Task.Run(() =>
-            new ExportCommand(servers.Read(parsed), parsed.GetValue(backup), Console.Error) { AllowsPartial = parsed.GetValue(partial) }
-                .Run(parsed.GetValue(file)!)));
+        command.SetAction(parsed =>
+            new Exporter(servers.Read(parsed), parsed.GetValue(backup), Console.Error) { AllowsPartial = parsed.GetValue(partial) }
+                .Run(parsed.GetValue(file)!));
         return servers.AddTo(command);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands;
 
@@ -80,7 +81,7 @@ internal static class StatusCommand
             FormatCount(index - report.Number("commit_index")), report.Text("lease") == "1"
                 ? "local"
                 : "via leader", FormatCount(report.Keys),
-            TextTable.FormatBytes(report.Number("used_memory")), TextTable.FormatBytes(report.Number("used_memory_rss")),
+            TextFormat.Bytes(report.Number("used_memory")), TextFormat.Bytes(report.Number("used_memory_rss")),
             FormatCount(report.Number("connected_clients")), report.Text("akkakv_version"), FormatClock(report),
         ];
     }

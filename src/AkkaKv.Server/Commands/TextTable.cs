@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 
 namespace AkkaKv.Server.Commands;
@@ -7,16 +6,6 @@ namespace AkkaKv.Server.Commands;
 internal sealed class TextTable(IReadOnlyList<string[]> rows)
 {
     private const string Gap = "  ";
-    private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
-
-    /// <summary>Formats a size with a binary unit, such as "3.0 MiB".</summary>
-    public static string FormatBytes(long bytes)
-    {
-        var (size, unit) = ((double)bytes, 0);
-        for (; size >= 1024 && unit < Units.Length - 1; unit++)
-            size /= 1024;
-        return size.ToString(size < 10 && unit > 0 ? "0.0" : "0", CultureInfo.InvariantCulture) + " " + Units[unit];
-    }
 
     public override string ToString()
     {

@@ -1,6 +1,7 @@
 using System.Runtime;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Commands;
+using AkkaKv.Transfer;
 using Microsoft.Extensions.Logging;
 
 namespace AkkaKv.Server.Hosting;
@@ -30,7 +31,7 @@ internal sealed record ProcessLimits(long HeapBytes, bool HasServerGc)
         {
             log.LogInformation(
                 "max-memory is not set, so the data is limited to {Limit} for a heap limit of {Heap}",
-                TextTable.FormatBytes(options.MaxMemory), TextTable.FormatBytes(HeapBytes));
+                TextFormat.Bytes(options.MaxMemory), TextFormat.Bytes(HeapBytes));
         }
 
         if (!HasServerGc)

@@ -4,6 +4,7 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.Hosting;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Http;
 
@@ -39,7 +40,7 @@ internal static class DeploymentStatus
     {
         ["id"] = shard.Id,
         ["slots"] = view.SlotsOf(shard).Count,
-        ["ranges"] = ShardText.FormatRanges(view.SlotsOf(shard)),
+        ["ranges"] = TextFormat.Ranges(view.SlotsOf(shard)),
         ["keys"] = shard.Report?.Keys,
         ["data"] = shard.Report?.MemoryBytes,
         ["leader"] = view.LeaderOf(shard)?.ClientAddress,

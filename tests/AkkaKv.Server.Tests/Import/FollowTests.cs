@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
@@ -34,7 +34,7 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
 
         _source.Propagate("SELECT 2", "SET last 1");
         await _stop.CancelAsync();
-        Assert.Equal(0, await following);
+        await following;
         Assert.Equal("v; nil", target.CallAll("GET renewed; GET expired"));
         Assert.Equal("OK; 1; OK; 0; OK; 0; OK", target.CallAll("SELECT 2; GET last; SELECT 14; DBSIZE; SELECT 15; DBSIZE; SELECT 0"));
     }
@@ -103,7 +103,7 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
         _source.Propagate($"SADD set {string.Join(' ', Enumerable.Range(0, 70_000))}");
         await _stop.CancelAsync();
 
-        Assert.Equal(0, await following);
+        await following;
         Assert.Equal("70000", target.Call("SCARD set"));
     }
 
@@ -156,7 +156,7 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
         }
     }
 
-    private async Task<Task<int>> FollowAsync()
+    private async Task<Task> FollowAsync()
     {
         var following = Task.Run(() => target.Importer(TextWriter.Null).Follow(_source.Address(), _stop.Token));
         await await Task.WhenAny(following, AcknowledgedAsync(_source));

@@ -1,6 +1,6 @@
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Import;
 
@@ -38,7 +38,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     public Task EventuallyAsync(Func<bool> condition, string what) => _cluster[1].Process.EventuallyAsync(condition, what);
 
     /// <summary>Asserts that an import fails and leaves the old data, and returns its message.</summary>
-    internal string AssertFails(Func<ImportCommand, int> import)
+    internal string AssertFails(Action<Importer> import)
     {
         CallAll("FLUSHALL; SET old data");
         var failure = Assert.Throws<IOException>(() => import(Importer(TextWriter.Null)));
@@ -47,12 +47,14 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     }
 
     /// <summary>Asserts that an import succeeds, and returns its output.</summary>
-    internal string AssertImports(Func<ImportCommand, int> import)
+    internal string AssertImports(Action<Importer> import)
     {
         using var output = new StringWriter();
-        Assert.Equal(0, import(Importer(output)));
+        import(Importer(output));
         return output.ToString();
     }
 
-    internal ImportCommand Importer(TextWriter output) => new([Address], isForced: true, output);
+    internal string AssertImports(Func<Importer, bool> import) => AssertImports(importer => Assert.True(import(importer)));
+
+    internal Importer Importer(TextWriter output) => new([Address], isForced: true, output);
 }

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.Server.Commands;
 using AkkaKv.Server.Tests.Processes;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
@@ -48,7 +48,7 @@ public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportT
     [InlineData("redis://user:123#secret@127.0.0.1")]
     [InlineData("tls://:secret@127.0.0.1")]
     public void Invalid_URL_is_not_repeated(string url) => Assert.DoesNotContain(
-        "sec", Assert.Throws<ConfigurationProblemException>(() => SourceAddress.Parse(url, new Tls(), TimeSpan.Zero)).Message);
+        "sec", Assert.Throws<ConfigurationProblemException>(() => SourceOptions.ParseUrl(url, new Tls(), TimeSpan.Zero)).Message);
 
     [Fact]
     public void Password_goes_only_to_a_source_with_a_trusted_certificate()

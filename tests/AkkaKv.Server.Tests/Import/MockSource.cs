@@ -6,7 +6,8 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.Server.Commands;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Import;
 
@@ -45,7 +46,7 @@ internal sealed class MockSource : IDisposable
     public long Offset => Volatile.Read(ref _offset);
 
     public SourceAddress Address(string prefix = "redis://", Tls? tls = null, int timeoutSeconds = 90) =>
-        SourceAddress.Parse($"{prefix}127.0.0.1:{Port}", tls ?? new Tls(), TimeSpan.FromSeconds(timeoutSeconds));
+        SourceOptions.ParseUrl($"{prefix}127.0.0.1:{Port}", tls ?? new Tls(), TimeSpan.FromSeconds(timeoutSeconds));
 
     /// <summary>Makes several sources the shards of one cluster.</summary>
     public static void FormCluster(params MockSource[] shards)

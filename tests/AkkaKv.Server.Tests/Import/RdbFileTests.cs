@@ -1,6 +1,6 @@
 using System.Text;
 using AkkaKv.Core.State;
-using AkkaKv.Server.Commands.Import;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;

@@ -2,8 +2,8 @@ using System.Globalization;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
 
@@ -16,7 +16,7 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
         var server = await StartServerAsync();
         await server.ExpectAsync("SET first 1", "+OK");
         using var client = server.ConnectConsole();
-        Assert.Equal(ExitCode.Success, BackupCommand.Run([server.ToAddress()], Folder.At("early"), Output));
+        LiveBackup.Run([server.ToAddress()], Folder.At("early"), Output);
         client.Execute("RPUSH", "list", "a", "b");
         var written = Milliseconds(client.Execute("TIME"));
         while (Milliseconds(client.Execute("TIME")) <= written + 1)
@@ -69,7 +69,7 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
 
         long CountKeysInBackup(string name, string? until, string? from = null)
         {
-            Assert.Equal(ExitCode.Success, PointInTimeBackup.Run(server.DataDirectory, from, until, Folder.At(name), Output));
+            PointInTimeBackup.Run(server.DataDirectory, from, until, Folder.At(name), Output);
             return BackupFile.Read(Folder.At(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
         }
     }

@@ -7,7 +7,7 @@ using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
 
@@ -124,7 +124,7 @@ public sealed class RestoreTests : ProcessTestBase
         Assert.Contains("--ignore-clock", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("1", Send(0, "DBSIZE"));
 
-        new RestoreCommand(_servers, replacesData: true, restoresUsers: false, TextWriter.Null) { IgnoresClock = true }.Run(Write(state));
+        new Restorer(_servers, replacesData: true, restoresUsers: false, TextWriter.Null) { IgnoresClock = true }.Run(Write(state));
         Assert.Equal("0", Send(0, "DBSIZE"));
     }
 
@@ -173,14 +173,14 @@ public sealed class RestoreTests : ProcessTestBase
 
     private string Backup()
     {
-        Assert.Equal(ExitCode.Success, BackupCommand.Run(_servers, Folder.At("backup"), TextWriter.Null));
+        LiveBackup.Run(_servers, Folder.At("backup"), TextWriter.Null);
         return Folder.At("backup");
     }
 
     private string Restore(string file, bool restoresUsers = false)
     {
         using var output = new StringWriter();
-        Assert.Equal(ExitCode.Success, new RestoreCommand(_servers, replacesData: true, restoresUsers, output).Run(file));
+        new Restorer(_servers, replacesData: true, restoresUsers, output).Run(file);
         return output.ToString();
     }
 }

@@ -6,6 +6,7 @@ using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
 

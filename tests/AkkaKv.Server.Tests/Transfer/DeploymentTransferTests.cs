@@ -1,12 +1,11 @@
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Commands.Shards;
-using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Server.Tests.Import;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Transfer;
@@ -63,13 +62,13 @@ public sealed class DeploymentTransferTests : ProcessTestBase
             await shard.WaitUntilSettledAsync(shards.Length);
     }
 
-    private void Backup(TransferStore store, string name) => BackupCommand.Run([store.Address], Folder.At(name), TextWriter.Null);
+    private void Backup(TransferStore store, string name) => LiveBackup.Run([store.Address], Folder.At(name), TextWriter.Null);
 
     private void Restore(string name, TransferStore[] shards)
     {
         Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
         Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
-        new RestoreCommand([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(Folder.At(name));
+        new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(Folder.At(name));
         AssertContent(shards);
     }
 
@@ -89,7 +88,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         using var source = new MockSource();
         using var stop = new CancellationTokenSource();
         source.Offer(Rdb(RdbKey("a", "1") + RdbKey("b", "1") + RdbKey("c", "1")));
-        var import = new ImportCommand([shards[^1].Address], isForced: true, TextWriter.Null);
+        var import = new Importer([shards[^1].Address], isForced: true, TextWriter.Null);
         var following = Task.Run(() => import.Follow(source.Address(), stop.Token));
         await shards[0].EventuallyAsync(() => following.IsCompleted || source.Received.Contains($"REPLCONF ACK {source.Offset}"), "loaded");
 
@@ -99,7 +98,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         source.PropagateEncoded(List(Bulk("FUNCTION"), Bulk("LOAD"), Bulk(Library)));
         await stop.CancelAsync();
 
-        Assert.Equal(0, await following);
+        await following;
         var values = shards.SelectMany(static shard => "a b c d e f {a}d".Split(' ').Select(key => $"{key}={shard.Call($"GET {key}")}"));
         Assert.Equal(
             ["a=2", "b=2", "c=nil", "d=nil", "e=nil", "f=6", "{a}d=4"],
@@ -135,8 +134,8 @@ public sealed class DeploymentTransferTests : ProcessTestBase
 
     private void AssertThatExportsAgree()
     {
-        new ExportCommand([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
-        new ExportCommand([], Folder.At("one"), TextWriter.Null).Run(Folder.At("plain export"));
+        new Exporter([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
+        new Exporter([], Folder.At("one"), TextWriter.Null).Run(Folder.At("plain export"));
         Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
 
         List<string> CommandsOf(string name)
@@ -166,7 +165,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
 
         shard.Server.Start();
         await shard.WaitUntilReadyAsync();
-        new RestoreCommand([other.Address], replacesData: true, restoresUsers: false, output).Run(Folder.At($"shard {id}"));
+        new Restorer([other.Address], replacesData: true, restoresUsers: false, output).Run(Folder.At($"shard {id}"));
         AssertContent(_shards[..2]);
     }
 
@@ -174,7 +173,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     {
         using var output = new StringWriter();
         await _shards[1].Server.StopAsync();
-        BackupCommand.Run([_shards[0].Address], Folder.At("partial"), output, allowsPartial: true);
+        LiveBackup.Run([_shards[0].Address], Folder.At("partial"), output, allowsPartial: true);
         Assert.Matches("Missing: the slots .* of shard 1", output.ToString());
 
         await _plain.WaitUntilReadyAsync();

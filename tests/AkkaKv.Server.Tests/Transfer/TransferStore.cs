@@ -1,9 +1,9 @@
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands.Import;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Transfer;
 

@@ -4,8 +4,8 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Hosting;
-using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
 

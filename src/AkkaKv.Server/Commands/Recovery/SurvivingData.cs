@@ -1,8 +1,8 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
-using AkkaKv.Server.Commands.Transfer;
 using AkkaKv.Storage;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Recovery;
 

@@ -4,6 +4,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 

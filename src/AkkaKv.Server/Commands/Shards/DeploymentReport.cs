@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -39,7 +40,7 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
             return null;
 
         var servers = Task.WhenAll(map.Shards.Select(async shard => new ShardServers(
-            map.Directory is null ? $"The shard of the slots [{ShardText.FormatRanges(shard.Slots)}]" : $"Shard {shard.Id}",
+            map.Directory is null ? $"The shard of the slots [{TextFormat.Ranges(shard.Slots)}]" : $"Shard {shard.Id}",
             await ClusterReport.CollectAsync(shard.Servers).ConfigureAwait(false))));
         if (map.Directory is null)
             return new([.. await servers.ConfigureAwait(false)]) { Named = named.Sightings };

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -60,7 +61,7 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
     private async Task<ShardReport> ReadAsync(LocalStore store, CancellationToken cancellation)
     {
         using var client = new ShardClient(AddressesOf(store));
-        return await Wait.UntilAsync(
+        return await Poll.UntilAsync(
             client.Read, static report => report is { IsReady: true, Listing: not null, Rules.HasShards: true }, LevelTimeout, cancellation)
             .ConfigureAwait(false);
     }

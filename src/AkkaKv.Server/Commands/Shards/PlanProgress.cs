@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -33,7 +34,7 @@ internal sealed class PlanProgress(ShardDirectory start)
         {
             var rate = _keysPeak > keys ? FormattableString.Invariant($", {(_keysPeak - keys) / elapsed.TotalSeconds:N0} keys/s") : "";
             var staged = view.Shards.Sum(static shard => shard.Current?.Incoming is null ? 0 : shard.Report!.StagedBytes);
-            var transit = staged > 0 ? $", {TextTable.FormatBytes(staged)} in transit" : "";
+            var transit = staged > 0 ? $", {TextFormat.Bytes(staged)} in transit" : "";
             waits.Insert(0, FormattableString.Invariant($"{slots:N0} slots and {keys:N0} keys left to move{rate}{transit}."));
         }
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Replication;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -20,8 +21,8 @@ internal static class RemovalSpace
             var room = Math.Max(0, MemoryGuard.MaxForMoves(memory.Max) - memory.Used + target.Report!.StagedBytes);
             if (needed > room)
             {
-                return $"Shard {target.Id} would receive about {TextTable.FormatBytes(needed)} from shard {removed}, but has room for "
-                    + $"{TextTable.FormatBytes(room)}. Raise its max-memory, give it an eviction policy, or first assign the slots to "
+                return $"Shard {target.Id} would receive about {TextFormat.Bytes(needed)} from shard {removed}, but has room for "
+                    + $"{TextFormat.Bytes(room)}. Raise its max-memory, give it an eviction policy, or first assign the slots to "
                     + "other shards with `akkakv shard move`.";
             }
         }

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -46,7 +47,7 @@ internal static class ReplacementRules
             others.Aggregate(SlotSet.Empty, (all, shard) => all.Union(shard.Current?.Owned ?? SlotSet.Empty)).Intersect(state.Owned);
         var listed = view.Directory.Merge(state.Directory).Slots.SlotsOf(id);
         return doubled.Union(state.Owned.Except(listed)).Union(listed.Except(state.Owned).Except(moving)) is { IsEmpty: false } changed
-            ? $"The slots {ShardText.FormatRanges(changed)} have moved since the data of the store at {store.Server} was written. Make it "
+            ? $"The slots {TextFormat.Ranges(changed)} have moved since the data of the store at {store.Server} was written. Make it "
                 + "a separate store with `akkakv recover --detach`, back that up, and replace the shard with an empty store and --from."
             : null;
     }

@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
+using AkkaKv.Transfer;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -27,7 +28,7 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
         if (existing.Report.State is null)
             first.Submit(Request<ShardCreate>(ShardEncoder.Encode(existing.Report.Listing!)));
         var id = fresh.Report.State?.Id ?? Join(fresh.Report.Listing!);
-        if (await Wait.UntilAsync(() => HasJoined(id), static hasJoined => hasJoined, JoinTimeout, cancellation).ConfigureAwait(false))
+        if (await Poll.UntilAsync(() => HasJoined(id), static hasJoined => hasJoined, JoinTimeout, cancellation).ConfigureAwait(false))
             return id;
         var ports = existing.Report.Listing!.Servers.Select(static server => $"{server.PeerHost}:{server.StreamPort}");
         throw new IOException(

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -13,7 +14,7 @@ internal static class ShardChecks
         if (view.Unowned.Intersect(earlier.Unowned) is { IsEmpty: false } unowned)
         {
             yield return new(
-                Severity.Problem, $"No shard serves the slots {ShardText.FormatRanges(unowned)}",
+                Severity.Problem, $"No shard serves the slots {TextFormat.Ranges(unowned)}",
                 $"A move has released them, but its target has not taken them. {LinkAdvice} If the target was recovered from data "
                 + "that is older than the move, see `akkakv shard replace`.");
         }
@@ -21,7 +22,7 @@ internal static class ShardChecks
         if (view.Doubled.Intersect(earlier.Doubled) is { IsEmpty: false } doubled)
         {
             yield return new(
-                Severity.Problem, $"Two shards have the slots {ShardText.FormatRanges(doubled)}",
+                Severity.Problem, $"Two shards have the slots {TextFormat.Ranges(doubled)}",
                 "One of them was recovered from data that is older than a move. Stop it, and replace it: see `akkakv shard replace`.");
         }
 

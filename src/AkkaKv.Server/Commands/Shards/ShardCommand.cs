@@ -5,6 +5,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
+using AkkaKv.Transfer;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 
 namespace AkkaKv.Server.Commands.Shards;
@@ -76,7 +77,7 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
     public Task MoveAsync(SlotSet slots, int shard) => ChangePlanAsync(
         Request<ShardMove>(slots, shard, BytesPerSecond),
         view => slots.Except(view.Directory.Slots.SlotsOf(shard)).IsEmpty
-            ? $"Shard {shard} has the slots {ShardText.FormatRanges(slots)}."
+            ? $"Shard {shard} has the slots {TextFormat.Ranges(slots)}."
             : throw new IOException($"Another command has changed the plan meanwhile, so shard {shard} does not have all the slots."));
 
     public Task RemoveAsync(int shard) => ChangePlanAsync(
@@ -147,7 +148,7 @@ internal sealed class ShardCommand(ImmutableArray<ServerAddress> named, TextWrit
         if (directory.Misplaced.Count is > 0 and var slots)
         {
             output.WriteLine(FormattableString.Invariant(
-                $"Moving {slots:N0} slots at up to {TextTable.FormatBytes(BytesPerSecond)}/s from each shard."));
+                $"Moving {slots:N0} slots at up to {TextFormat.Bytes(BytesPerSecond)}/s from each shard."));
         }
 
         if (!Waits)

@@ -3,6 +3,7 @@ using System.CommandLine.Parsing;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -132,7 +133,7 @@ internal static class ShardCommandLine
         public Option<long?> Rate { get; } = new("--rate")
         {
             Description = "The bytes that each shard sends per second, such as 64mb. It also applies to moves in progress. "
-                + $"Default: {TextTable.FormatBytes(MovePlan.DefaultBytesPerSecond)}.",
+                + $"Default: {TextFormat.Bytes(MovePlan.DefaultBytesPerSecond)}.",
             HelpName = "SIZE",
             CustomParser = static parsed =>
                 SettingFormats.ParseSize(parsed.Tokens[0].Value, out _) is >= MovePlan.BytesPerSecondMin and <= int.MaxValue and var rate

@@ -1,7 +1,7 @@
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Resp;
-using AkkaKv.Server.Commands.Transfer;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -18,7 +18,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
     /// <summary>True if the operator accepts that slots which no backup fills stay empty.</summary>
     public bool AcceptsLoss { get; init; }
 
-    /// <inheritdoc cref="RestoreCommand.IgnoresClock"/>
+    /// <inheritdoc cref="Restorer.IgnoresClock"/>
     public bool IgnoresClock { get; init; }
 
     /// <summary>The other shards whose data is lost too.</summary>
@@ -93,7 +93,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         var slots = view.Directory.Slots.SlotsOf(id);
         return Backup is not null || AcceptsLoss || slots.IsEmpty
             ? null
-            : $"The store at {facts.Server} is empty, so the keys of the slots {ShardText.FormatRanges(slots)} would be given up. Pass "
+            : $"The store at {facts.Server} is empty, so the keys of the slots {TextFormat.Ranges(slots)} would be given up. Pass "
                 + "--from with a backup, or --empty. If any server's data directory has survived, use `akkakv recover` instead.";
     }
 
@@ -102,7 +102,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
 
     private async Task<ShardState> AwaitDefinitionsAsync(CancellationToken cancellation)
     {
-        var received = await Wait.UntilAsync(
+        var received = await Poll.UntilAsync(
             () => store.Read() is { IsReady: true, State: { HasDefinitions: true } state } ? state : null,
             static state => state is not null, DefinitionsTimeout, cancellation).ConfigureAwait(false);
         return received ?? throw new IOException(

@@ -1,14 +1,11 @@
 using System.Globalization;
-using AkkaKv.Core.Sharding;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Commands.Shards;
 
 /// <summary>Describes a <see cref="DeploymentView"/> to an operator.</summary>
 internal static class ShardText
 {
-    /// <summary>The number of slot ranges that a table shows for one shard.</summary>
-    private const int RangesMax = 4;
-
     private static readonly string[] Headers = ["shard", "slots", "keys", "memory", "state", "servers", "ranges"];
 
     /// <summary>Returns a table of the shards, followed by their problems and the remaining moves.</summary>
@@ -20,11 +17,6 @@ internal static class ShardText
         return notes.Count == 0 ? $"{table}" : $"{table}\n{string.Join('\n', notes)}\n";
     }
 
-    /// <summary>Returns the ranges of a set, abridged if there are many.</summary>
-    public static string FormatRanges(SlotSet slots) => slots.Ranges.Count() - RangesMax is > 0 and var more
-        ? $"{SlotSet.Of(slots.Ranges.Take(RangesMax))} and {more} more"
-        : slots.ToString();
-
     private static string[] FormatRow(DeploymentView view, ShardView shard)
     {
         var (slots, leader) = (view.SlotsOf(shard), view.LeaderOf(shard));
@@ -33,8 +25,8 @@ internal static class ShardText
         return
         [
             $"{shard.Id}", FormatCount(slots.Count), shard.Report is { } counted ? FormatCount(counted.Keys) : "?",
-            shard.Report is { } measured ? TextTable.FormatBytes(measured.MemoryBytes) : "?", view.StateOf(shard),
-            string.Join(", ", servers), slots.IsEmpty ? "none" : $"[{FormatRanges(slots)}]",
+            shard.Report is { } measured ? TextFormat.Bytes(measured.MemoryBytes) : "?", view.StateOf(shard),
+            string.Join(", ", servers), slots.IsEmpty ? "none" : $"[{TextFormat.Ranges(slots)}]",
         ];
     }
 

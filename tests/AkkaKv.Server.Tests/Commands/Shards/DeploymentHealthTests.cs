@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Commands.Shards.TestViews;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;

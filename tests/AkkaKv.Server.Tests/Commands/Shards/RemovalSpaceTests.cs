@@ -1,5 +1,6 @@
 using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Commands.Shards.TestViews;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;

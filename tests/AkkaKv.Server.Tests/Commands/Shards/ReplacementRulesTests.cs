@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Commands.Shards.TestViews;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;

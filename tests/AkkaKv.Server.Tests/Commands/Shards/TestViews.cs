@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Server.Commands.Shards;
+using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Commands.Shards;
 

@@ -1,0 +1,57 @@
+using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>Writes the commands that recreate the items of a backup in an empty server.</summary>
+internal sealed class ItemExporter(CommandWriter writer)
+{
+    private int? _selectedDatabase;
+
+    /// <summary>The number of keys written so far.</summary>
+    public long Keys { get; private set; }
+
+    /// <param name="database">The item's database, or <see cref="Databases.ScriptDatabase"/>.</param>
+    /// <param name="item">The item.</param>
+    /// <param name="now">The time of the backup in Unix milliseconds. Keys and fields that had expired by then are omitted.</param>
+    public void Write(int database, Item item, long now)
+    {
+        if (database == Databases.ScriptDatabase)
+        {
+            WriteScripts(item);
+            return;
+        }
+
+        if (item.IsExpired(now))
+            return;
+        if (_selectedDatabase != database)
+            writer.Add("SELECT"u8).Add(database).End();
+        _selectedDatabase = database;
+
+        DataTypeTable.Of(item).Export(item, now, writer);
+        writer.End();
+
+        // The expiry comes last. If it passed halfway through a replay, the remaining commands would create a key that never expires.
+        if (item.ExpireAt != Item.NoExpiry)
+            writer.Add("PEXPIREAT"u8).Add(item.Key).Add(item.ExpireAt).End();
+        Keys++;
+    }
+
+    /// <summary>The other items of the script database are an index of the libraries, the EVAL cache and a setting.</summary>
+    private void WriteScripts(Item item)
+    {
+        if (item is not CollectionItem { Elements: var sources })
+            return;
+        if (item.Key.SequenceEqual(Libraries.All))
+        {
+            for (var library = sources.First; library.IsFound; library.MoveNext())
+                writer.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(LibraryRecord.Read(library.Value).Source).End();
+        }
+        else if (item.Key.SequenceEqual(ScriptStore.Loaded))
+        {
+            for (var script = sources.First; script.IsFound; script.MoveNext())
+                writer.Add("SCRIPT"u8).Add("LOAD"u8).Add(script.Value).End();
+        }
+    }
+}

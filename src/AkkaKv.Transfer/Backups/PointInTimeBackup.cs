@@ -1,0 +1,119 @@
+using System.Globalization;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Storage;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>
+/// Makes a backup of an earlier point in time from a stopped server's data directory: it loads the snapshot or an earlier backup, and
+/// replays the log from there. The directory is not modified. The directory of a shard yields a backup of that shard alone.
+/// </summary>
+/// <param name="store">The stopped server's store.</param>
+internal sealed class PointInTimeBackup(StoppedStore store)
+{
+    /// <param name="directory">The server's data directory.</param>
+    /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
+    /// <param name="until">A <see cref="RecoveryPoint"/>; null for the whole log.</param>
+    /// <param name="file">The backup file to write.</param>
+    /// <param name="output">Receives the summary.</param>
+    /// <exception cref="IOException">The file cannot be written, or the log does not cover the recovery point.</exception>
+    /// <exception cref="StoreRefusedException">The directory is in use, or is not a data directory.</exception>
+    /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
+    public static void Run(string directory, string? backup, string? until, string file, TextWriter output)
+    {
+        var end = RecoveryPoint.Parse(until);
+        if (!Directory.Exists(directory))
+            throw new StoreRefusedException($"{directory} is not a directory");
+        using var store = StoppedStore.Open(LocalFiles.In(directory));
+        var recovery = new PointInTimeBackup(store);
+        var state = recovery.LoadBase(directory, backup);
+        if (end.IsForeignTo(state))
+            throw new IOException($"--until: {until} is the id of a change in another cluster than that of {directory}.");
+        if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
+        {
+            throw new IOException(
+                $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Timestamp)}. "
+                + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
+        }
+
+        var (view, next) = recovery.Replay(state, end);
+        using (view)
+        {
+            if (view.Position.Index == LogIndex.Zero)
+                throw new IOException($"{directory} held no data yet at that time.");
+            var (written, _) = BackupFile.Write(file, sink => WriteSnapshot(view, sink), needsAllSlots: false);
+            var scope = written.HasAllSlots ? "all data" : $"the data of shard {view.Shard!.Id} alone ({written.Slots.Count} slots)";
+            output.WriteLine(
+                $"{BackupFile.NameOf(file)}: {scope} as of {Describe(view.Position.Index, view.Timestamp)}, read back and verified.");
+        }
+
+        output.WriteLine(
+            next is null ? "This is the server's last entry." : $"Excluded: {Describe(next.Index, next.Timestamp)} and all later ones.");
+        if (next?.Index.Value == end.Index)
+        {
+            var last = new ChangeIds(state).ToId(new StreamId((ulong)end.Index, (ulong)state.Outcomes.Last.Number));
+            output.WriteLine(
+                $"The change {until} is excluded too: its entry has later changes, up to {last}, and is "
+                + $"applied as a whole. --until {end.Index} includes all of them.");
+        }
+    }
+
+    public static string Describe(LogIndex index, long timestamp) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
+
+    private KeyValueState LoadBase(string directory, string? backup)
+    {
+        if (backup is null)
+            return store.LoadSnapshot();
+
+        // The first part is loaded at once, because most backups have no other, and a pipe can be read only once.
+        var parts = Load(0);
+        var own = parts.FindIndex(state => state.Cluster == store.Identity.ClusterId);
+        return own switch
+        {
+            < 0 => throw new IOException($"{backup} and {directory} belong to different clusters."),
+            0 => parts[0],
+            _ => Load(own)[own],
+        };
+
+        List<KeyValueState> Load(int wanted) => [.. BackupFile.Read(backup, part => new SnapshotReader(loadsItems: part == wanted)).Parts];
+    }
+
+    /// <summary>Applies the log up to the recovery point.</summary>
+    /// <returns>The data at that point, and the first entry that is excluded, which is null if the log ends earlier.</returns>
+    private (PointInTimeView View, Entry? Next) Replay(KeyValueState state, RecoveryPoint end)
+    {
+        foreach (var entry in store.ReadAfter(state.AppliedIndex))
+        {
+            if (!end.Reaches(entry.Index, entry.Timestamp))
+                return (state.OpenView(), entry);
+
+            // Which commands of an entry are changes is known only once it is applied.
+            var before = entry.Index.Value == end.Index ? state.OpenView() : null;
+            state.Apply(entry, DiscardedResults.Instance);
+            if (before is not null && end.IsInsideLastEntryOf(state))
+                return (before, entry);
+            before?.Dispose();
+        }
+
+        return state.AppliedIndex >= store.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(
+            $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {store.First}. "
+            + "Try another server. The log-retention setting controls how much of the log is retained.");
+    }
+
+    private static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)
+    {
+        var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
+        while (writer.WriteNext(chunk))
+        {
+            sink(chunk.WrittenSpan);
+            chunk.ResetWrittenCount();
+        }
+
+        sink(chunk.WrittenSpan);
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
+using AkkaKv.RespClient;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>
+/// Replaces the data of a running cluster or deployment with that of a backup, all or nothing in each shard. The backup may come from any
+/// number of shards, or from an older release. It is streamed, so the program holds one key of each of its shards in memory at a time.
+/// </summary>
+/// <param name="replacesData">False to fail if the store holds keys.</param>
+/// <param name="restoresUsers">True to replace the users too. That is not the default, because it can revive revoked passwords.</param>
+internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool replacesData, bool restoresUsers, TextWriter output)
+{
+    public const string MemoryAdvice =
+        "Raise max-memory, or restore into an empty cluster; to empty this one, take a backup and run FLUSHALL.";
+
+    /// <summary>The memory of the backup's keys in each slot.</summary>
+    private readonly long[] _slotBytes = new long[HashSlot.Count];
+    private long _scriptBytes;
+    private bool _hasLongLimit;
+
+    /// <summary>True to skip the <see cref="ClockCheck"/>.</summary>
+    public bool IgnoresClock { get; init; }
+
+    /// <exception cref="ServerLostException">No server is reachable.</exception>
+    /// <exception cref="IOException">The file cannot be read or is damaged, or the servers refuse the data.</exception>
+    public void Run(string file)
+    {
+        using var content = BackupFile.Open(file);
+
+        // A pipe can be read only once. Staging protects the store from its damage just as well, only later.
+        var verified = content.CanSeek ? Verify(file, content) : null;
+        var map = DeploymentDiscovery.DiscoverReachable(servers);
+        var isOneShard = verified is { HasAllSlots: false } && map.Shards.Length > 1;
+        if (isOneShard)
+            map = map with { Shards = [FindShardOf(verified!, map)] };
+        foreach (var shard in verified is null ? [] : map.Shards)
+            CheckMemory(shard, isOneShard || map.Shards.Length > 1 ? $" in shard {shard.Id}" : "");
+        if (verified is not null)
+            AwaitTimeOf(verified, map);
+
+        // Any shard but the first keeps its functions and scripts in every mode.
+        var keepsCode = isOneShard && map.Shards[0].Id == 0;
+        var mode = !replacesData ? StagingMode.IntoEmpty : keepsCode ? StagingMode.ReplaceKeys : StagingMode.Replace;
+        using var staging = new DeploymentStaging(map, mode, isOneShard ? verified!.Slots : SlotSet.All);
+        if (!isOneShard)
+            staging.SetScriptLimit(isLong: true); // Servers of earlier releases run each library again, and that must succeed.
+        var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
+        var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
+        {
+            if (!isOneShard || database != Databases.ScriptDatabase)
+                Stage(staging, database, item);
+        }, progress);
+        if (!backup.HasAllSlots && map.Shards.Length > 1)
+            throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
+        if (verified is null)
+            AwaitTimeOf(backup, map);
+        if (!isOneShard)
+            staging.SetScriptLimit(_hasLongLimit);
+
+        var keys = restoresUsers && backup.Users is { } users ? staging.Commit(users) : staging.Commit();
+        output.WriteLine($"Restored {keys} keys {backup.Origin}{(map.Shards.Length > 1 ? $" into {map.Shards.Length} shards" : "")}.");
+        if (isOneShard)
+            output.WriteLine($"Only the keys of shard {map.Shards[0].Id} were replaced. Functions, scripts and users were not changed.");
+        else if (backup.Users is not null)
+            output.WriteLine(restoresUsers ? "The users were restored too." : "The backup's users were left out; --users restores them.");
+        else if (restoresUsers)
+            output.WriteLine("The users were not changed: the backup holds none, because its cluster used those of its configuration.");
+    }
+
+    /// <summary>Verifies the checksums of the backup, measures its data, and rewinds it.</summary>
+    private BackupContent Verify(string file, FileStream content)
+    {
+        var backup = BackupFile.ReadItems(
+            file, content,
+            (database, item, _) =>
+                (database == Databases.ScriptDatabase ? ref _scriptBytes : ref _slotBytes[HashSlot.Of(item.Key)]) += item.MemoryBytes,
+            new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length));
+        content.Position = 0;
+        return backup;
+    }
+
+    /// <summary>A backup of a single shard must not empty the others, so it replaces only the shard that has the same slots.</summary>
+    private MappedShard FindShardOf(BackupContent backup, DeploymentMap map)
+    {
+        var subject = $"The backup holds the data {backup.Origin}";
+        if (restoresUsers)
+            throw new IOException($"{subject}, but --users would affect all shards. {StagingClient.Unchanged}");
+        return map.Shards.FirstOrDefault(shard => shard.Slots.Equals(backup.Slots)) ?? throw new IOException(
+            $"{subject}, and no shard owns exactly these slots. {StagingClient.Unchanged} Restore it into a store without shards, or "
+            + "use it with `akkakv shard replace --from`.");
+    }
+
+    /// <summary>Verifies that the shard's part of the backup fits beside the data that it replaces.</summary>
+    /// <param name="where">Names the shard in a message.</param>
+    private void CheckMemory(MappedShard shard, string where)
+    {
+        // A user without permission for INFO learns of the limit when the servers refuse a chunk.
+        using var connection = new FailoverConnection(shard.Servers);
+        var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
+        var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
+        if (max == 0 || used + needed <= max)
+            return;
+        throw new IOException(needed > max
+            ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but max-memory is {TextFormat.Bytes(max)}. "
+                + $"{StagingClient.Unchanged} Raise max-memory."
+            : $"The backup needs {TextFormat.Bytes(needed)}{where} beside the {TextFormat.Bytes(used)} in use, but max-memory is "
+                + $"{TextFormat.Bytes(max)}. {StagingClient.Unchanged} {MemoryAdvice}");
+    }
+
+    private void AwaitTimeOf(BackupContent backup, DeploymentMap map)
+    {
+        foreach (var shard in IgnoresClock ? [] : map.Shards)
+            ClockCheck.AwaitTimeOf(backup, shard.Servers, output);
+    }
+
+    private void Stage(DeploymentStaging staging, int database, Item item)
+    {
+        _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
+        staging.Add(database, item);
+    }
+}

@@ -1,0 +1,114 @@
+using AkkaKv.Core.Sharding;
+using AkkaKv.Gateway.Shards;
+using AkkaKv.Resp;
+using AkkaKv.RespClient;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>
+/// Sends SHARD commands to one cluster that is a shard or is to become one. It leaves a server that fails or is not ready. Not thread-safe.
+/// </summary>
+/// <param name="named">At least one server. The others are reached with the same login and TLS settings.</param>
+internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposable
+{
+    /// <summary>A server that takes this long is frozen, or cut off from its leader.</summary>
+    private static readonly TimeSpan ReplyTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a command is repeated. It outlasts a failover and the restart of a server.</summary>
+    private static readonly TimeSpan SubmitTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly ServerRotation _servers = new(named) { ReplyTimeout = ReplyTimeout };
+
+    /// <summary>The server of the last report.</summary>
+    public ServerAddress Server => _servers.Current;
+
+    /// <summary>All known servers, beginning with <see cref="Server"/>.</summary>
+    public IReadOnlyList<ServerAddress> Servers => _servers.All;
+
+    /// <summary>Returns false for the report of another cluster, to which an announced address may lead from this machine.</summary>
+    public Func<ShardReport, bool> IsExpected { get; set; } = static _ => true;
+
+    /// <summary>Adds the servers of a listing to those that are tried.</summary>
+    public void Learn(ShardListing listing) => _servers.Add(listing.Servers.Select(server => DeploymentMap.AddressOf(server, Server)));
+
+    /// <summary>Returns the report of a ready server, or else that of any server.</summary>
+    /// <exception cref="IOException">No server has sent a report. The message has the reason for each.</exception>
+    public ShardReport Read()
+    {
+        var report = ReadAny(out var failures);
+        if (report is null && _servers.TryAwaitBusy(Servers))
+            report = ReadAny(out failures);
+        return report ?? throw new IOException($"Could not query {string.Join(", ", failures)}.");
+    }
+
+    /// <summary>Repeats an idempotent command until it succeeds.</summary>
+    /// <returns>The reply, and a report from the same server, which therefore includes the command's effect.</returns>
+    /// <exception cref="IOException">The cluster refuses the command, or has not confirmed it in time.</exception>
+    public (RespValue Reply, ShardReport Report) Submit(OwnedRequest request)
+    {
+        ReadOnlyMemory<byte>[] command = [.. Enumerable.Range(0, request.Arguments.Count).Select(index => request[index])];
+        try
+        {
+            return _servers.Repeat(SubmitTimeout, () => SubmitOnce(command));
+        }
+        catch (ServerLostException lost)
+        {
+            throw new IOException($"The change may or may not have been made: {lost.Message.TrimEnd('.')}. Run the command again.", lost);
+        }
+    }
+
+    /// <summary>Returns the fields of MEMBER ROSTER, which include the settings that all servers of the cluster share.</summary>
+    /// <exception cref="IOException">The server refuses the command.</exception>
+    public Dictionary<string, string> ReadSharedSettings() => _servers.Execute(Arg.Command("MEMBER", "ROSTER")).ThrowIfError().ToFields();
+
+    public StoreMemory ReadMemory() => StoreMemory.Parse(_servers.Execute(Arg.Command("INFO", "memory"), isRead: true));
+
+    public void Dispose() => _servers.Dispose();
+
+    private (RespValue Reply, ShardReport Report) SubmitOnce(ReadOnlyMemory<byte>[] command)
+    {
+        RequireReady();
+        var reply = _servers.Execute(command);
+        if (!reply.IsError)
+            return (reply, RequireReady());
+        var failure = $"{Server} replied: {reply.Text}";
+        throw ErrorReplies.KindOf(reply.Text) == ErrorKind.Permanent ? new IOException(failure) : new ServerLostException(failure);
+    }
+
+    private ShardReport RequireReady() =>
+        ReadCurrent() is { IsReady: true } report ? report : throw new ServerLostException($"{Server} is not ready");
+
+    /// <summary>Among servers that are not ready, prefers one that has loaded its state. Returns null if none has sent a report.</summary>
+    private ShardReport? ReadAny(out List<ServerFailure> failures)
+    {
+        (ServerAddress Server, ShardReport? Report) best = (Server, null);
+        _servers.TryEach(IsReady, out failures);
+        _servers.MoveTo(best.Server);
+        return best.Report;
+
+        bool IsReady()
+        {
+            var report = ReadCurrent();
+            if (report.IsReady || best.Report?.State is null)
+                best = (Server, report);
+            return report.IsReady;
+        }
+    }
+
+    /// <exception cref="ServerLostException">The server has not sent a report of this cluster.</exception>
+    private ShardReport ReadCurrent()
+    {
+        var reply = _servers.Execute(Arg.Command("SHARD", "STATE"));
+        if (reply.IsUnknownCommand())
+            throw new ServerLostException("it runs a release without shards; upgrade all its servers first");
+        try
+        {
+            var report = ShardReport.Parse(reply.ThrowIfError());
+            return IsExpected(report) ? report : throw new ServerLostException("another store answers there");
+        }
+        catch (IOException refusal)
+        {
+            throw new ServerLostException(refusal.Message, refusal);
+        }
+    }
+}
