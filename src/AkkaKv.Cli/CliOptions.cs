@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli;
@@ -23,9 +22,6 @@ internal enum OutputStyle
 /// <summary>The parsed command line of the console.</summary>
 internal sealed record CliOptions
 {
-    private static readonly string[] OptionsWithValue =
-        ["--servers", "-s", "-p", "-u", "-a", "--user", "-n", "-r", "-i", "--cacert", "--cert", "--key"];
-
     /// <summary>The servers to try, in order.</summary>
     public ImmutableArray<ServerAddress> Servers { get; init; } = ServerAddress.Local;
 
@@ -89,93 +85,12 @@ internal sealed record CliOptions
     /// <param name="error">The error message when the result is null.</param>
     public static CliOptions? Parse(IReadOnlyList<string> arguments, out string error)
     {
-        var options = new CliOptions();
+        // Without options the parser is not loaded, so that the program starts sooner.
         error = "";
-        for (var i = 0; i < arguments.Count; i++)
-        {
-            var option = arguments[i];
-            if (option.Length < 2 || option[0] != '-')
-                return options with { Command = [.. arguments.Skip(i)] };
-            var changed = options.WithFlag(option);
-            if (changed is null)
-            {
-                var value = i + 1 < arguments.Count ? arguments[++i] : "";
-                changed = options.With(option, value, out error);
-            }
-
-            if (changed is null)
-                return null;
-            options = changed;
-        }
-
-        return options;
+        return arguments is [var first, ..] && IsOption(first)
+            ? new ConsoleCommandLine().Parse(arguments, out error)
+            : new CliOptions { Command = [.. arguments] };
     }
 
-    private CliOptions? WithFlag(string option) => option switch
-    {
-        "--raw" => this with { Style = OutputStyle.Raw },
-        "--json" => this with { Style = OutputStyle.Json },
-        "--csv" => this with { Style = OutputStyle.Csv },
-        "--no-color" => this with { NoColor = true },
-        "--help" => this with { ShowsHelp = true },
-        "--tls" => this with { Tls = Tls ?? new Tls() },
-        "-x" => this with { ReadsLastArgumentFromInput = true },
-        _ => null,
-    };
-
-    private CliOptions? With(string option, string value, out string error)
-    {
-        error = value.Length == 0 ? $"{option} needs a value" : $"{option}: invalid value '{value}'";
-        var isNumber = int.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);
-        switch (option)
-        {
-            case "-h" when value.Length == 0:
-                return this with { ShowsHelp = true };
-            case "--servers" or "-s" when ServerAddress.TryParseList(value, out var servers):
-                return this with { Servers = servers };
-            case "-h" when value.Length > 0:
-                return this with { Servers = [Servers[0] with { Host = value }] };
-            case "-p" when isNumber && number is > 0 and < 65_536:
-                return this with { Servers = [Servers[0] with { Port = number }] };
-            case "-u" when Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Scheme is "redis" or "rediss":
-                return With(uri);
-            case "-u" when value.Length > 0:
-                // The value is not repeated, because it may contain a password.
-                error = "-u: invalid URI (expected redis://[user:password@]host[:port][/database], or rediss:// for TLS)";
-                return null;
-            case "-a" when value.Length > 0:
-                return this with { Password = value };
-            case "--cacert" when value.Length > 0:
-                return this with { Tls = (Tls ?? new Tls()) with { CaFile = value } };
-            case "--cert" when value.Length > 0:
-                return this with { Tls = (Tls ?? new Tls()) with { CertificateFile = value } };
-            case "--key" when value.Length > 0:
-                return this with { Tls = (Tls ?? new Tls()) with { KeyFile = value } };
-            case "--user" when value.Length > 0:
-                return this with { User = value };
-            case "-n" when isNumber && number >= 0:
-                return this with { Database = value };
-            case "-r" when isNumber:
-                return this with { RepeatCount = number };
-            case "-i" when double.TryParse(value, CultureInfo.InvariantCulture, out var seconds) && seconds is >= 0 and < 1e6:
-                return this with { Interval = TimeSpan.FromSeconds(seconds) };
-            default:
-                if (!OptionsWithValue.Contains(option))
-                    error = $"unknown option {option}";
-                return null;
-        }
-    }
-
-    private CliOptions With(Uri uri)
-    {
-        var (server, user, password) = ServerAddress.ParseUri(uri);
-        return this with
-        {
-            Servers = [server],
-            Tls = uri.Scheme == "rediss" ? Tls ?? new Tls() : Tls,
-            User = user ?? User,
-            Password = password ?? Password,
-            Database = uri.AbsolutePath.Length > 1 ? uri.AbsolutePath[1..] : Database,
-        };
-    }
+    public static bool IsOption(string argument) => argument is ['-', _, ..];
 }

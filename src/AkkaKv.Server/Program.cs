@@ -1,7 +1,7 @@
 using AkkaKv.Cli;
 using AkkaKv.Server.Commands;
 
-// The console bypasses System.CommandLine, so that it starts quickly.
+// The console does not build the subcommands, so that it starts quickly.
 return SubcommandArguments.Arrange(args) is { } arguments
     ? await ServerCommandLine.RunAsync(arguments)
     : CliProgram.Run(args, CliHost.ForCurrentProcess());

@@ -153,6 +153,44 @@ public sealed class CliTests
         Assert.True(CliOptions.Parse(["-h"], out _)!.ShowsHelp);
     }
 
+    [Theory]
+    [InlineData("-secret")]
+    [InlineData("--tls")]
+    [InlineData("--")]
+    [InlineData("-p:5")]
+    [InlineData("--user=a b")]
+    [InlineData("@file")]
+    public void Values_and_commands_may_look_like_options(string text)
+    {
+        var options = CliOptions.Parse(["-a", text, "-r", "-1", "SET", text, "-x"], out _)!;
+
+        Assert.Equal((text, -1, false), (options.Password, options.RepeatCount, options.ReadsLastArgumentFromInput));
+        Assert.Equal(["SET", text, "-x"], options.Command.AsEnumerable());
+    }
+
+    [Fact]
+    public void Later_options_override_earlier_ones()
+    {
+        var options = CliOptions.Parse("--raw --json --raw -p 1 -a first -u redis://:second@b:2 -p 3 -n=4".Split(' '), out _)!;
+
+        Assert.Equal((OutputStyle.Raw, "second", "4"), (options.Style, options.Password, options.Database));
+        Assert.Equal("b:3", options.Servers.Single().ToString());
+    }
+
+    [Theory]
+    [InlineData("-p", "-p needs a value")]
+    [InlineData("-a  --raw PING", "-a needs a value")]
+    [InlineData("-p 1 -p", "-p needs a value")]
+    [InlineData("-p 0 -p 1 PING", "-p: invalid value '0'")]
+    [InlineData("-s here", "-s: invalid value 'here'")]
+    [InlineData("-a secret --colour PING", "unknown option --colour")]
+    [InlineData("-xr 1", "unknown option -xr")]
+    public void Invalid_option_is_named(string arguments, string expected)
+    {
+        Assert.Null(CliOptions.Parse(arguments.Split(' '), out var error));
+        Assert.Equal(expected, error);
+    }
+
     [Fact]
     public void Binary_input_and_output_are_unmodified()
     {
