@@ -146,7 +146,8 @@ internal sealed class ClusterJoin
                 var fetched = await FetchAsync(server, cancellation).ConfigureAwait(false);
                 if (FindRunningTwin(fetched, server) is { } twin)
                 {
-                    Report($"Waiting, because {Problem = twin}");
+                    Problem = twin;
+                    Report($"Waiting, because {twin}");
                     return (null, null);
                 }
 

@@ -15,17 +15,11 @@ internal static class BackupCommandLine
         var servers = new ServersOption();
         var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
         var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
-        var until = new Option<string?>("--until")
-        {
-            Description = "With --data: include nothing later than this time (2030-01-31T14:30:00Z, 14:30), log index (48212) or id of the "
-                + "change stream (48212-0).",
-            HelpName = "TIME|INDEX|ID",
-        };
-        var from = new Option<string?>("--from")
-        {
-            Description = "With --data: an earlier backup to start from, if --until is before the server's snapshot.",
-            HelpName = "BACKUP",
-        };
+        var until = Text(
+            "--until", "TIME|INDEX|ID",
+            "With --data: include nothing later than this time (2030-01-31T14:30:00Z, 14:30), log index (48212) or id of the "
+            + "change stream (48212-0).");
+        var from = Text("--from", "BACKUP", "With --data: an earlier backup to start from, if --until is before the server's snapshot.");
         var partial = AllowPartial();
         var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
         {

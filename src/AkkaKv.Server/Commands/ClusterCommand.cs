@@ -77,7 +77,7 @@ internal static class ClusterCommand
         }
     }
 
-    private static ChildServer CreateChild(LocalLayout layout, LocalStore store, ServerEndpoint server, string config) =>
+    private static ChildServer CreateChild(LocalLayout layout, LocalShard store, ServerEndpoint server, string config) =>
         new(server, config, Path.Combine(store.Directory, $"{server.Id}"))
         {
             Name = layout.Stores.Length == 1 ? $"server {server.Id}" : $"shard {store.Number} server {server.Id}",

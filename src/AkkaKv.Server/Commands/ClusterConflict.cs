@@ -4,7 +4,7 @@ namespace AkkaKv.Server.Commands;
 /// <param name="Address">The client address at which it answered.</param>
 /// <param name="Cluster">Its cluster id; empty if it has no data yet, or runs a release that does not report the id.</param>
 /// <param name="IsReady">Whether it serves clients.</param>
-internal sealed record StoreSighting(string Address, string Cluster, bool IsReady)
+internal sealed record ClusterSighting(string Address, string Cluster, bool IsReady)
 {
     /// <summary>The id of its deployment and its shard; null if its store is not a shard.</summary>
     public (string Deployment, long Id)? Shard { get; init; }
@@ -23,7 +23,7 @@ internal static class ClusterConflict
         + "If the clusters are meant to be separate, query them separately, and remove each one's addresses from the other.";
 
     /// <summary>Returns a problem that names the servers of each cluster; null if there is no conflict.</summary>
-    public static Finding? Find(IEnumerable<StoreSighting> servers)
+    public static Finding? Find(IEnumerable<ClusterSighting> servers)
     {
         var stores = servers.Where(static server => server.Cluster.Length > 0).DistinctBy(static server => server.Address)
             .GroupBy(static server => server.Cluster).Select(static store => store.ToList()).ToList();
@@ -37,18 +37,18 @@ internal static class ClusterConflict
             Advice);
     }
 
-    private static bool Claims(List<StoreSighting> store, List<StoreSighting> other) =>
+    private static bool Claims(List<ClusterSighting> store, List<ClusterSighting> other) =>
         (ShardOf(store) is { } shard && shard == ShardOf(other))
         || store.Exists(server => other.Exists(claimed => server.Members.Contains(claimed.Address)));
 
-    private static bool AreShardsOfOneDeployment(List<List<StoreSighting>> stores) =>
+    private static bool AreShardsOfOneDeployment(List<List<ClusterSighting>> stores) =>
         stores.Select(static store => ShardOf(store)?.Deployment).Distinct().ToList() is [not null];
 
     /// <summary>A server that is still loading its data does not know its shard.</summary>
-    private static (string Deployment, long Id)? ShardOf(List<StoreSighting> store) =>
+    private static (string Deployment, long Id)? ShardOf(List<ClusterSighting> store) =>
         store.Select(static server => server.Shard).FirstOrDefault(static shard => shard is not null);
 
-    private static string Describe(List<StoreSighting> store) =>
+    private static string Describe(List<ClusterSighting> store) =>
         $"{string.Join(", ", store.Select(static server => server.Address))} in cluster {store[0].Cluster} ("
         + (ShardOf(store) is { } shard ? $"shard {shard.Id}, " : "")
         + (store.Exists(static server => server.IsReady) ? "serving)" : "not serving)");

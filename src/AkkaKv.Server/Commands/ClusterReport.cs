@@ -21,7 +21,7 @@ internal sealed record ClusterReport(ImmutableArray<ServerReport> Servers, Immut
     public ImmutableArray<ServerAddress> Obsolete { get; init; } = [];
 
     /// <summary>The stores of all servers that answered, including those that are not in the report because they are no members.</summary>
-    public ImmutableArray<StoreSighting> Sightings { get; init; } = [];
+    public ImmutableArray<ClusterSighting> Sightings { get; init; } = [];
 
     /// <summary>The problem that the servers belong to different clusters; null if they do not.</summary>
     public Finding? Conflict => ClusterConflict.Find(Sightings);

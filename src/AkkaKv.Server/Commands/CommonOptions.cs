@@ -16,19 +16,20 @@ internal static class CommonOptions
         return option;
     }
 
-    public static Option<string?> Config(string description) => new("--config") { Description = description, HelpName = "FILE" };
+    /// <param name="helpName">What the help calls the value.</param>
+    public static Option<string?> Text(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName };
 
-    public static Option<string?> Data(string description) => new("--data") { Description = description, HelpName = "DIR" };
+    public static Option<bool> Flag(string name, string description) => new(name) { Description = description };
 
-    public static Option<bool> Force() => new("--force")
-    {
-        Description = "Replace the data that the store holds. Otherwise the store must be empty.",
-    };
+    public static Option<string?> Config(string description) => Text("--config", "FILE", description);
 
-    public static Option<bool> IgnoreClock() => new("--ignore-clock")
-    {
-        Description = "Restore although the store's time is behind the backup's. Fencing tokens may then repeat.",
-    };
+    public static Option<string?> Data(string description) => Text("--data", "DIR", description);
+
+    public static Option<bool> Force() => Flag("--force", "Replace the data that the store holds. Otherwise the store must be empty.");
+
+    public static Option<bool> IgnoreClock() =>
+        Flag("--ignore-clock", "Restore although the store's time is behind the backup's. Fencing tokens may then repeat.");
 
     public static Argument<string> FileArgument(string description) => new("FILE") { Description = description };
 }

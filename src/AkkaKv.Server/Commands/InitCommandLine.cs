@@ -1,5 +1,6 @@
 using System.CommandLine;
 using AkkaKv.Hosting;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands;
 
@@ -9,12 +10,11 @@ internal static class InitCommandLine
     public static Command Create()
     {
         var servers = new ServersOption { HasConnectTimeout = false };
-        var timeout = CommonOptions.Number("--timeout", 120, "Seconds to wait for servers that are still starting.");
-        var force = new Option<bool>("--force")
-        {
-            Description = "Create the cluster although an existing store lists one of its servers or an address in join does not "
-                + "answer, or keep a cluster that has stopped serving for such a store. It never deletes data.",
-        };
+        var timeout = Number("--timeout", 120, "Seconds to wait for servers that are still starting.");
+        var force = Flag(
+            "--force",
+            "Create the cluster although an existing store lists one of its servers or an address in join does not "
+            + "answer, or keep a cluster that has stopped serving for such a store. It never deletes data.");
         var command = new Command("init", "Creates a new cluster of servers that have bootstrap = off. If it exists, nothing changes.")
         {
             force, timeout,

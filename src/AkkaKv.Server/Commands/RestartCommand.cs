@@ -28,7 +28,8 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
             throw new ConfigurationProblemException("--servers names servers of several shards. Run `restart` once for each shard.");
 
         var (clusterSize, restarted) = (0, 0);
-        for (var remaining = servers.ToList(); remaining.Count > 0;)
+        var remaining = servers.ToList();
+        while (remaining.Count > 0)
         {
             var cluster = await WaitAsync(() => ClusterReport.CollectAsync(servers), ListUnavailable).ConfigureAwait(false);
             foreach (var obsolete in (cluster?.Obsolete ?? []).Where(remaining.Remove))
@@ -105,7 +106,8 @@ internal sealed class RestartCommand(ImmutableArray<ServerAddress> servers, stri
         where T : class
     {
         var hasReported = false;
-        for (var started = Stopwatch.GetTimestamp(); ;)
+        var started = Stopwatch.GetTimestamp();
+        while (true)
         {
             var result = await poll().ConfigureAwait(false);
             var names = awaited(result);

@@ -93,11 +93,8 @@ internal static class ServerCommandLine
             if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count is >= 1 and <= LocalLayout.ShardsMax))
                 parsed.AddError($"--shards must be between 1 and {LocalLayout.ShardsMax}, not '{token.Value}'");
         });
-        var user = new Option<string?>("--user")
-        {
-            Description = $"The ACL user that joins the shards. Its password is {Credentials.PasswordVariable}, or else requirepass.",
-            HelpName = "NAME",
-        };
+        var user = Text(
+            "--user", "NAME", $"The ACL user that joins the shards. Its password is {Credentials.PasswordVariable}, or else requirepass.");
         var command = new Command("cluster", "Starts all servers of a configuration on this machine, as separate processes.")
         {
             config, data, shards, user,
@@ -116,15 +113,10 @@ internal static class ServerCommandLine
             HelpName = "ID",
         };
         var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
-        var discard = new Option<bool>("--discard-damaged")
-        {
-            Description = "Move damaged data aside, and resynchronize from the other servers.",
-        };
-        var bindHost = new Option<string?>("--bind-host")
-        {
-            Description = "The address that the ports bind, such as 0.0.0.0. Default: the bind-host setting, or the server's host.",
-            HelpName = "HOST",
-        };
+        var discard = Flag("--discard-damaged", "Move damaged data aside, and resynchronize from the other servers.");
+        var bindHost = Text(
+            "--bind-host", "HOST",
+            "The address that the ports bind, such as 0.0.0.0. Default: the bind-host setting, or the server's host.");
         var command = new Command("serve", "Runs one server in the foreground. Without a configuration, it runs alone on 127.0.0.1:7001.")
         {
             config, server, data, discard, bindHost,
@@ -163,10 +155,7 @@ internal static class ServerCommandLine
     {
         var (servers, force, ignoreClock) = (new ServersOption(), Force(), IgnoreClock());
         var file = FileArgument("A file written by `backup`, or - for standard input.");
-        var users = new Option<bool>("--users")
-        {
-            Description = "Replace the users with those of the backup. This can revive revoked passwords.",
-        };
+        var users = Flag("--users", "Replace the users with those of the backup. This can revive revoked passwords.");
         var command = new Command("restore", "Replaces the data of a running cluster with that of a backup, all or nothing.")
         {
             file, force, users, ignoreClock,
@@ -189,10 +178,8 @@ internal static class ServerCommandLine
         {
             Description = "A dump.rdb, an appendonly.aof, an appendonlydir, or redis[s]://[user:password@]host[:port].",
         };
-        var follow = new Option<bool>("--follow")
-        {
-            Description = "Replicate every change of the running source until Ctrl-C, so that nothing is missing when clients move.",
-        };
+        var follow = Flag(
+            "--follow", "Replicate every change of the running source until Ctrl-C, so that nothing is missing when clients move.");
         var command = new Command("import", "Imports the data of Redis or Valkey, from its files or while it runs. All or nothing.")
         {
             source, force, follow,
@@ -216,11 +203,7 @@ internal static class ServerCommandLine
     {
         var servers = new ServersOption();
         var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
-        var backup = new Option<string?>("--from")
-        {
-            Description = "Export a backup file instead of running servers.",
-            HelpName = "BACKUP",
-        };
+        var backup = Text("--from", "BACKUP", "Export a backup file instead of running servers.");
         var partial = BackupCommandLine.AllowPartial();
         var command = new Command("export", "Writes all data as commands that `redis-cli --pipe` can send to any compatible server.")
         {

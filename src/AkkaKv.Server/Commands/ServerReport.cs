@@ -48,7 +48,7 @@ internal sealed record ServerReport(ServerAddress Server, ImmutableDictionary<st
         .Sum(pair => Parse(pair.Value.Split(',')[0].Split('=')[^1]));
 
     /// <summary>The store that the server belongs to.</summary>
-    public StoreSighting Sighting => new($"{Server}", Text("cluster_id"), IsReady)
+    public ClusterSighting Sighting => new($"{Server}", Text("cluster_id"), IsReady)
     {
         Shard = Text("deployment_id") is { Length: > 0 } deployment ? (deployment, Number("shard")) : null,
         Members = [.. Members.Select(static member => member.ShortName)],

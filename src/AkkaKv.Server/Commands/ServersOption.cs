@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using AkkaKv.RespClient;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands;
 
@@ -20,21 +21,18 @@ internal sealed class ServersOption
         CustomParser = ParseUri,
     };
 
-    private readonly Option<string?> _user = new("--user") { Description = "The ACL user to log in as.", HelpName = "NAME" };
+    private readonly Option<string?> _user = Text("--user", "NAME", "The ACL user to log in as.");
 
-    private readonly Option<string?> _password = new("-a")
-    {
-        Description = $"The password. Prefer the variable {Credentials.PasswordVariable}, which the process list does not show.",
-        HelpName = "PASSWORD",
-    };
+    private readonly Option<string?> _password = Text(
+        "-a", "PASSWORD", $"The password. Prefer the variable {Credentials.PasswordVariable}, which the process list does not show.");
 
     private readonly Option<bool> _tls = new("--tls") { Description = "Use TLS, for servers with akkakv.tls.clients = on." };
 
-    private readonly Option<string?> _caFile = File("--cacert", "The CA that signed the servers' certificates (PEM).");
+    private readonly Option<string?> _caFile = Text("--cacert", "FILE", "The CA that signed the servers' certificates (PEM).");
 
-    private readonly Option<string?> _certificate = File("--cert", "A client certificate, for servers that require one (PEM).");
+    private readonly Option<string?> _certificate = Text("--cert", "FILE", "A client certificate, for servers that require one (PEM).");
 
-    private readonly Option<string?> _key = File("--key", "The private key of the client certificate (PEM).");
+    private readonly Option<string?> _key = Text("--key", "FILE", "The private key of the client certificate (PEM).");
 
     private readonly Option<int> _connectTimeout = new("--connect-timeout")
     {
@@ -127,6 +125,4 @@ internal sealed class ServersOption
             argument.AddError("-u: a subcommand cannot be limited to one database; remove the database from the URI");
         return uri;
     }
-
-    private static Option<string?> File(string name, string description) => new(name) { Description = description, HelpName = "FILE" };
 }

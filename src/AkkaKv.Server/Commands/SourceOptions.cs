@@ -2,6 +2,7 @@ using System.CommandLine;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
 using AkkaKv.Transfer;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands;
 
@@ -10,9 +11,9 @@ internal sealed class SourceOptions
 {
     private const int TimeoutSecondsMax = 24 * 60 * 60;
 
-    private readonly Option<string?> _caFile = File("--source-cacert", "The CA that signed the source's certificate (PEM).");
-    private readonly Option<string?> _certificate = File("--source-cert", "A client certificate for the source (PEM).");
-    private readonly Option<string?> _key = File("--source-key", "The private key of that certificate (PEM).");
+    private readonly Option<string?> _caFile = Text("--source-cacert", "FILE", "The CA that signed the source's certificate (PEM).");
+    private readonly Option<string?> _certificate = Text("--source-cert", "FILE", "A client certificate for the source (PEM).");
+    private readonly Option<string?> _key = Text("--source-key", "FILE", "The private key of that certificate (PEM).");
 
     private readonly Option<int> _timeout = new("--source-timeout")
     {
@@ -64,6 +65,4 @@ internal sealed class SourceOptions
         };
         return ParseUrl(url, tls, TimeSpan.FromSeconds(parsed.GetValue(_timeout)));
     }
-
-    private static Option<string?> File(string name, string description) => new(name) { Description = description, HelpName = "FILE" };
 }

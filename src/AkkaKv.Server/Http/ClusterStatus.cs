@@ -31,7 +31,7 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
 
         // These are the members of one store, so any other cluster id is a conflict, also that of another shard.
         var conflict = ClusterConflict.Find(servers.Select(static server =>
-            new StoreSighting((string)server["address"]!, (string?)server["cluster"] ?? "", (bool?)server["ready"] == true)));
+            new ClusterSighting((string)server["address"]!, (string?)server["cluster"] ?? "", (bool?)server["ready"] == true)));
         return new JsonObject
         {
             ["self"] = store.Options.ServerId,

@@ -75,11 +75,14 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
     /// <summary>Verifies the checksums of the backup, measures its data, and rewinds it.</summary>
     private BackupContent Verify(string file, FileStream content)
     {
-        var backup = BackupFile.ReadItems(
-            file, content,
-            (database, item, _) =>
-                (database == Databases.ScriptDatabase ? ref _scriptBytes : ref _slotBytes[HashSlot.Of(item.Key)]) += item.MemoryBytes,
-            new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length));
+        var progress = new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length);
+        var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
+        {
+            if (database == Databases.ScriptDatabase)
+                _scriptBytes += item.MemoryBytes;
+            else
+                _slotBytes[HashSlot.Of(item.Key)] += item.MemoryBytes;
+        }, progress);
         content.Position = 0;
         return backup;
     }

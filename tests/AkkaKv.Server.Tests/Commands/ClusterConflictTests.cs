@@ -27,7 +27,7 @@ public sealed class ClusterConflictTests
         Assert.Equal(named, string.Join(' ', found.Select(static server => server.Address[0])));
     }
 
-    private static StoreSighting Parse(string text)
+    private static ClusterSighting Parse(string text)
     {
         var (parts, members) = (text.Split('+')[0].Split('=', '/'), text.Split('+')[1..]);
         return new($"{parts[0]}:1", parts[1], IsReady: true)

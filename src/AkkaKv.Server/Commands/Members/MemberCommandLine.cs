@@ -1,4 +1,5 @@
 using System.CommandLine;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands.Members;
 
@@ -19,7 +20,7 @@ internal static class MemberCommandLine
     private static Command CreateAdd()
     {
         var (id, address) = (Id("ID", "The id of the server."), new AddressOptions());
-        var readReplica = new Option<bool>("--read-replica") { Description = "The server serves clients, but does not vote." };
+        var readReplica = Flag("--read-replica", "The server serves clients, but does not vote.");
         var command = address.AddTo(new Command("add", "Adds a server. For a member, which needs no address, it changes the role.") { id });
         command.Options.Add(readReplica);
         return Connect(command, NoWait(), (members, parsed) => members.AddAsync(

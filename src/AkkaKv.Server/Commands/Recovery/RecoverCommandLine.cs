@@ -1,6 +1,7 @@
 using System.CommandLine;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.Server.Commands.Members;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands.Recovery;
 
@@ -10,13 +11,9 @@ internal static class RecoverCommandLine
     public static Command Create()
     {
         var data = new Option<string>("--data") { Description = "The stopped server's data directory.", HelpName = "DIR", Required = true };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation." };
-        var detach = new Option<bool>("--detach") { Description = "Make a shard's data a separate store, outside its deployment." };
-        var config = new Option<string?>("--config")
-        {
-            Description = "The cluster's configuration, which lists the servers if they have never changed.",
-            HelpName = "FILE",
-        };
+        var yes = Flag("--yes", "Do not ask for confirmation.");
+        var detach = Flag("--detach", "Make a shard's data a separate store, outside its deployment.");
+        var config = Config("The cluster's configuration, which lists the servers if they have never changed.");
         var id = new Option<int?>("--server") { Description = "The server's id, if there is no --config.", HelpName = "ID" };
         var address = new AddressOptions();
         var command = new Command(

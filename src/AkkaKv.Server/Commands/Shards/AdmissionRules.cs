@@ -11,13 +11,13 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <summary>What a <c>shard</c> subcommand knows of a store before it changes anything.</summary>
 /// <param name="Server">The server that was asked.</param>
 /// <param name="Settings">See <see cref="SharedSettings"/>; empty if the server is not ready.</param>
-internal sealed record StoreFacts(ServerAddress Server, ShardReport Report, IReadOnlyDictionary<string, string> Settings)
+internal sealed record ClusterFacts(ServerAddress Server, ShardReport Report, IReadOnlyDictionary<string, string> Settings)
 {
     /// <summary>The store's servers that have <c>redis-cluster</c> off. This matters only outside a deployment.</summary>
     public IReadOnlyList<ServerAddress> Standalone { get; init; } = [];
 
     /// <summary>Reads a store's facts, and binds the client to that store, so that it can fail over to its other servers.</summary>
-    public static StoreFacts Read(ShardClient store)
+    public static ClusterFacts Read(ShardClient store)
     {
         var report = store.Read();
         if (report is not { IsReady: true, Listing: { } listing })
@@ -36,17 +36,17 @@ internal static class AdmissionRules
     /// <summary>Returns why the store cannot be added, and what to do; null if it can.</summary>
     /// <param name="first">Shard 0, or the store that becomes it.</param>
     /// <param name="added">The new store. It may be a shard of the deployment already, because an earlier attempt was interrupted.</param>
-    public static string? FindProblem(StoreFacts first, StoreFacts added) =>
+    public static string? FindProblem(ClusterFacts first, ClusterFacts added) =>
         FindIncompatible(first, added)
         ?? (added.Report.State is { } state ? FindForeign(first.Report.State?.Directory, state, added) : FindUnfit(first, added));
 
     /// <summary>Returns why a store cannot work beside a shard, and what to do; null if it can.</summary>
-    public static string? FindIncompatible(StoreFacts shard, StoreFacts added) =>
+    public static string? FindIncompatible(ClusterFacts shard, ClusterFacts added) =>
         FindUnavailable(shard) ?? FindUnavailable(added) ?? FindSame(shard, added) ?? FindMismatch(shard, added)
         ?? FindWildcard(shard) ?? FindWildcard(added);
 
     /// <summary>Returns what a store holds although it must be empty; null if it is.</summary>
-    public static string? FindContent(StoreFacts store) => store.Report switch
+    public static string? FindContent(ClusterFacts store) => store.Report switch
     {
         { Keys: > 0 and var keys } =>
             string.Create(CultureInfo.InvariantCulture, $"The store at {store.Server} holds {keys:N0} keys, and must be empty."),
@@ -54,7 +54,7 @@ internal static class AdmissionRules
         _ => null,
     };
 
-    private static string? FindUnavailable(StoreFacts store) => store.Report switch
+    private static string? FindUnavailable(ClusterFacts store) => store.Report switch
     {
         { IsReady: false } or { Listing: null } =>
             $"The store at {store.Server} is not ready; see `akkakv status --servers {store.Server}`.",
@@ -64,25 +64,26 @@ internal static class AdmissionRules
         _ => null,
     };
 
-    private static string? FindSame(StoreFacts first, StoreFacts added) => added.Report.Listing!.Cluster == first.Report.Listing!.Cluster
-        ? $"{added.Server} is a server of the existing store. Start a separate, empty store, and name one of its servers."
-        : null;
+    private static string? FindSame(ClusterFacts first, ClusterFacts added) =>
+        added.Report.Listing!.Cluster == first.Report.Listing!.Cluster
+            ? $"{added.Server} is a server of the existing store. Start a separate, empty store, and name one of its servers."
+            : null;
 
-    private static string? FindMismatch(StoreFacts first, StoreFacts added) => MatchingSettings
+    private static string? FindMismatch(ClusterFacts first, ClusterFacts added) => MatchingSettings
         .Select(name => (Name: name, First: first.Settings.GetValueOrDefault(name), Added: added.Settings.GetValueOrDefault(name)))
         .Where(static setting => setting.First != setting.Added)
         .Select(setting => $"{setting.Name} is {setting.First} at {first.Server}, but {setting.Added} at {added.Server}. "
             + "Start the new store with the same security settings as the existing one.")
         .FirstOrDefault();
 
-    private static string? FindWildcard(StoreFacts store) =>
+    private static string? FindWildcard(ClusterFacts store) =>
         store.Report.Listing!.Servers.FirstOrDefault(static server => ServerEndpoint.IsWildcard(server.PeerHost)) is { } server
             ? $"Server {server.Id} of the store at {store.Server} has the host {server.PeerHost}, which other shards and their clients "
                 + $"cannot connect to. Give it a real one with `akkakv member replace {server.Id} {server.Id} --host HOST` and the ports "
                 + $"that `akkakv member list --servers {store.Server}` shows, and restart it with bind-host = \"{server.PeerHost}\"."
             : null;
 
-    private static string? FindForeign(ShardDirectory? directory, ShardState state, StoreFacts store)
+    private static string? FindForeign(ShardDirectory? directory, ShardState state, ClusterFacts store)
     {
         var (server, actual) = (store.Server, store.Report.Listing!);
         if (state.Directory.Deployment != directory?.Deployment)
@@ -99,7 +100,7 @@ internal static class AdmissionRules
         static string AddressOf(ShardServer server) => server.ClientAddress;
     }
 
-    private static string? FindUnfit(StoreFacts first, StoreFacts added)
+    private static string? FindUnfit(ClusterFacts first, ClusterFacts added)
     {
         var (listing, server) = (added.Report.Listing!, added.Server);
         if (FindContent(added) is { } content)

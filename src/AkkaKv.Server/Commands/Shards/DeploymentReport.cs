@@ -20,7 +20,7 @@ internal sealed record DeploymentReport(ImmutableArray<ShardServers> Shards)
     public ImmutableArray<Finding> Findings { get; init; } = [];
 
     /// <summary>The stores of the servers on the command line, which need not be those that the directory lists.</summary>
-    public ImmutableArray<StoreSighting> Named { get; init; } = [];
+    public ImmutableArray<ClusterSighting> Named { get; init; } = [];
 
     /// <summary>The problem that a store is not the shard that it is taken for; null if none is, or if a shard reports its own.</summary>
     public Finding? Conflict => Shards.Any(static shard => shard.Cluster.Conflict is not null)

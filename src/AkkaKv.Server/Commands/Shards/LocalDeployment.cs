@@ -54,11 +54,11 @@ internal sealed class LocalDeployment(LocalLayout layout, Credentials? login, Tl
     private static bool NeedsSlots(ShardDirectory directory, int shard) =>
         directory.Assignable.Contains(shard) && directory.Plan.Goal.SlotsOf(shard).IsEmpty;
 
-    private ImmutableArray<ServerAddress> AddressesOf(LocalStore store) =>
+    private ImmutableArray<ServerAddress> AddressesOf(LocalShard store) =>
         [.. store.Servers.Select(server => new ServerAddress(server.Host, server.ClientPort) { Credentials = login, Tls = tls })];
 
     /// <summary>Waits until the first server of a store, which <c>shard add</c> asks, knows that the store can be a shard.</summary>
-    private async Task<ShardReport> ReadAsync(LocalStore store, CancellationToken cancellation)
+    private async Task<ShardReport> ReadAsync(LocalShard store, CancellationToken cancellation)
     {
         using var client = new ShardClient(AddressesOf(store));
         return await Poll.UntilAsync(

@@ -7,14 +7,14 @@ namespace AkkaKv.Server.Commands.Shards;
 /// <summary>One of the stores that <c>cluster</c> runs.</summary>
 /// <param name="Number">The number from which its ports and its directory derive. It is the shard's id unless shards were removed.</param>
 /// <param name="Directory">The directory in which each of its servers has a subdirectory.</param>
-internal sealed record LocalStore(int Number, ImmutableArray<ServerEndpoint> Servers, string Directory);
+internal sealed record LocalShard(int Number, ImmutableArray<ServerEndpoint> Servers, string Directory);
 
 /// <summary>
 /// The stores that <c>cluster</c> runs. The first has the configured ports and directories. Those of the others depend only on their
 /// numbers, so that they stay the same when shards are added.
 /// </summary>
 /// <param name="IsClusterMode">Whether the servers run with <c>redis-cluster</c> on, whatever the configuration.</param>
-internal sealed record LocalLayout(ImmutableArray<LocalStore> Stores, bool IsClusterMode)
+internal sealed record LocalLayout(ImmutableArray<LocalShard> Stores, bool IsClusterMode)
 {
     /// <summary>With more shards, the default cluster ports would reach the stream ports, which are 100 higher.</summary>
     public const int ShardsMax = 10;
@@ -40,7 +40,7 @@ internal sealed record LocalLayout(ImmutableArray<LocalStore> Stores, bool IsClu
 
         var stride = StrideOf([.. configured.SelectMany(static server => server.Ports)]);
         var stores = Enumerable.Range(0, shards ?? 1).Union(stored).Select(number =>
-            new LocalStore(number, [.. configured.Select(server => Shift(server, number * stride))], DirectoryOf(data, number))).ToList();
+            new LocalShard(number, [.. configured.Select(server => Shift(server, number * stride))], DirectoryOf(data, number))).ToList();
         if (stores[^1].Servers.SelectMany(static server => server.Ports).DefaultIfEmpty().Max() is > ushort.MaxValue and var port)
             throw new ConfigurationProblemException($"Shard {stores[^1].Number} would need port {port}; configure lower ports.");
         return new([.. stores], shards is not null || stored.Count > 0 || File.Exists(Path.Combine(data, Marker)));
@@ -57,7 +57,7 @@ internal sealed record LocalLayout(ImmutableArray<LocalStore> Stores, bool IsClu
     }
 
     /// <summary>Returns the variables that adapt the configuration file to a store.</summary>
-    public Dictionary<string, string> EnvironmentOf(LocalStore store)
+    public Dictionary<string, string> EnvironmentOf(LocalShard store)
     {
         var variables = store.Servers.Where(_ => store.Number > 0).SelectMany(static server => new (string Name, int Port)[]
             {

@@ -8,7 +8,7 @@ internal static class ReplacementRules
 {
     /// <summary>Returns why it cannot, and what to do; null if it can.</summary>
     /// <param name="alsoLost">The other shards that the operator has declared lost.</param>
-    public static string? FindProblem(DeploymentView view, int id, StoreFacts store, IReadOnlyCollection<int> alsoLost)
+    public static string? FindProblem(DeploymentView view, int id, ClusterFacts store, IReadOnlyCollection<int> alsoLost)
     {
         if (view.Shards.FirstOrDefault(shard => shard.Id == id) is not { } replaced || !view.HasJoined(replaced))
             return $"The deployment has no shard {id}, or it has never joined; see `akkakv shard list`.";
@@ -36,7 +36,7 @@ internal static class ReplacementRules
     }
 
     /// <summary>The store may be an old copy, from before slots were moved.</summary>
-    private static string? FindUnfit(DeploymentView view, int id, ShardState state, StoreFacts store, List<ShardView> others)
+    private static string? FindUnfit(DeploymentView view, int id, ShardState state, ClusterFacts store, List<ShardView> others)
     {
         if (state.Directory.Deployment != view.Directory.Deployment)
             return $"The store at {store.Server} is shard {state.Id} of another deployment.";

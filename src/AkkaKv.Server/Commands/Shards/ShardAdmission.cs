@@ -19,7 +19,7 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
     /// <exception cref="IOException">The store cannot be added, or has not joined. The message says what to do.</exception>
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        var (existing, fresh) = (StoreFacts.Read(first), StoreFacts.Read(added));
+        var (existing, fresh) = (ClusterFacts.Read(first), ClusterFacts.Read(added));
         if (existing.Report is { State: null, Listing: { } servers })
             existing = existing with { Standalone = [.. FindStandalone(existing, servers)] };
         if (AdmissionRules.FindProblem(existing, fresh) is { } problem)
@@ -39,7 +39,7 @@ internal sealed class ShardAdmission(ShardClient first, ShardClient added)
     private static string Remedy(int id) => $"Fix that and run `akkakv shard add` again, or give up with `akkakv shard remove {id}`.";
 
     /// <summary>A server that is down has no clients, and speaks the cluster protocol when it returns as part of a shard.</summary>
-    private static IEnumerable<ServerAddress> FindStandalone(StoreFacts store, ShardListing listing) => listing.Servers
+    private static IEnumerable<ServerAddress> FindStandalone(ClusterFacts store, ShardListing listing) => listing.Servers
         .Select(server => server.Id == store.Report.ServerId ? store.Server : DeploymentMap.AddressOf(server, store.Server))
         .Where(static address =>
         {

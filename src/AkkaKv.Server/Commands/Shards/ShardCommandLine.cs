@@ -4,6 +4,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting.Configuration;
 using AkkaKv.RespClient;
 using AkkaKv.Transfer;
+using static AkkaKv.Server.Commands.CommonOptions;
 
 namespace AkkaKv.Server.Commands.Shards;
 
@@ -37,18 +38,14 @@ internal static class ShardCommandLine
     {
         var id = Id("The shard that is lost, or has new addresses.");
         var address = Address("Any server of the store, which is empty or has the shard's data.");
-        var from = new Option<string?>("--from")
-        {
-            Description = "Fill the empty store with the shard's keys from a backup.",
-            HelpName = "BACKUP",
-        };
-        var empty = new Option<bool>("--empty") { Description = "Give up the shard's keys, or with --from those that the backup lacks." };
+        var from = Text("--from", "BACKUP", "Fill the empty store with the shard's keys from a backup.");
+        var empty = Flag("--empty", "Give up the shard's keys, or with --from those that the backup lacks.");
         var alsoLost = new Option<int[]>("--also-lost")
         {
             Description = "Another shard that is lost too, and will be replaced next. May be repeated.",
             HelpName = "ID",
         };
-        var ignoreClock = CommonOptions.IgnoreClock();
+        var ignoreClock = IgnoreClock();
         var command = new Command("replace", "Puts a store in the place of a shard that is lost, or whose addresses have all changed.")
         {
             id, address, from, empty, alsoLost, ignoreClock,

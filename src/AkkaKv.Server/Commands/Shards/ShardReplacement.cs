@@ -32,7 +32,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         if ((ReplacementRules.FindProblem(view, id, facts, AlsoLost) ?? FindUnwanted(view, facts)) is { } problem)
             throw new IOException($"{problem} Nothing was changed.");
         var others = view.Shards.Where(shard => shard.Id != id).Select(static shard => shard.Current).OfType<ShardState>().ToList();
-        var reference = StoreFacts.Read(deployment.ClientOf(others[0].Id));
+        var reference = ClusterFacts.Read(deployment.ClientOf(others[0].Id));
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
         using var filling = Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, store, output);
@@ -68,11 +68,11 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
 
     private static bool IsBlank(ShardReport report) => report is { State: null } or { State.IsSuspended: true, Keys: 0 };
 
-    private StoreFacts ReadStore()
+    private ClusterFacts ReadStore()
     {
         try
         {
-            return StoreFacts.Read(store);
+            return ClusterFacts.Read(store);
         }
         catch (IOException failure)
         {
@@ -81,7 +81,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         }
     }
 
-    private string? FindUnwanted(DeploymentView view, StoreFacts facts)
+    private string? FindUnwanted(DeploymentView view, ClusterFacts facts)
     {
         // An earlier run may have filled the store.
         if (!IsBlank(facts.Report))

@@ -55,7 +55,8 @@ internal sealed class ChangeQueue : IDisposable
     {
         try
         {
-            for (var offset = link.SnapshotOffset; ;)
+            var offset = link.SnapshotOffset;
+            while (true)
             {
                 var (changes, end) = link.Read();
                 if (!TryAdd(new ReceivedUnit(link, changes, end, end - offset)))

@@ -28,12 +28,15 @@ internal sealed class Follower(
             link.Acknowledge();
         }
 
-        for (var isBehind = true; !stop.IsCancellationRequested;)
+        var isBehind = true;
+        while (!stop.IsCancellationRequested)
         {
-            if (ApplyBatch() >= BatchBytes || !isBehind)
-                continue;
-            isBehind = false;
-            caughtUp();
+            var isLastBatch = ApplyBatch() < BatchBytes;
+            if (isLastBatch && isBehind)
+            {
+                isBehind = false;
+                caughtUp();
+            }
         }
 
         // A quiet link may be a dead one, so each source must confirm where its stream ends. Without INFO, its next PING does.

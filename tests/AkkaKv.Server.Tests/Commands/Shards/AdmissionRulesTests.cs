@@ -62,7 +62,7 @@ public sealed class AdmissionRulesTests
     [InlineData("lease", false)]
     public void Only_security_settings_must_match(string name, bool isRefused)
     {
-        StoreFacts With(ShardReport report, string value) =>
+        ClusterFacts With(ShardReport report, string value) =>
             Facts(report) with { Settings = new Dictionary<string, string> { [name] = value } };
 
         var problem = AdmissionRules.FindProblem(With(Existing, "a"), With(Fresh, "b"));

@@ -21,7 +21,7 @@ internal static class TestViews
     public static ShardReport Ready(int id, ShardState? state) =>
         new(TestShards.Listing(id), state) { IsReady = true, Level = FeatureLevel.Current };
 
-    public static StoreFacts Facts(ShardReport report) =>
+    public static ClusterFacts Facts(ShardReport report) =>
         new(new(report.Listing!.Primary.ClientHost, report.Listing.Primary.ClientPort), report, new Dictionary<string, string>());
 
     public static ShardView Up(ShardState state, long keysToSend = 0) =>
