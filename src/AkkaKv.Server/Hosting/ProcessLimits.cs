@@ -1,6 +1,5 @@
 using System.Runtime;
 using AkkaKv.Hosting;
-using AkkaKv.Server.Commands;
 using AkkaKv.Transfer;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Hosting;
-using AkkaKv.Transfer;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;

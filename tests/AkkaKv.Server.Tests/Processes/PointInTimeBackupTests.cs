@@ -1,7 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
-using AkkaKv.Server.Commands;
 using AkkaKv.Storage;
 using AkkaKv.Transfer;
 

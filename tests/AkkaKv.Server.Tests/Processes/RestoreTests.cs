@@ -6,7 +6,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Commands;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;

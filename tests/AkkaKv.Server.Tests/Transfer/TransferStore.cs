@@ -3,7 +3,6 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Server.Tests.RoundTrip;
-using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Transfer;
 

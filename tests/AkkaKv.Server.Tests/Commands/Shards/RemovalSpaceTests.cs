@@ -1,4 +1,3 @@
-using AkkaKv.Server.Commands;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Commands.Shards.TestViews;
