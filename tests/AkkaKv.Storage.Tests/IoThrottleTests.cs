@@ -8,19 +8,19 @@ public sealed class IoThrottleTests
     [Fact]
     public void Pause_is_three_times_as_long_as_the_chunk_took()
     {
-        var pauses = new List<TimeSpan>();
-        var throttle = new IoThrottle(pauses.Add);
-        Thread.Sleep(5);
+        var (pauses, clock) = (new List<TimeSpan>(), new TestClock());
+        var throttle = new IoThrottle(pauses.Add, clock);
+        clock.Advance(TimeSpan.FromMilliseconds(5));
         throttle.Pause();
-        Assert.True(pauses[0] >= TimeSpan.FromMilliseconds(15), $"{pauses[0]}");
+        Assert.Equal([TimeSpan.FromMilliseconds(15)], pauses);
     }
 
     [Fact]
     public void Pause_is_capped_after_a_stall()
     {
-        var pauses = new List<TimeSpan>();
-        var throttle = new IoThrottle(pauses.Add);
-        Thread.Sleep(100);
+        var (pauses, clock) = (new List<TimeSpan>(), new TestClock());
+        var throttle = new IoThrottle(pauses.Add, clock);
+        clock.Advance(TimeSpan.FromMilliseconds(100));
         throttle.Pause();
         Assert.Equal([TimeSpan.FromMilliseconds(250)], pauses);
     }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace AkkaKv.Storage.FileSystem;
 
 /// <summary>
@@ -21,17 +19,23 @@ internal sealed class IoThrottle
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(250);
 
     private readonly Action<TimeSpan>? _pause;
-    private long _chunkStart = Stopwatch.GetTimestamp();
+    private readonly TimeProvider _time;
+    private long _chunkStart;
 
     /// <param name="pause">Sleeps for the given time, or less if the work becomes urgent. Null disables throttling.</param>
-    public IoThrottle(Action<TimeSpan>? pause) => _pause = pause;
+    /// <param name="time">Measures the chunks; null for the system's clock.</param>
+    public IoThrottle(Action<TimeSpan>? pause, TimeProvider? time = null)
+    {
+        (_pause, _time) = (pause, time ?? TimeProvider.System);
+        _chunkStart = _time.GetTimestamp();
+    }
 
     /// <summary>Pauses after a completed chunk.</summary>
     public void Pause()
     {
         if (_pause is null) return;
-        var pause = PauseFactor * Stopwatch.GetElapsedTime(_chunkStart);
+        var pause = PauseFactor * _time.GetElapsedTime(_chunkStart);
         _pause(pause < PauseMax ? pause : PauseMax);
-        _chunkStart = Stopwatch.GetTimestamp();
+        _chunkStart = _time.GetTimestamp();
     }
 }
