@@ -15,20 +15,9 @@ internal sealed class Generator
         "SET str1 abc", "RPUSH list1 a", "SADD set1 1", "HSET hash1 a 1", "ZADD zset1 1 1", "XADD stream1 0-1 a 1",
     ];
 
-    private readonly List<Group> _groups = [];
+    private readonly List<CommandGroup> _groups;
 
-    public Generator()
-    {
-        using var reader = new StreamReader(typeof(ArgumentTemplate).Assembly.GetManifestResourceStream("commands.txt")!);
-        while (reader.ReadLine() is { } line)
-        {
-            if (line is "" or ['#', ..]) continue;
-            if (line[0] == '@') _groups.Add(new Group(line[1..], [], []));
-            else if (line[0] == '!') _groups[^1].Setup.Add(new ArgumentTemplate(line[1..]));
-            else _groups[^1].Commands.Add(new ArgumentTemplate(line));
-            if (char.IsLetter(line[0])) Names.Add(new Step(line.Split(' ')).Name);
-        }
-    }
+    public Generator() => _groups = CommandGroup.ReadAll(line => Names.Add(new Step(line.Split(' ')).Name));
 
     /// <summary>The commands that have a template.</summary>
     public HashSet<string> Names { get; } = [];
@@ -94,8 +83,6 @@ internal sealed class Generator
             (argument.Index == position || step.Arguments[argument.Index - 1].ToUpperInvariant() is "EX" or "PX" or "IDLE" or "CLAIM")
             && long.TryParse(argument.Item, CultureInfo.InvariantCulture, out var duration) && duration is > 0 and < 100_000);
     }
-
-    private sealed record Group(string Name, List<ArgumentTemplate> Setup, List<ArgumentTemplate> Commands);
 }
 
 /// <summary>Commands that both servers run, starting from an empty store.</summary>

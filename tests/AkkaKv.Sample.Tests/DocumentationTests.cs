@@ -14,7 +14,7 @@ public sealed partial class DocumentationTests(DocumentationTests.SharedServer s
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(90);
 
-    private static readonly string Root = FindRoot(AppContext.BaseDirectory);
+    private static readonly string Root = Checkout.Root;
 
     public static TheoryData<string, int> Snippets
     {
@@ -72,9 +72,6 @@ public sealed partial class DocumentationTests(DocumentationTests.SharedServer s
         Assert.Equal(snippet.ExpectedOutput.Count, output.Count);
         Assert.All(snippet.ExpectedOutput.Zip(output), line => Assert.Matches(line.First, line.Second));
     }
-
-    private static string FindRoot(string folder) =>
-        File.Exists(Path.Combine(folder, "AkkaKv.sln")) ? folder : FindRoot(Path.GetDirectoryName(folder)!);
 
     /// <summary>
     /// Maps the addresses of <c>akkakv cluster</c> and of the example hosts kv1 to kv3 to the shared server, and all other ports to free

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
@@ -124,11 +123,7 @@ public sealed class SeedTests
         var local = Schedules.Create(3);
         Schedules.Run(local);
 
-        var host = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
-        var command = new ProcessStartInfo(host, [typeof(SeedTests).Assembly.Location, "--seed", "3"]) { RedirectStandardOutput = true };
-        using var child = Process.Start(command)!;
-        var output = child.StandardOutput.ReadToEnd();
-        child.WaitForExit();
+        var (_, output) = ChildProcess.TryRun(ServerBuild.DotNet, typeof(SeedTests).Assembly.Location, "--seed", "3");
 
         Assert.Contains($"{local.Timeline.Steps} steps", output, StringComparison.Ordinal);
         Assert.Contains($"hash {local.Trace.Hash:x16}", output, StringComparison.Ordinal);

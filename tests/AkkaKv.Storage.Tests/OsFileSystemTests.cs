@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.InteropServices;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
@@ -202,9 +201,6 @@ internal sealed class FailingDevice : IDisposable
 
     private static void Run(string program, params string[] arguments)
     {
-        using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardError = true })!;
-        var errors = process.StandardError.ReadToEnd();
-        process.WaitForExit();
-        if (process.ExitCode != 0) throw new InvalidOperationException($"{program}: {errors}");
+        if (ChildProcess.TryRun(program, arguments) is (false, var output)) throw new InvalidOperationException($"{program}: {output}");
     }
 }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -58,6 +59,10 @@ internal sealed class RawClient : IDisposable
     public Encoding ArgumentEncoding { get; init; } = Encoding.UTF8;
 
     private ReadOnlySpan<byte> Unread => _input.AsSpan(_start, _end - _start);
+
+    /// <summary>Returns the request of a command whose arguments have one byte per character.</summary>
+    public static string Wire(params string[] arguments) =>
+        $"*{arguments.Length}\r\n{string.Concat(arguments.Select(static argument => $"${argument.Length}\r\n{argument}\r\n"))}";
 
     /// <summary>Sends an inline command on a new connection.</summary>
     /// <returns>The reply in the form of <see cref="Ask"/>; null if the server does not reply.</returns>
@@ -129,6 +134,10 @@ internal sealed class RawClient : IDisposable
         Send(output.WrittenSpan);
         return [.. commands.Select(_ => Read())];
     }
+
+    /// <summary>Returns a numeric field of INFO.</summary>
+    public long Info(string section, string field) =>
+        long.Parse(Request("INFO", section).Text.Split($"\n{field}:")[1].Split('\r')[0], CultureInfo.InvariantCulture);
 
     /// <summary>Sends a command that must not fail.</summary>
     public RespValue Require(params string[] command) => RequireAll([command])[0];

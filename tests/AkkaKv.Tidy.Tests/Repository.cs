@@ -11,16 +11,13 @@ internal sealed record SourceFile(string Path, byte[] Bytes)
     public IEnumerable<(int Number, string Line)> Lines => Text.Split('\n').Select((line, i) => (i + 1, line));
 }
 
-/// <summary>
-/// All files in the repository except generated ones. The root is found from the test's directory, because a deterministic build does not
-/// record real source paths.
-/// </summary>
+/// <summary>All files in the repository except generated ones.</summary>
 internal static class Repository
 {
     private static readonly HashSet<string> GeneratedFolders =
         [".git", ".vs", ".idea", "bin", "obj", "data", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts"];
 
-    public static string Root { get; } = FindRoot();
+    public static string Root => Checkout.Root;
 
     public static IReadOnlyList<SourceFile> Files { get; } = [.. FilesBelow(Root).OrderBy(file => file.Path, StringComparer.Ordinal)];
 
@@ -30,17 +27,6 @@ internal static class Repository
     /// <summary>Returns the C# files under a folder.</summary>
     public static IEnumerable<SourceFile> CSharp(string folder) =>
         WithExtension(".cs").Where(file => file.Path.StartsWith(folder + "/", StringComparison.Ordinal));
-
-    private static string FindRoot()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(System.IO.Path.Combine(folder.FullName, "AkkaKv.sln")))
-                return folder.FullName;
-        }
-
-        throw new InvalidOperationException($"No AkkaKv.sln above {AppContext.BaseDirectory}.");
-    }
 
     private static IEnumerable<SourceFile> FilesBelow(string folder)
     {

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.Reports;
@@ -141,20 +140,9 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
     private static async Task<double> MeasureMemoryAsync(
         Target target, IPEndPoint server, Dataset data, CollectionCommands commands, LoadOptions options)
     {
-        var before = await UsedMemoryAsync(server).ConfigureAwait(false);
+        using var client = new RawClient(server.Port);
+        var before = client.Info("memory", "used_memory");
         await LoadCommand.FillAsync(options, data, () => target.Wire(data, commands)!).ConfigureAwait(false);
-        return (await UsedMemoryAsync(server).ConfigureAwait(false) - before) / data.Keys;
-    }
-
-    private static async Task<double> UsedMemoryAsync(IPEndPoint server)
-    {
-        const string Field = "\nused_memory:";
-        using var client = new TcpClient();
-        await client.ConnectAsync(server).ConfigureAwait(false);
-        await client.GetStream().WriteAsync("INFO memory\r\nQUIT\r\n"u8.ToArray()).ConfigureAwait(false);
-        using var reader = new StreamReader(client.GetStream());
-        var info = await reader.ReadToEndAsync().ConfigureAwait(false);
-        var number = info[(info.IndexOf(Field, StringComparison.Ordinal) + Field.Length)..];
-        return double.Parse(number[..number.IndexOf('\r', StringComparison.Ordinal)], CultureInfo.InvariantCulture);
+        return (double)(client.Info("memory", "used_memory") - before) / data.Keys;
     }
 }

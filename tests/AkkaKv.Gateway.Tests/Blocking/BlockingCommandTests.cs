@@ -3,14 +3,11 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests blocking commands on lists and sorted sets.</summary>
-public sealed class BlockingCommandTests : IDisposable
+public sealed class BlockingCommandTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
     private readonly RawClient _other;
 
-    public BlockingCommandTests() => _other = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
+    public BlockingCommandTests() => _other = Fixture.Connect();
 
     [Theory]
     [InlineData("BLPOP none l 0", "[l, a]", "[b, c]")]
@@ -68,7 +65,7 @@ public sealed class BlockingCommandTests : IDisposable
     [Fact]
     public void Later_client_does_not_overtake_during_an_in_flight_push()
     {
-        var lateClient = _fixture.Connect();
+        var lateClient = Fixture.Connect();
         for (var round = 0; round < 20; round++)
         {
             var waiter = SendAndBlock("BLPOP l 0");
@@ -136,10 +133,10 @@ public sealed class BlockingCommandTests : IDisposable
     [Fact]
     public void Timeout_without_a_lease_goes_through_the_log()
     {
-        _fixture.Replica.HasLease = false;
-        var before = _fixture.Replica.Submissions.Count;
+        Fixture.Replica.HasLease = false;
+        var before = Fixture.Replica.Submissions.Count;
         Assert.True(_other.Request("BLPOP", "l", "0.01").IsNull);
-        Assert.Equal(before + 1, _fixture.Replica.Submissions.Count);
+        Assert.Equal(before + 1, Fixture.Replica.Submissions.Count);
     }
 
     [Fact]
@@ -170,7 +167,7 @@ public sealed class BlockingCommandTests : IDisposable
     [InlineData("ERROR", "UNBLOCKED client unblocked via CLIENT UNBLOCK")]
     public void Client_unblock_ends_a_blocking_command(string reason, string expected)
     {
-        var waiter = _fixture.Connect();
+        var waiter = Fixture.Connect();
         var id = waiter.Do("CLIENT", "ID");
         Assert.Equal("0", _other.Do("CLIENT", "UNBLOCK", id, reason));
         SendAndBlock("BLPOP l 0", waiter);
@@ -185,7 +182,7 @@ public sealed class BlockingCommandTests : IDisposable
     [InlineData("WAIT 2 900", "1")]
     public void Messages_and_invalidations_reach_a_blocked_client(string command, string reply)
     {
-        var waiter = _fixture.Connect();
+        var waiter = Fixture.Connect();
         waiter.Do("HELLO", "3");
         waiter.Send("CLIENT TRACKING ON\r\nGET k\r\nSUBSCRIBE c\r\n");
         for (var i = 0; i < 3; i++)
@@ -210,7 +207,7 @@ public sealed class BlockingCommandTests : IDisposable
     {
         const int Messages = 16;
 
-        var stalled = _fixture.Connect();
+        var stalled = Fixture.Connect();
         stalled.Do("HELLO", "3");
         stalled.Do("SUBSCRIBE", "c");
         SendAndBlock("BLPOP l 0", stalled);
@@ -233,10 +230,10 @@ public sealed class BlockingCommandTests : IDisposable
     [Fact]
     public void In_flight_element_goes_to_the_next_client_when_the_first_disconnects()
     {
-        var second = _fixture.Connect();
+        var second = Fixture.Connect();
         for (var round = 0; round < 20; round++)
         {
-            var first = _fixture.Connect();
+            var first = Fixture.Connect();
             _other.Send("EVAL \"for i = 1, 2e6 do end return redis.call('RPUSH', KEYS[1], 'a')\" 1 l\r\n");
             for (var i = 0; i < round; i++)
                 first.Do("PING");
@@ -263,5 +260,5 @@ public sealed class BlockingCommandTests : IDisposable
         Assert.Equal($"[{Keys - 1}, b]", waiter.Read().ToString());
     }
 
-    private RawClient SendAndBlock(string command, RawClient? client = null) => _fixture.SendAndBlock(command, client);
+    private RawClient SendAndBlock(string command, RawClient? client = null) => Fixture.SendAndBlock(command, client);
 }

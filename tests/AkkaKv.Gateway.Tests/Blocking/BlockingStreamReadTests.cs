@@ -3,14 +3,11 @@ using System.Net.Sockets;
 namespace AkkaKv.Gateway.Tests.Blocking;
 
 /// <summary>Tests blocking reads of streams.</summary>
-public sealed class BlockingStreamReadTests : IDisposable
+public sealed class BlockingStreamReadTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
     private readonly RawClient _other;
 
-    public BlockingStreamReadTests() => _other = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
+    public BlockingStreamReadTests() => _other = Fixture.Connect();
 
     [Theory]
     [InlineData(true)]
@@ -18,13 +15,13 @@ public sealed class BlockingStreamReadTests : IDisposable
     public void Xadd_wakes_all_readers_of_the_stream(bool hasLease)
     {
         _other.Run("XADD s 1-1 a 1 => 1-1", "XADD t 7-0 a 1 => 7-0");
-        _fixture.Replica.HasLease = hasLease;
+        Fixture.Replica.HasLease = hasLease;
         string[] commands =
         [
             "XREAD BLOCK 0 STREAMS s 1-1", "XREAD BLOCK 0 STREAMS s $", "XREAD COUNT 1 BLOCK 100000 STREAMS t s none $ $ +",
             "XREAD BLOCK 0 STREAMS none s 0 $",
         ];
-        var waiters = commands.Select(command => _fixture.SendAndBlock(command + "\r\nPING")).ToList();
+        var waiters = commands.Select(command => Fixture.SendAndBlock(command + "\r\nPING")).ToList();
         _other.Run("XADD s 1-2 a 2 => 1-2");
         foreach (var waiter in waiters)
         {
@@ -42,7 +39,7 @@ public sealed class BlockingStreamReadTests : IDisposable
     public void Dollar_id_is_resolved_when_the_command_arrives()
     {
         _other.Run("XADD s 5-0 a 1 => 5-0");
-        var waiter = _fixture.SendAndBlock("XREAD BLOCK 0 STREAMS s $");
+        var waiter = Fixture.SendAndBlock("XREAD BLOCK 0 STREAMS s $");
         _other.Run("DEL s => 1", "XADD s 4-0 a 1 => 4-0", "SET t a => OK", "XDEL s 4-0 => 1", "XADD s 5-1 a 2 => 5-1");
         Assert.Equal("[[s, [[5-1, [a, 2]]]]]", waiter.Read().ToString());
     }
@@ -65,9 +62,9 @@ public sealed class BlockingStreamReadTests : IDisposable
     public void Consumers_of_a_group_are_served_in_FIFO_order()
     {
         _other.Run("XGROUP CREATE s g $ MKSTREAM => OK", "XGROUP CREATE s h $ => OK");
-        var waiters = Enumerable.Range(0, 20).Select(i => _fixture.SendAndBlock($"XREADGROUP GROUP g c{i} COUNT 1 BLOCK 0 STREAMS s >"))
+        var waiters = Enumerable.Range(0, 20).Select(i => Fixture.SendAndBlock($"XREADGROUP GROUP g c{i} COUNT 1 BLOCK 0 STREAMS s >"))
             .ToList();
-        var another = _fixture.SendAndBlock("XREADGROUP GROUP h c BLOCK 0 STREAMS s >");
+        var another = Fixture.SendAndBlock("XREADGROUP GROUP h c BLOCK 0 STREAMS s >");
         for (var i = 1; i <= 20; i++)
             _other.Do("XADD", "s", $"{i}-0", "a", "b");
         for (var i = 0; i < 20; i++)
@@ -83,7 +80,7 @@ public sealed class BlockingStreamReadTests : IDisposable
     public void Blocked_consumers_get_an_error_when_their_group_is_removed(string command, string error)
     {
         _other.Run("XGROUP CREATE s g $ MKSTREAM => OK");
-        var waiters = Enumerable.Range(0, 3).Select(i => _fixture.SendAndBlock($"XREADGROUP GROUP g c{i} BLOCK 0 STREAMS s >")).ToList();
+        var waiters = Enumerable.Range(0, 3).Select(i => Fixture.SendAndBlock($"XREADGROUP GROUP g c{i} BLOCK 0 STREAMS s >")).ToList();
         _other.Do(command.Split(' '));
         Assert.All(waiters, waiter => Assert.Equal(error, waiter.Read().Text));
     }
@@ -92,8 +89,8 @@ public sealed class BlockingStreamReadTests : IDisposable
     public void Disconnected_consumer_takes_no_entry()
     {
         _other.Run("XGROUP CREATE s g $ MKSTREAM => OK");
-        var gone = _fixture.SendAndBlock("XREADGROUP GROUP g gone BLOCK 0 STREAMS s >");
-        var waiter = _fixture.SendAndBlock("XREADGROUP GROUP g me BLOCK 0 STREAMS s >");
+        var gone = Fixture.SendAndBlock("XREADGROUP GROUP g gone BLOCK 0 STREAMS s >");
+        var waiter = Fixture.SendAndBlock("XREADGROUP GROUP g me BLOCK 0 STREAMS s >");
         gone.Socket.Shutdown(SocketShutdown.Send);
         Assert.Equal("", gone.ReadToEnd());
         _other.Run("XADD s 1-1 a 1 => 1-1");
@@ -116,7 +113,7 @@ public sealed class BlockingStreamReadTests : IDisposable
         const int Streams = 5_000;
 
         var keys = string.Join(' ', Enumerable.Range(0, Streams));
-        var waiter = _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS {keys} {string.Join(' ', Enumerable.Repeat("5", Streams))}");
+        var waiter = Fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS {keys} {string.Join(' ', Enumerable.Repeat("5", Streams))}");
         for (var i = 0; i < 1000; i++)
             _other.Send($"XADD {i} 1-1 a b\r\n");
         for (var i = 0; i < 1000; i++)
@@ -131,16 +128,16 @@ public sealed class BlockingStreamReadTests : IDisposable
     {
         for (var i = 1; i <= 3; i++)
             _other.Do("XADD", "s", $"1-{i}", "a", new string('v', 1_000_000));
-        _fixture.Replica.HasLease = false;
+        Fixture.Replica.HasLease = false;
         var waiters = Math.Max(1, Environment.ProcessorCount / 2);
         for (var i = 0; i < waiters; i++)
-            _fixture.SendAndBlock("XREAD BLOCK 0 STREAMS s t 1-3 0");
+            Fixture.SendAndBlock("XREAD BLOCK 0 STREAMS s t 1-3 0");
 
-        _fixture.Replica.HoldReads();
+        Fixture.Replica.HoldReads();
         _other.Run("XADD s 2-1 a b => 2-1");
-        Assert.True(SpinWait.SpinUntil(() => _fixture.Replica.ReadsHeld == waiters, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Replica.ReadsHeld == waiters, RawClient.Timeout));
         _other.Run("XDEL s 2-1 => 1"); // Delete the entry that woke the clients before they read it.
-        _fixture.Replica.ReleaseReads();
+        Fixture.Replica.ReleaseReads();
 
         for (var i = 0; i < 5; i++)
             _other.Run("KEYS none => []");

@@ -4,16 +4,12 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests downloading a snapshot in chunks with BACKUP.</summary>
-public sealed class BackupDownloadTests : IDisposable
+public sealed class BackupDownloadTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-
-    public void Dispose() => _fixture.Dispose();
-
     [Fact]
     public void Backup_is_a_point_in_time_snapshot_and_a_new_backup_cancels_it()
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         client.Do("SET", "color", "blue");
         Assert.Equal("1", client.Do("BACKUP", "BEGIN"));
         var first = NextChunk(client, "1");
@@ -26,14 +22,14 @@ public sealed class BackupDownloadTests : IDisposable
         Assert.Equal("blue", Encoding.ASCII.GetString(state.Find("color"u8)!.Value));
         Assert.Null(state.Find("later"u8));
 
-        Assert.Equal("2", _fixture.Connect().Do("BACKUP", "BEGIN"));
+        Assert.Equal("2", Fixture.Connect().Do("BACKUP", "BEGIN"));
         Assert.StartsWith("-ERR there is no such backup", client.Do("BACKUP", "NEXT", "1"), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Limit_for_normal_clients_spares_backups_and_the_embedding_application()
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         client.Run("SETRANGE a 99999 x => 100000");
         Assert.Equal("OK", client.Do("CONFIG", "SET", "client-output-buffer-limit", "normal 20kb 0 0"));
         client.Run("BACKUP BEGIN => 1");
@@ -42,7 +38,7 @@ public sealed class BackupDownloadTests : IDisposable
         while (NextChunk(client, "1") is { } chunk)
             bytes += chunk.Length;
         Assert.InRange(bytes, 100_000, int.MaxValue);
-        using var inProcess = new Routing.ProcessorClient(_fixture.Context);
+        using var inProcess = new Routing.ProcessorClient(Fixture.Context);
         Assert.Equal(default, inProcess.State.OutputLimit);
     }
 

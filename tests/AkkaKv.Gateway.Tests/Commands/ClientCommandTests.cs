@@ -3,19 +3,12 @@ using System.Diagnostics;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests the CLIENT subcommands that describe, kill and pause connections.</summary>
-public sealed class ClientCommandTests : IDisposable
+public sealed class ClientCommandTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public ClientCommandTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
     [Fact]
     public void Client_list_describes_the_state_of_a_connection()
     {
-        var other = _fixture.Connect();
+        var other = Fixture.Connect();
         other.Do("HELLO", "3", "SETNAME", "other");
         other.Do("SELECT", "3");
         other.Do("CLIENT", "SETINFO", "LIB-NAME", "lib");
@@ -31,7 +24,7 @@ public sealed class ClientCommandTests : IDisposable
         Assert.Contains(" obl=0 oll=0 omem=0 ", line, StringComparison.Ordinal);
         Assert.Contains(" events=r cmd=set user=default redir=-1 resp=3 lib-name=lib lib-ver=1.2 ", line, StringComparison.Ordinal);
         Assert.Matches(@" tot-net-in=[1-9]\d+ tot-net-out=[1-9]\d+ tot-cmds=[67]$", line);
-        Assert.Contains(" cmd=client|info ", _client.Request("CLIENT", "INFO").Text, StringComparison.Ordinal);
+        Assert.Contains(" cmd=client|info ", Client.Request("CLIENT", "INFO").Text, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -49,9 +42,9 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("FLAGS P", "3")]
     public void Client_list_applies_filters(string filters, string ids)
     {
-        _fixture.Connect().Do("CLIENT", "SETNAME", "two");
-        _fixture.Connect().Do("SUBSCRIBE", "c");
-        var lines = _client.Request($"CLIENT LIST {filters}".TrimEnd().Split(' ')).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        Fixture.Connect().Do("CLIENT", "SETNAME", "two");
+        Fixture.Connect().Do("SUBSCRIBE", "c");
+        var lines = Client.Request($"CLIENT LIST {filters}".TrimEnd().Split(' ')).Text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(ids, string.Join(' ', lines.Select(static line => line.Split(' ')[0][3..])));
     }
 
@@ -75,23 +68,23 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("CLIENT FOO", "ERR unknown subcommand 'FOO'. Try CLIENT HELP.")]
     [InlineData("CLIENT UNBLOCK x", "ERR value is not an integer or out of range")]
     public void Errors_match_Redis(string command, string error) =>
-        Assert.Equal("-" + error, _client.Do(command.Split(' ')));
+        Assert.Equal("-" + error, Client.Do(command.Split(' ')));
 
     [Fact]
     public void Client_kill_disconnects_matching_clients()
     {
-        var (named, subscriber, third) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (named, subscriber, third) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         named.Do("CLIENT", "SETNAME", "me");
         subscriber.Do("SUBSCRIBE", "c");
         third.Do("PING");
-        Assert.Equal("1", _client.Do("CLIENT", "KILL", "TYPE", "pubsub"));
+        Assert.Equal("1", Client.Do("CLIENT", "KILL", "TYPE", "pubsub"));
         Assert.Equal("", subscriber.ReadToEnd());
-        Assert.Equal("1", _client.Do("CLIENT", "KILL", "NAME", "me", "LADDR", _fixture.Endpoint.ToString()));
+        Assert.Equal("1", Client.Do("CLIENT", "KILL", "NAME", "me", "LADDR", Fixture.Endpoint.ToString()));
         Assert.Equal("", named.ReadToEnd());
-        Assert.Equal("OK", _client.Do("CLIENT", "KILL", third.Socket.LocalEndPoint!.ToString()!));
+        Assert.Equal("OK", Client.Do("CLIENT", "KILL", third.Socket.LocalEndPoint!.ToString()!));
         Assert.Equal("", third.ReadToEnd());
-        Assert.Equal("1", _client.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no"));
-        Assert.Equal("", _client.ReadToEnd());
+        Assert.Equal("1", Client.Do("CLIENT", "KILL", "USER", "default", "SKIPME", "no"));
+        Assert.Equal("", Client.ReadToEnd());
     }
 
     [Theory]
@@ -101,19 +94,19 @@ public sealed class ClientCommandTests : IDisposable
     [InlineData("PFCOUNT h", "0")]
     public void Reads_continue_while_writes_are_paused(string write, string reply)
     {
-        var writer = _fixture.Connect();
-        _client.Do("RPUSH", "l", "x");
-        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "9223372036854775807", "WRITE"));
+        var writer = Fixture.Connect();
+        Client.Do("RPUSH", "l", "x");
+        Assert.Equal("OK", Client.Do("CLIENT", "PAUSE", "9223372036854775807", "WRITE"));
         writer.Send($"GET a\r\nMULTI\r\nGET a\r\nPING\r\nEXEC\r\n{write}\r\nPING\r\n");
         Assert.True(writer.Read().IsNull);
         for (var i = 0; i < 4; i++)
             writer.Read();
         WaitForPause("id=2 ");
-        Assert.Equal("1", _client.Do("LLEN", "l"));
-        Assert.Contains("\nblocked_clients:1\r", _client.Do("INFO", "clients"), StringComparison.Ordinal);
-        Assert.Equal("OK", _client.Do("CLIENT", "UNPAUSE"));
+        Assert.Equal("1", Client.Do("LLEN", "l"));
+        Assert.Contains("\nblocked_clients:1\r", Client.Do("INFO", "clients"), StringComparison.Ordinal);
+        Assert.Equal("OK", Client.Do("CLIENT", "UNPAUSE"));
         Assert.Equal(reply, writer.Read().ToString());
-        Assert.Contains("\nblocked_clients:0\r", _client.Do("INFO", "clients"), StringComparison.Ordinal);
+        Assert.Contains("\nblocked_clients:0\r", Client.Do("INFO", "clients"), StringComparison.Ordinal);
         Assert.Equal("PONG", writer.Read().ToString());
     }
 
@@ -121,10 +114,10 @@ public sealed class ClientCommandTests : IDisposable
     [Fact]
     public void Any_client_can_end_a_pause_of_all_clients()
     {
-        var (reader, late) = (_fixture.Connect(), _fixture.Connect());
+        var (reader, late) = (Fixture.Connect(), Fixture.Connect());
         Assert.Equal("OK", reader.Do("CLIENT", "SETNAME", "reader"));
-        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "100000000000"));
-        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "1", "WRITE"));
+        Assert.Equal("OK", Client.Do("CLIENT", "PAUSE", "100000000000"));
+        Assert.Equal("OK", Client.Do("CLIENT", "PAUSE", "1", "WRITE"));
         reader.Send("PING\r\n");
         WaitForPause("name=reader ");
         late.Do("HELLO", "3");
@@ -135,16 +128,16 @@ public sealed class ClientCommandTests : IDisposable
     [Fact]
     public void Too_few_arguments_are_refused_in_a_pause_too()
     {
-        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "100000000000", "WRITE"));
-        Assert.Contains("wrong number of arguments", _client.Do("SET", "a"), StringComparison.Ordinal);
+        Assert.Equal("OK", Client.Do("CLIENT", "PAUSE", "100000000000", "WRITE"));
+        Assert.Contains("wrong number of arguments", Client.Do("SET", "a"), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Pause_ends_after_its_timeout()
     {
         var before = Stopwatch.GetTimestamp();
-        Assert.Equal("OK", _client.Do("CLIENT", "PAUSE", "100"));
-        Assert.Equal("PONG", _client.Do("PING"));
+        Assert.Equal("OK", Client.Do("CLIENT", "PAUSE", "100"));
+        Assert.Equal("PONG", Client.Do("PING"));
         Assert.InRange(Stopwatch.GetElapsedTime(before).TotalMilliseconds, 99, RawClient.Timeout.TotalMilliseconds);
     }
 
@@ -154,16 +147,16 @@ public sealed class ClientCommandTests : IDisposable
         const int Clients = 600;
         const int RequestsPerClient = 20;
 
-        var clients = Enumerable.Range(0, Clients).Select(_ => _fixture.Connect()).ToList();
+        var clients = Enumerable.Range(0, Clients).Select(_ => Fixture.Connect()).ToList();
         Assert.All(clients, client => Assert.Equal("PONG", client.Do("PING"))); // Ensures that every connection has been accepted.
         foreach (var client in clients)
             client.Send(string.Concat(Enumerable.Repeat("CLIENT LIST\r\n", RequestsPerClient)));
-        Assert.Equal("PONG", _client.Do("PING"));
+        Assert.Equal("PONG", Client.Do("PING"));
         Assert.True(clients[0].Read().Text.Split('\n').Length > Clients);
-        Assert.Equal("OK", _client.Do("SET", "a", "1"));
+        Assert.Equal("OK", Client.Do("SET", "a", "1"));
     }
 
-    private string Describe(string marker) => _client.Request("CLIENT", "LIST").Text.Split('\n')
+    private string Describe(string marker) => Client.Request("CLIENT", "LIST").Text.Split('\n')
         .Single(line => line.Contains(marker, StringComparison.Ordinal));
 
     private void WaitForPause(string marker) =>

@@ -1,21 +1,14 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests the replies of hash, set, list, sorted set and geo commands in RESP2 and RESP3.</summary>
-public sealed class CollectionCommandTests : IDisposable
+public sealed class CollectionCommandTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public CollectionCommandTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
     [Theory]
     [InlineData("2", "[a, 1, a, 1]")]
     [InlineData("3", "[[a, 1], [a, 1]]")]
     public void Fields_of_hashes_are_set_and_read(string version, string pairs)
     {
-        _client.Do("HELLO", version);
+        Client.Do("HELLO", version);
         Run(
             "HSET h a 1 => 1",
             "HGET h a => 1",
@@ -37,7 +30,7 @@ public sealed class CollectionCommandTests : IDisposable
     [InlineData(false)]
     public void Sets_are_written_and_combined(bool hasLease)
     {
-        _fixture.Replica.HasLease = hasLease;
+        Fixture.Replica.HasLease = hasLease;
         Run(
             "SADD a 1 2 => 2",
             "SADD b 2 => 1",
@@ -58,8 +51,8 @@ public sealed class CollectionCommandTests : IDisposable
     [InlineData("3", false)]
     public void Lists_are_pushed_and_popped(string version, bool hasLease)
     {
-        _client.Do("HELLO", version);
-        _fixture.Replica.HasLease = hasLease;
+        Client.Do("HELLO", version);
+        Fixture.Replica.HasLease = hasLease;
         Run(
             "RPUSH a 1 2 3 4 => 4",
             "LRANGE a 1 -2 => [2, 3]",
@@ -86,7 +79,7 @@ public sealed class CollectionCommandTests : IDisposable
     [InlineData("3", "[a, 1.5], [b, 2]")]
     public void Members_of_sorted_sets_are_ranked(string version, string pairs)
     {
-        _client.Do("HELLO", version);
+        Client.Do("HELLO", version);
         Run(
             "ZADD z 1.5 a 2 b => 2",
             "ZSCORE z a => 1.5",
@@ -112,7 +105,7 @@ public sealed class CollectionCommandTests : IDisposable
     [InlineData(false)]
     public void Geo_members_are_searched_and_stored(bool hasLease)
     {
-        _fixture.Replica.HasLease = hasLease;
+        Fixture.Replica.HasLease = hasLease;
         Run(
             "GEOADD g 13.361389 38.115556 a 15.087269 37.502669 b => 2",
             "GEODIST g a b km => 166.2742",
@@ -123,5 +116,5 @@ public sealed class CollectionCommandTests : IDisposable
             "GEOSEARCH to FROMMEMBER a BYBOX 1 1 m => [a]");
     }
 
-    private void Run(params string[] lines) => _client.Run(lines);
+    private void Run(params string[] lines) => Client.Run(lines);
 }

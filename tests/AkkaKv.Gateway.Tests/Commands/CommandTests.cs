@@ -2,16 +2,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Tests.Commands;
 
-public sealed class CommandTests : IDisposable
+public sealed class CommandTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public CommandTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
-    private void Run(params string[] lines) => _client.Run(lines);
+    private void Run(params string[] lines) => Client.Run(lines);
 
     [Fact]
     public void Values_are_set_and_read() => Run(
@@ -126,7 +119,7 @@ public sealed class CommandTests : IDisposable
         var cursor = "0";
         do
         {
-            var reply = _client.Request("SCAN", cursor, "MATCH", "key:*", "COUNT", "50");
+            var reply = Client.Request("SCAN", cursor, "MATCH", "key:*", "COUNT", "50");
             cursor = reply.Items[0].Text;
             seen.AddRange(reply.Items[1].Items.Select(item => item.Text));
         }
@@ -134,8 +127,8 @@ public sealed class CommandTests : IDisposable
 
         Assert.Equal(500, seen.Count);
         Assert.Equal(500, seen.Distinct().Count());
-        Assert.Empty(_client.Request("SCAN", "0", "TYPE", "hash", "COUNT", "100000").Items[1].Items);
-        Assert.Equal(501, _client.Request("KEYS", "*").Items.Count);
+        Assert.Empty(Client.Request("SCAN", "0", "TYPE", "hash", "COUNT", "100000").Items[1].Items);
+        Assert.Equal(501, Client.Request("KEYS", "*").Items.Count);
     }
 
     [Theory]
@@ -194,31 +187,31 @@ public sealed class CommandTests : IDisposable
 
     [Fact]
     public void Command_docs_ignores_repeated_names() => Assert.Equal(
-        _client.Do("COMMAND", "DOCS", "set"), _client.Do(["COMMAND", "DOCS", .. Enumerable.Repeat("set", 100_000)]));
+        Client.Do("COMMAND", "DOCS", "set"), Client.Do(["COMMAND", "DOCS", .. Enumerable.Repeat("set", 100_000)]));
 
     [Fact]
     public void Oversized_key_is_rejected_and_the_connection_stays_open()
     {
-        Assert.Equal("-ERR key is longer than the 65536 bytes allowed", _client.Do("SET", new string('k', 65_537), "v"));
-        Assert.Equal("OK", _client.Do("SET", new string('k', 65_536), "v"));
-        Assert.Equal("PONG", _client.Do("PING"));
+        Assert.Equal("-ERR key is longer than the 65536 bytes allowed", Client.Do("SET", new string('k', 65_537), "v"));
+        Assert.Equal("OK", Client.Do("SET", new string('k', 65_536), "v"));
+        Assert.Equal("PONG", Client.Do("PING"));
     }
 
     [Fact]
     public void A_client_can_choose_RESP3()
     {
-        var hello = _client.Request("HELLO", "3", "SETNAME", "me");
+        var hello = Client.Request("HELLO", "3", "SETNAME", "me");
         Assert.Equal(RespKind.Map, hello.Kind);
         Assert.Equal("[server, redis, version, 8.4.0, proto, 3, id, 1, mode, standalone, role, master, modules, []]", hello.ToString());
-        Assert.Equal("me", _client.Do("CLIENT", "GETNAME"));
-        _client.Send("GET none\r\n");
-        _client.Expect("_\r\n");
-        _client.Send("CONFIG GET databases\r\n");
-        _client.Expect("%1\r\n$9\r\ndatabases\r\n$2\r\n16\r\n");
-        Assert.Equal(RespKind.Verbatim, _client.Request("INFO", "server").Kind);
-        Assert.Equal(RespKind.Array, _client.Request("HELLO", "2").Kind);
-        _client.Send("GET none\r\n");
-        _client.Expect("$-1\r\n");
+        Assert.Equal("me", Client.Do("CLIENT", "GETNAME"));
+        Client.Send("GET none\r\n");
+        Client.Expect("_\r\n");
+        Client.Send("CONFIG GET databases\r\n");
+        Client.Expect("%1\r\n$9\r\ndatabases\r\n$2\r\n16\r\n");
+        Assert.Equal(RespKind.Verbatim, Client.Request("INFO", "server").Kind);
+        Assert.Equal(RespKind.Array, Client.Request("HELLO", "2").Kind);
+        Client.Send("GET none\r\n");
+        Client.Expect("$-1\r\n");
     }
 
     [Fact]
@@ -246,33 +239,33 @@ public sealed class CommandTests : IDisposable
             "CLIENT NO-EVICT on => OK",
             "RESET => RESET",
             "COMMAND GETKEYS MSET a 1 b 2 => [a, b]");
-        var info = _client.Request("INFO").Text;
+        var info = Client.Request("INFO").Text;
         Assert.Contains("\r\nrole:master\r\n", info, StringComparison.Ordinal);
         Assert.Contains("redis_version:8.4.0\r\n", info, StringComparison.Ordinal);
         Assert.Contains("loading:0\r\n", info, StringComparison.Ordinal);
-        Assert.Contains("id=1 addr=127.0.0.1:", _client.Request("CLIENT", "LIST").Text, StringComparison.Ordinal);
-        var commands = _client.Request("COMMAND").Items;
-        Assert.Equal(_client.Request("COMMAND", "COUNT").Integer, commands.Count);
-        Assert.Equal(2 * commands.Count, _client.Request("COMMAND", "DOCS").Items.Count);
-        Assert.DoesNotContain("sentinel", _client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
+        Assert.Contains("id=1 addr=127.0.0.1:", Client.Request("CLIENT", "LIST").Text, StringComparison.Ordinal);
+        var commands = Client.Request("COMMAND").Items;
+        Assert.Equal(Client.Request("COMMAND", "COUNT").Integer, commands.Count);
+        Assert.Equal(2 * commands.Count, Client.Request("COMMAND", "DOCS").Items.Count);
+        Assert.DoesNotContain("sentinel", Client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
         Assert.Equal(
             "[get, 2, [readonly, fast], 1, 1, 1, [@read, @string, @fast], [], [[flags, [RO, access], begin_search, [type, index, spec, "
             + "[index, 1]], find_keys, [type, range, spec, [lastkey, 0, keystep, 1, limit, 0]]]], []]",
-            _client.Request("COMMAND", "INFO", "get").Items[0].ToString());
+            Client.Request("COMMAND", "INFO", "get").Items[0].ToString());
     }
 
     [Fact]
     public void Client_reply_off_and_skip_suppress_replies()
     {
-        _client.Send("CLIENT REPLY OFF\r\nSET a 1\r\nGET a\r\nCLIENT REPLY ON\r\nCLIENT REPLY SKIP\r\nSET a 2\r\nGET a\r\n");
-        _client.Expect("+OK\r\n$1\r\n2\r\n");
+        Client.Send("CLIENT REPLY OFF\r\nSET a 1\r\nGET a\r\nCLIENT REPLY ON\r\nCLIENT REPLY SKIP\r\nSET a 2\r\nGET a\r\n");
+        Client.Expect("+OK\r\n$1\r\n2\r\n");
     }
 
     [Fact]
     public void Subscription_confirmations_are_sent_when_replies_are_off()
     {
-        _client.Send("CLIENT REPLY OFF\r\nSUBSCRIBE news\r\nPING\r\nUNSUBSCRIBE\r\nPING\r\nSUBSCRIBE\r\nCLIENT REPLY ON\r\n");
-        _client.Expect("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n*3\r\n$11\r\nunsubscribe\r\n$4\r\nnews\r\n:0\r\n+OK\r\n");
+        Client.Send("CLIENT REPLY OFF\r\nSUBSCRIBE news\r\nPING\r\nUNSUBSCRIBE\r\nPING\r\nSUBSCRIBE\r\nCLIENT REPLY ON\r\n");
+        Client.Expect("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n*3\r\n$11\r\nunsubscribe\r\n$4\r\nnews\r\n:0\r\n+OK\r\n");
     }
 
     [Theory]
@@ -282,11 +275,11 @@ public sealed class CommandTests : IDisposable
     {
         const string None = "rdb_changes_since_last_save:0\r";
         Run("SET a 1 => OK");
-        _client.Do(save);
-        Assert.Contains(None, _client.Do("INFO", "persistence"), StringComparison.Ordinal);
+        Client.Do(save);
+        Assert.Contains(None, Client.Do("INFO", "persistence"), StringComparison.Ordinal);
 
         Run("SET a 2 => OK");
-        Assert.DoesNotContain(None, _client.Do("INFO", "persistence"), StringComparison.Ordinal);
+        Assert.DoesNotContain(None, Client.Do("INFO", "persistence"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -311,9 +304,9 @@ public sealed class CommandTests : IDisposable
     [InlineData("CLIENT REPLY SKIP|SET a 1|SET a 2|PING 1", "OK 1")]
     public void Client_reply_skip_suppresses_only_the_next_reply(string commands, string expected)
     {
-        _client.Send(commands.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n");
-        foreach (var reply in expected.Split(' ')) Assert.Equal(reply, _client.Read().ToString());
-        Assert.Equal("end", _client.Do("ECHO", "end"));
+        Client.Send(commands.Replace("|", "\r\n", StringComparison.Ordinal) + "\r\n");
+        foreach (var reply in expected.Split(' ')) Assert.Equal(reply, Client.Read().ToString());
+        Assert.Equal("end", Client.Do("ECHO", "end"));
     }
 
     [Fact]
@@ -347,7 +340,7 @@ public sealed class CommandTests : IDisposable
     public void Keys_that_expire_are_counted()
     {
         Run("MSET a 1 b 2 c 3 => OK", "EXPIRE a 100 => 1", "EXPIRE b 100 => 1", "PERSIST a => 1");
-        Assert.Matches(@"db0:keys=3,expires=1,avg_ttl=\d{5,6}\r\n", _client.Request("INFO", "keyspace").Text);
+        Assert.Matches(@"db0:keys=3,expires=1,avg_ttl=\d{5,6}\r\n", Client.Request("INFO", "keyspace").Text);
     }
 
     [Fact]
@@ -361,8 +354,8 @@ public sealed class CommandTests : IDisposable
     [Fact]
     public void Quit_replies_and_closes_the_connection()
     {
-        _client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");
-        Assert.Equal("+OK\r\n+OK\r\n", _client.ReadToEnd());
-        Assert.Equal("1", _fixture.Connect().Do("GET", "a"));
+        Client.Send("SET a 1\r\nQUIT\r\nSET a 2\r\n");
+        Assert.Equal("+OK\r\n+OK\r\n", Client.ReadToEnd());
+        Assert.Equal("1", Fixture.Connect().Do("GET", "a"));
     }
 }

@@ -3,18 +3,11 @@ using AkkaKv.Gateway.Commands.Introspection;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests what COMMAND reports about keys, subcommands and arguments.</summary>
-public sealed class IntrospectionTests : IDisposable
+public sealed class IntrospectionTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public IntrospectionTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
     /// <summary>The expected replies are those of Redis 8.8.</summary>
     [Fact]
-    public void Keys_are_reported_with_their_flags() => _client.Run(
+    public void Keys_are_reported_with_their_flags() => Client.Run(
         "COMMAND GETKEYSANDFLAGS GET k => [[k, [RO, access]]]",
         "COMMAND GETKEYSANDFLAGS OBJECT ENCODING k => [[k, [RO]]]",
         "COMMAND GETKEYSANDFLAGS SET k v => [[k, [OW, update]]]",
@@ -33,7 +26,7 @@ public sealed class IntrospectionTests : IDisposable
         "COMMAND GETKEYSANDFLAGS => -ERR wrong number of arguments for 'command|getkeysandflags' command");
 
     [Fact]
-    public void Subcommands_that_their_parent_dispatches_are_listed_and_described() => _client.Run(
+    public void Subcommands_that_their_parent_dispatches_are_listed_and_described() => Client.Run(
         "COMMAND LIST FILTERBY PATTERN object|* => [object|encoding, object|freq, object|idletime, object|refcount, object|help]",
         "COMMAND LIST FILTERBY PATTERN cl*help => [cluster|help, client|help]",
         "COMMAND INFO PUBSUB|NUMPAT => [[pubsub|numpat, 2, [pubsub, loading, stale], 0, 0, 0, [@pubsub, @slow], [], [], []]]",
@@ -42,9 +35,9 @@ public sealed class IntrospectionTests : IDisposable
     [Fact]
     public void Every_listed_name_has_info_and_docs()
     {
-        var names = _client.Request("COMMAND", "LIST").Items.Select(static name => name.Text).ToArray();
-        Assert.Equal(names, _client.Request(["COMMAND", "INFO", .. names]).Items.Select(static info => info.Items[0].Text));
-        Assert.Equal(names, _client.Request(["COMMAND", "DOCS", .. names]).Items.Chunk(2).Select(static pair => pair[0].Text));
+        var names = Client.Request("COMMAND", "LIST").Items.Select(static name => name.Text).ToArray();
+        Assert.Equal(names, Client.Request(["COMMAND", "INFO", .. names]).Items.Select(static info => info.Items[0].Text));
+        Assert.Equal(names, Client.Request(["COMMAND", "DOCS", .. names]).Items.Chunk(2).Select(static pair => pair[0].Text));
     }
 
     [Fact]
@@ -86,5 +79,5 @@ public sealed class IntrospectionTests : IDisposable
                 + (argument.Children.IsEmpty ? $"{argument.Name}:{argument.Type}" : $"{argument.Type}({Show(argument.Children)})"))
         + (argument.IsMultiple ? "+" : "") + (argument.RepeatsToken ? "+" : "") + (argument.IsOptional ? "?" : "")));
 
-    private string FirstArgumentOf(string command) => _client.Request("COMMAND", "DOCS", command).Items[1].Items[7].Items[0].ToString();
+    private string FirstArgumentOf(string command) => Client.Request("COMMAND", "DOCS", command).Items[1].Items[7].Items[0].ToString();
 }

@@ -1,23 +1,16 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests stream replies through the gateway. The core tests cover the semantics of the commands.</summary>
-public sealed class StreamCommandTests : IDisposable
+public sealed class StreamCommandTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public StreamCommandTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
     /// <summary>The XREAD reply is an array of pairs in RESP2 and a map in RESP3, whether it is read locally or through the log.</summary>
     [Theory]
     [InlineData("2", "[[s, [[1-1, [a, 1]]]]]")]
     [InlineData("3", "[s, [[1-1, [a, 1]]]]")]
     public void Streams_are_written_and_read(string version, string found)
     {
-        _client.Do("HELLO", version);
-        Run(
+        Client.Do("HELLO", version);
+        Client.Run(
             "XADD s 1-1 a 1 => 1-1",
             "XRANGE s - + => [[1-1, [a, 1]]]",
             $"XREAD STREAMS s 0 => {found}",
@@ -40,15 +33,9 @@ public sealed class StreamCommandTests : IDisposable
             "XADD s * b 2 => QUEUED",
             "XGROUP NONE => -ERR unknown subcommand 'NONE'. Try XGROUP HELP.",
             "EXEC => -EXECABORT Transaction discarded because of previous errors.");
-        Assert.Contains("XGROUP DESTROY key group", _client.Request("XGROUP", "HELP").Items.Select(line => line.Text));
-        Assert.Contains("xgroup|create", _client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
-        var length = _client.Request("XINFO", "STREAM", "s").Items;
+        Assert.Contains("XGROUP DESTROY key group", Client.Request("XGROUP", "HELP").Items.Select(line => line.Text));
+        Assert.Contains("xgroup|create", Client.Request("COMMAND", "LIST").Items.Select(name => name.Text));
+        var length = Client.Request("XINFO", "STREAM", "s").Items;
         Assert.Equal("length, 1", $"{length[0]}, {length[1]}");
-    }
-
-    /// <summary>Runs lines of the form <c>command =&gt; reply</c> and asserts each reply.</summary>
-    private void Run(params string[] lines)
-    {
-        foreach (var line in lines) Assert.Equal(line, $"{line.Split(" => ")[0]} => {_client.Do(line.Split(" => ")[0].Split(' '))}");
     }
 }

@@ -3,26 +3,10 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests that MULTI, EXEC, DISCARD, WATCH and UNWATCH behave as in Redis.</summary>
-public sealed class TransactionCommandTests : IDisposable
+public sealed class TransactionCommandTests : ClientTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-    private readonly RawClient _client;
-
-    public TransactionCommandTests() => _client = _fixture.Connect();
-
-    public void Dispose() => _fixture.Dispose();
-
-    private void Run(params string[] lines)
-    {
-        foreach (var line in lines)
-        {
-            var parts = line.Split(" => ");
-            Assert.Equal(line, parts[0] + " => " + _client.Do(parts[0].Split(' ')));
-        }
-    }
-
     [Fact]
-    public void Commands_wait_for_exec() => Run(
+    public void Commands_wait_for_exec() => Client.Run(
         "MULTI => OK",
         "SET a 1 => QUEUED",
         "INCR a => QUEUED",
@@ -34,7 +18,7 @@ public sealed class TransactionCommandTests : IDisposable
         "EXEC => []");
 
     [Fact]
-    public void Discard_drops_queued_commands_and_watches() => Run(
+    public void Discard_drops_queued_commands_and_watches() => Client.Run(
         "DISCARD => -ERR DISCARD without MULTI",
         "WATCH a => OK",
         "SET a 1 => OK",
@@ -52,7 +36,7 @@ public sealed class TransactionCommandTests : IDisposable
     [InlineData("MULTI", "ERR Command not allowed inside a transaction")]
     [InlineData("WATCH a", "ERR Command not allowed inside a transaction")]
     [InlineData("SAVE", "ERR Command not allowed inside a transaction")]
-    public void Error_while_queueing_aborts_the_transaction(string command, string error) => Run(
+    public void Error_while_queueing_aborts_the_transaction(string command, string error) => Client.Run(
         "MULTI => OK",
         "SET a 1 => QUEUED",
         $"{command} => -{error}",
@@ -64,7 +48,7 @@ public sealed class TransactionCommandTests : IDisposable
         "EXEC => [OK]");
 
     [Fact]
-    public void Failing_command_does_not_stop_the_other_commands() => Run(
+    public void Failing_command_does_not_stop_the_other_commands() => Client.Run(
         "MULTI => OK",
         "SET a x => QUEUED",
         "INCR a => QUEUED",
@@ -89,19 +73,19 @@ public sealed class TransactionCommandTests : IDisposable
     [InlineData("SETNX none 1")]
     public void A_watched_key_that_changes_aborts(string change)
     {
-        Run("SET a 1 => OK", "SET c 1 => OK", "WATCH a none => OK", "GET a => 1", "GET none => nil");
-        _fixture.Connect().Do(change.Split(' '));
-        Run("MULTI => OK", "SET b 1 => QUEUED", "EXEC => nil", "EXISTS b => 0", "MULTI => OK", "SET b 1 => QUEUED", "EXEC => [OK]");
+        Client.Run("SET a 1 => OK", "SET c 1 => OK", "WATCH a none => OK", "GET a => 1", "GET none => nil");
+        Fixture.Connect().Do(change.Split(' '));
+        Client.Run("MULTI => OK", "SET b 1 => QUEUED", "EXEC => nil", "EXISTS b => 0", "MULTI => OK", "SET b 1 => QUEUED", "EXEC => [OK]");
     }
 
     [Fact]
     public void A_watched_key_that_was_absent_and_is_absent_again_aborts()
     {
-        Run("WATCH a => OK");
-        Assert.Equal("OK", _fixture.Connect().Do("SET", "a", "1"));
-        Run("GET a => 1");
-        Assert.Equal("1", _fixture.Connect().Do("DEL", "a"));
-        Run("MULTI => OK", "SET b 1 => QUEUED", "EXEC => nil");
+        Client.Run("WATCH a => OK");
+        Assert.Equal("OK", Fixture.Connect().Do("SET", "a", "1"));
+        Client.Run("GET a => 1");
+        Assert.Equal("1", Fixture.Connect().Do("DEL", "a"));
+        Client.Run("MULTI => OK", "SET b 1 => QUEUED", "EXEC => nil");
     }
 
     [Theory]
@@ -111,10 +95,10 @@ public sealed class TransactionCommandTests : IDisposable
     [InlineData("PERSIST a")]
     public void Other_changes_do_not_abort(string change)
     {
-        Run("SET a 1 => OK", "WATCH a => OK", "WATCH none => OK");
-        _fixture.Connect().Do(change.Split(' '));
-        Run("MULTI => OK", "INCR a => QUEUED", "EXEC => [2]");
-        Run("WATCH a => OK", "SET a 5 => OK", "UNWATCH => OK", "MULTI => OK", "EXEC => []");
+        Client.Run("SET a 1 => OK", "WATCH a => OK", "WATCH none => OK");
+        Fixture.Connect().Do(change.Split(' '));
+        Client.Run("MULTI => OK", "INCR a => QUEUED", "EXEC => [2]");
+        Client.Run("WATCH a => OK", "SET a 5 => OK", "UNWATCH => OK", "MULTI => OK", "EXEC => []");
     }
 
     [Theory]
@@ -122,33 +106,34 @@ public sealed class TransactionCommandTests : IDisposable
     [InlineData(false)]
     public void Read_only_transaction_is_atomic_and_bypasses_the_log(bool hasLease)
     {
-        Run("MSET a 1 b 2 => OK");
-        _fixture.Replica.HasLease = hasLease;
-        Run("WATCH a => OK", "MULTI => OK", "GET a => QUEUED", "TTL b => QUEUED", "KEYS a* => QUEUED", "EXEC => [1, -1, [a]]");
-        _client.Send("MULTI\r\nGET a\r\nGETEX b\r\nEXEC\r\nGET a\r\n");
-        Assert.Equal("OK QUEUED QUEUED [1, 2] 1", string.Join(' ', Enumerable.Range(0, 5).Select(_ => _client.Read())));
-        Run("WATCH a => OK", "SET a 2 => OK", "MULTI => OK", "GET a => QUEUED", "EXEC => nil");
-        Assert.Equal([1, 1], _fixture.Replica.Submissions);
-        Run([$"MULTI => OK", .. Enumerable.Repeat("GET a => QUEUED", 100), $"EXEC => [{string.Join(", ", Enumerable.Repeat("2", 100))}]"]);
+        Client.Run("MSET a 1 b 2 => OK");
+        Fixture.Replica.HasLease = hasLease;
+        Client.Run("WATCH a => OK", "MULTI => OK", "GET a => QUEUED", "TTL b => QUEUED", "KEYS a* => QUEUED", "EXEC => [1, -1, [a]]");
+        Client.Send("MULTI\r\nGET a\r\nGETEX b\r\nEXEC\r\nGET a\r\n");
+        Assert.Equal("OK QUEUED QUEUED [1, 2] 1", string.Join(' ', Enumerable.Range(0, 5).Select(_ => Client.Read())));
+        Client.Run("WATCH a => OK", "SET a 2 => OK", "MULTI => OK", "GET a => QUEUED", "EXEC => nil");
+        Assert.Equal([1, 1], Fixture.Replica.Submissions);
+        Client.Run(["MULTI => OK", .. Enumerable.Repeat("GET a => QUEUED", 100)]);
+        Client.Run($"EXEC => [{string.Join(", ", Enumerable.Repeat("2", 100))}]");
     }
 
     [Fact]
     public void Many_transactions_sent_at_once_are_one_submission()
     {
-        _fixture.Replica.Gate.Reset();
-        _client.Send("SET a 1\r\n");
-        _client.Send(string.Concat(Enumerable.Repeat("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\nINCR c\r\n", 100)));
-        _fixture.Replica.Gate.Set();
-        Assert.Equal("OK", _client.Read().ToString());
+        Fixture.Replica.Gate.Reset();
+        Client.Send("SET a 1\r\n");
+        Client.Send(string.Concat(Enumerable.Repeat("MULTI\r\nINCR a\r\nINCR b\r\nEXEC\r\nINCR c\r\n", 100)));
+        Fixture.Replica.Gate.Set();
+        Assert.Equal("OK", Client.Read().ToString());
         for (var i = 1; i <= 100; i++)
-            Assert.Equal($"OK QUEUED QUEUED [{i + 1}, {i}] {i}", string.Join(' ', Enumerable.Range(0, 5).Select(_ => _client.Read())));
-        Assert.InRange(_fixture.Replica.Submissions.Count, 1, 3);
+            Assert.Equal($"OK QUEUED QUEUED [{i + 1}, {i}] {i}", string.Join(' ', Enumerable.Range(0, 5).Select(_ => Client.Read())));
+        Assert.InRange(Fixture.Replica.Submissions.Count, 1, 3);
     }
 
     [Fact]
     public void Connection_commands_keep_their_position_in_the_exec_reply()
     {
-        Run(
+        Client.Run(
             "MULTI => OK",
             "PING => QUEUED",
             "SET a 1 => QUEUED",
@@ -169,44 +154,44 @@ public sealed class TransactionCommandTests : IDisposable
             "EXEC => -ERR EXEC without MULTI",
             "MULTI => OK",
             "QUIT => OK");
-        Assert.Empty(_client.ReadToEnd());
+        Assert.Empty(Client.ReadToEnd());
     }
 
     [Fact]
     public void Aborted_transaction_returns_the_null_of_its_protocol_version()
     {
         const string Aborted = "WATCH a\r\nINCR a\r\nMULTI\r\nINCR b\r\nEXEC\r\n";
-        _client.Send(Aborted);
-        _client.Expect("+OK\r\n:1\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
-        Assert.Equal(3, _client.Request("HELLO", "3").Items[5].Integer);
-        _client.Send(Aborted);
-        _client.Expect("+OK\r\n:2\r\n+OK\r\n+QUEUED\r\n_\r\n");
+        Client.Send(Aborted);
+        Client.Expect("+OK\r\n:1\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+        Assert.Equal(3, Client.Request("HELLO", "3").Items[5].Integer);
+        Client.Send(Aborted);
+        Client.Expect("+OK\r\n:2\r\n+OK\r\n+QUEUED\r\n_\r\n");
     }
 
     [Fact]
     public void Transaction_with_an_unknown_outcome_returns_UNCERTAIN()
     {
-        Run("MULTI => OK", "SET a 1 => QUEUED", "PING => QUEUED");
-        _fixture.Replica.RejectWith = ReplyStatus.Uncertain;
-        Assert.StartsWith("-UNCERTAIN", _client.Do("EXEC"), StringComparison.Ordinal);
-        _fixture.Replica.RejectWith = null;
-        Run("EXEC => -ERR EXEC without MULTI", "GET a => nil");
+        Client.Run("MULTI => OK", "SET a 1 => QUEUED", "PING => QUEUED");
+        Fixture.Replica.RejectWith = ReplyStatus.Uncertain;
+        Assert.StartsWith("-UNCERTAIN", Client.Do("EXEC"), StringComparison.Ordinal);
+        Fixture.Replica.RejectWith = null;
+        Client.Run("EXEC => -ERR EXEC without MULTI", "GET a => nil");
     }
 
     [Fact]
     public void Growing_transaction_is_rejected_entirely_on_full_disks()
     {
-        _fixture.Replica.AreDisksFull = true;
-        Run("MULTI => OK", "DEL a => QUEUED", "SET a 1 => QUEUED");
-        Assert.StartsWith("-MISCONF the disks", _client.Do("EXEC"), StringComparison.Ordinal);
-        Run("MULTI => OK", "DEL a => QUEUED", "EXEC => [0]");
+        Fixture.Replica.AreDisksFull = true;
+        Client.Run("MULTI => OK", "DEL a => QUEUED", "SET a 1 => QUEUED");
+        Assert.StartsWith("-MISCONF the disks", Client.Do("EXEC"), StringComparison.Ordinal);
+        Client.Run("MULTI => OK", "DEL a => QUEUED", "EXEC => [0]");
     }
 
     [Fact]
     public void Client_reply_off_applies_to_transactions()
     {
-        _client.Send("CLIENT REPLY OFF\r\nMULTI\r\nSET a 1\r\nPING\r\nEXEC\r\nCLIENT REPLY ON\r\nGET a\r\n");
-        _client.Expect("+OK\r\n$1\r\n1\r\n");
+        Client.Send("CLIENT REPLY OFF\r\nMULTI\r\nSET a 1\r\nPING\r\nEXEC\r\nCLIENT REPLY ON\r\nGET a\r\n");
+        Client.Expect("+OK\r\n$1\r\n1\r\n");
     }
 
     [Fact]
@@ -237,15 +222,15 @@ public sealed class TransactionCommandTests : IDisposable
     public void A_transaction_takes_many_commands_of_every_kind()
     {
         const int Rounds = 20_000;
-        _client.Send("MULTI\r\nCLIENT LIST\r\n");
-        _client.Expect("+OK\r\n+QUEUED\r\n");
+        Client.Send("MULTI\r\nCLIENT LIST\r\n");
+        Client.Expect("+OK\r\n+QUEUED\r\n");
         for (var sent = 0; sent < Rounds; sent += 1000)
         {
-            _client.Send(string.Concat(Enumerable.Repeat("PUBLISH c m\r\nSELECT 1\r\nGET none\r\nINCR n\r\n", 1000)));
-            _client.Expect(string.Concat(Enumerable.Repeat("+QUEUED\r\n", 4000)));
+            Client.Send(string.Concat(Enumerable.Repeat("PUBLISH c m\r\nSELECT 1\r\nGET none\r\nINCR n\r\n", 1000)));
+            Client.Expect(string.Concat(Enumerable.Repeat("+QUEUED\r\n", 4000)));
         }
 
-        var replies = _client.Request("EXEC").Items;
+        var replies = Client.Request("EXEC").Items;
         Assert.Equal(1 + (4 * Rounds), replies.Count);
         Assert.StartsWith("id=", replies[0].Text, StringComparison.Ordinal);
         Assert.Equal($"0 OK nil {Rounds}", string.Join(' ', replies.TakeLast(4)));
@@ -270,11 +255,12 @@ public sealed class TransactionCommandTests : IDisposable
     public void Queued_slow_server_commands_and_watched_keys_are_limited()
     {
         var slow = "COMMAND INFO" + string.Concat(Enumerable.Repeat(" get", 100));
-        Run(["MULTI => OK", .. Enumerable.Repeat($"{slow} => QUEUED", 5000)]);
-        Run($"{slow} => -ERR max-command-time allows 5000 slow server commands, such as CLIENT LIST, in one transaction", "DISCARD => OK");
+        Client.Run(["MULTI => OK", .. Enumerable.Repeat($"{slow} => QUEUED", 5000)]);
+        Client.Run($"{slow} => -ERR max-command-time allows 5000 slow server commands, such as CLIENT LIST, in one transaction");
+        Client.Run("DISCARD => OK");
         string[] watch = ["WATCH", .. Enumerable.Range(0, 100_000).Select(i => $"{i}")];
-        Assert.Equal("OK", _client.Do(watch));
-        Assert.Equal("-ERR too many keys are watched; release them with UNWATCH", _client.Do(watch));
-        Run("MULTI => OK", "INCR a => QUEUED", "EXEC => [1]");
+        Assert.Equal("OK", Client.Do(watch));
+        Assert.Equal("-ERR too many keys are watched; release them with UNWATCH", Client.Do(watch));
+        Client.Run("MULTI => OK", "INCR a => QUEUED", "EXEC => [1]");
     }
 }

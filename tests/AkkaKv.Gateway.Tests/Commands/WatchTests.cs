@@ -3,12 +3,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>WATCH aborts a transaction in the same cases as in Redis 8.8.</summary>
-public sealed class WatchTests : IDisposable
+public sealed class WatchTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-
-    public void Dispose() => _fixture.Dispose();
-
     /// <summary>The commands before and after <c>WATCH k</c>, and whether EXEC aborts.</summary>
     private static readonly (string Before, string After, bool Aborts)[] Cases =
     [
@@ -50,8 +46,8 @@ public sealed class WatchTests : IDisposable
     [InlineData(false, "GET result")]
     public void Exec_aborts_exactly_when_the_watched_key_changed(bool hasLease, string queued)
     {
-        var (watcher, other) = (_fixture.Connect(), _fixture.Connect());
-        _fixture.Replica.HasLease = hasLease;
+        var (watcher, other) = (Fixture.Connect(), Fixture.Connect());
+        Fixture.Replica.HasLease = hasLease;
         foreach (var (before, after, aborts) in Cases)
         {
             Run(other, "FLUSHALL; " + before);
@@ -64,7 +60,7 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void Removals_of_many_other_keys_do_not_abort()
     {
-        var (watcher, other) = (_fixture.Connect(), _fixture.Connect());
+        var (watcher, other) = (Fixture.Connect(), Fixture.Connect());
         var keys = Enumerable.Range(0, 30_000).Select(static i => $"other{i}").ToArray();
         Assert.Equal("OK", watcher.Do(["WATCH", .. Enumerable.Range(0, 100).Select(static i => $"k{i}")]));
         Assert.Equal("OK", other.Do(["MSET", .. keys.SelectMany(static key => new[] { key, "1" })]));
@@ -76,7 +72,7 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void A_key_that_is_created_and_deleted_while_exec_is_in_flight_aborts()
     {
-        var watcher = _fixture.Connect();
+        var watcher = Fixture.Connect();
         watcher.Run("WATCH k => OK");
 
         // All of this is one submission, so the server has not seen the key when it encodes EXEC.
@@ -87,7 +83,7 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void A_key_that_had_expired_before_watch_does_not_abort()
     {
-        var (watcher, other) = (_fixture.Connect(), _fixture.Connect());
+        var (watcher, other) = (Fixture.Connect(), Fixture.Connect());
         Run(other, "SET k 1 PX 1");
         Assert.True(SpinWait.SpinUntil(() => other.Do("SET", "clock", "1") == "OK" && other.Do("EXISTS", "k") == "0", RawClient.Timeout));
         watcher.Run("WATCH k => OK");
@@ -98,10 +94,10 @@ public sealed class WatchTests : IDisposable
     [Fact]
     public void Keys_are_released_when_their_client_stops_watching()
     {
-        var monitor = _fixture.Context.AbsentKeys;
+        var monitor = Fixture.Context.AbsentKeys;
         foreach (var end in new[] { "UNWATCH", "MULTI; DISCARD", "MULTI; EXEC", "RESET", "QUIT" })
         {
-            var watcher = _fixture.Connect();
+            var watcher = Fixture.Connect();
             watcher.Run("WATCH k => OK");
             Assert.True(monitor.IsListening);
             foreach (var command in end.Split("; "))

@@ -5,13 +5,9 @@ using AkkaKv.Gateway.Sessions;
 namespace AkkaKv.Gateway.Tests.Connections;
 
 /// <summary>Reads, read-only transactions and scripts may do as much as commands that write.</summary>
-public sealed class LargeReadTests : IDisposable
+public sealed class LargeReadTests : GatewayTestBase
 {
     private const string ReadAll = "local all = {} for i = 1, ARGV[1] do all[i] = redis.call('get', 'k') end return all";
-
-    private readonly GatewayFixture _fixture = new();
-
-    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [InlineData(1, 300_000, true)]
@@ -22,12 +18,12 @@ public sealed class LargeReadTests : IDisposable
     [InlineData(5, 1_000_000, false)]
     public void A_large_result_is_returned(int reads, int valueBytes, bool hasLease)
     {
-        var (client, value) = (_fixture.Connect(), new string('v', valueBytes));
+        var (client, value) = (Fixture.Connect(), new string('v', valueBytes));
         client.Do("SET", "k", value);
-        _fixture.Replica.HasLease = hasLease;
+        Fixture.Replica.HasLease = hasLease;
         client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", reads)]);
         Assert.Equal(Enumerable.Repeat(value, reads), client.Request("EXEC").Items.Select(static item => item.Text));
-        Assert.Single(_fixture.Replica.Submissions);
+        Assert.Single(Fixture.Replica.Submissions);
 
         client.Do("SCRIPT", "LOAD", ReadAll);
         var reply = client.Request("EVAL_RO", ReadAll, "0", $"{reads}");
@@ -37,7 +33,7 @@ public sealed class LargeReadTests : IDisposable
     [Fact]
     public void A_large_collection_is_returned()
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         client.Do(["RPUSH", "k", .. Enumerable.Repeat(new string('v', 30), 30_000)]);
         client.Run("MULTI => OK", "LRANGE k 0 -1 => QUEUED", "LPOS k none => QUEUED");
         Assert.Equal(30_000, client.Request("EXEC").Items[0].Items.Count);
@@ -50,9 +46,9 @@ public sealed class LargeReadTests : IDisposable
     [InlineData(false)]
     public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log(bool hasLease)
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
-        _fixture.Replica.HasLease = hasLease;
+        Fixture.Replica.HasLease = hasLease;
         client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
         Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.Select(static item => item.Bytes.Length));
         client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70)]);
@@ -74,17 +70,17 @@ public sealed class LargeReadTests : IDisposable
     [InlineData(false)]
     public void Large_reads_wait_for_each_other_but_ordinary_ones_do_not(bool hasLease)
     {
-        var client = ConnectWithTexts(_fixture);
-        _fixture.Replica.HasLease = hasLease;
+        var client = ConnectWithTexts(Fixture);
+        Fixture.Replica.HasLease = hasLease;
         var held = new LinkedListNode<IClientConnection>(null!);
-        Assert.True(_fixture.Context.LargeReads.TryAcquire(held));
-        var readers = Enumerable.Range(0, 4).Select(_ => _fixture.Connect()).ToList();
+        Assert.True(Fixture.Context.LargeReads.TryAcquire(held));
+        var readers = Enumerable.Range(0, 4).Select(_ => Fixture.Connect()).ToList();
         readers.ForEach(static reader => reader.Do("PING")); // Consumes TLS session tickets, which would count as available bytes.
         readers.ForEach(static reader => reader.Send("LCS long long LEN\r\n"));
         Assert.Equal("100", client.Do("LCS", "long", "short", "LEN"));
         Assert.All(readers, static reader => Assert.Equal(0, reader.Socket.Available));
 
-        _fixture.Context.LargeReads.Release(held);
+        Fixture.Context.LargeReads.Release(held);
         readers.ForEach(static reader => reader.Expect(":12000\r\n"));
     }
 
@@ -103,7 +99,7 @@ public sealed class LargeReadTests : IDisposable
 
     [Fact]
     public void A_read_only_script_may_call_a_large_read() =>
-        Assert.Equal("12000", ConnectWithTexts(_fixture).Do("EVAL_RO", "return redis.call('lcs', 'long', 'long', 'len')", "0"));
+        Assert.Equal("12000", ConnectWithTexts(Fixture).Do("EVAL_RO", "return redis.call('lcs', 'long', 'long', 'len')", "0"));
 
     [Theory]
     [InlineData(50, 1 << 30, "max-command-time")]

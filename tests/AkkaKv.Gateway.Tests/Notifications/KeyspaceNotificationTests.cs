@@ -4,15 +4,12 @@ using AkkaKv.Gateway.PubSub;
 namespace AkkaKv.Gateway.Tests.Notifications;
 
 /// <summary>Tests that subscribers receive every enabled keyspace notification, in order.</summary>
-public sealed class KeyspaceNotificationTests : IDisposable
+public sealed class KeyspaceNotificationTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
     private readonly RawClient _subscriber;
     private readonly RawClient _writer;
 
-    public KeyspaceNotificationTests() => (_subscriber, _writer) = (_fixture.Connect(), _fixture.Connect());
-
-    public void Dispose() => _fixture.Dispose();
+    public KeyspaceNotificationTests() => (_subscriber, _writer) = (Fixture.Connect(), Fixture.Connect());
 
     [Theory]
     [InlineData("", "")]
@@ -63,24 +60,24 @@ public sealed class KeyspaceNotificationTests : IDisposable
         Assert.Equal(query, Encoding.Latin1.GetBytes(BroadcastText())[..9]);
 
         var before = BroadcastText().Length;
-        _fixture.Replica.BroadcastToGateway(query);
+        Fixture.Replica.BroadcastToGateway(query);
         Assert.True(SpinWait.SpinUntil(() => BroadcastText().Length == before + 11, RawClient.Timeout));
         Assert.EndsWith("xE", BroadcastText(), StringComparison.Ordinal);
-        _fixture.Replica.BroadcastToGateway([2, 0, 0, 0, 0, 2, 0, 0, 0, (byte)'K', (byte)'A']);
+        Fixture.Replica.BroadcastToGateway([2, 0, 0, 0, 0, 2, 0, 0, 0, (byte)'K', (byte)'A']);
         Assert.True(SpinWait.SpinUntil(
             () => _writer.Do("CONFIG", "GET", "notify-keyspace-events") == "[notify-keyspace-events, AK]", RawClient.Timeout));
 
-        string BroadcastText() => string.Concat(_fixture.Replica.Broadcasts.Select(static bytes => Encoding.Latin1.GetString(bytes.Span)));
+        string BroadcastText() => string.Concat(Fixture.Replica.Broadcasts.Select(static bytes => Encoding.Latin1.GetString(bytes.Span)));
     }
 
     [Fact]
     public void Subscriber_that_missed_notifications_is_disconnected()
     {
-        var others = new[] { _fixture.Connect(), _fixture.Connect() };
+        var others = new[] { Fixture.Connect(), Fixture.Connect() };
         Assert.Equal("[psubscribe, news*, 1]", others[0].Do("PSUBSCRIBE", "news*"));
         Assert.Equal("[subscribe, __Booksleeve_MasterChanged, 1]", others[1].Do("SUBSCRIBE", "__Booksleeve_MasterChanged"));
         Assert.Equal("[psubscribe, __keyevent@*__:expired, 1]", _subscriber.Do("PSUBSCRIBE", "__keyevent@*__:expired"));
-        _fixture.Replica.Changes.NotifyReplaced();
+        Fixture.Replica.Changes.NotifyReplaced();
         Assert.Equal("", _subscriber.ReadToEnd());
         Assert.All(others, other => Assert.Equal("[pong, ]", other.Do("PING")));
     }

@@ -3,20 +3,16 @@ using AkkaKv.Core;
 namespace AkkaKv.Gateway.Tests.Notifications;
 
 /// <summary>StackExchange.Redis subscribes to one channel and rediscovers the primary when a message arrives on it.</summary>
-public sealed class LeaderChangeTests : IDisposable
+public sealed class LeaderChangeTests : GatewayTestBase
 {
     private const string Subscribe = "SUBSCRIBE __Booksleeve_MasterChanged\r\n";
-
-    private readonly GatewayFixture _fixture = new();
-
-    public void Dispose() => _fixture.Dispose();
 
     [Fact]
     public void Only_subscribers_are_notified_of_a_leader_change()
     {
-        var subscriber = _fixture.Connect();
-        var former = _fixture.Connect();
-        var other = _fixture.Connect();
+        var subscriber = Fixture.Connect();
+        var former = Fixture.Connect();
+        var other = Fixture.Connect();
         subscriber.Send(Subscribe);
         Assert.Equal("[subscribe, __Booksleeve_MasterChanged, 1]", subscriber.Read().ToString());
         former.Send(Subscribe + "UNSUBSCRIBE\r\n");
@@ -25,7 +21,7 @@ public sealed class LeaderChangeTests : IDisposable
 
         for (var change = 1; change <= 3; change++)
         {
-            _fixture.Replica.Leader = new ReplicaId((byte)(change % 3));
+            Fixture.Replica.Leader = new ReplicaId((byte)(change % 3));
             subscriber.Expect("*3\r\n$7\r\nmessage\r\n$26\r\n__Booksleeve_MasterChanged\r\n$1\r\n*\r\n");
         }
 
@@ -38,11 +34,11 @@ public sealed class LeaderChangeTests : IDisposable
     [Fact]
     public void Notification_arrives_between_replies()
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         client.Do("HELLO", "3");
         client.Send(Subscribe);
         client.Expect(">3\r\n$9\r\nsubscribe\r\n$26\r\n__Booksleeve_MasterChanged\r\n:1\r\n");
-        _fixture.Replica.Leader = new ReplicaId(1);
+        Fixture.Replica.Leader = new ReplicaId(1);
         var messages = 0;
         while (messages == 0)
         {

@@ -6,16 +6,12 @@ namespace AkkaKv.Gateway.Tests.Notifications;
 /// <summary>
 /// Tests that messages reach subscribers in order and between replies, and that slow subscribers do not affect other clients.
 /// </summary>
-public sealed class PubSubTests : IDisposable
+public sealed class PubSubTests : GatewayTestBase
 {
-    private readonly GatewayFixture _fixture = new();
-
-    public void Dispose() => _fixture.Dispose();
-
     [Fact]
     public void Message_reaches_channel_and_pattern_subscribers()
     {
-        var (subscriber, other, publisher) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (subscriber, other, publisher) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         subscriber.Send("SUBSCRIBE news weather\r\nPSUBSCRIBE n*\r\nSSUBSCRIBE news\r\n");
         subscriber.Expect("*3\r\n$9\r\nsubscribe\r\n$4\r\nnews\r\n:1\r\n*3\r\n$9\r\nsubscribe\r\n$7\r\nweather\r\n:2\r\n"
             + "*3\r\n$10\r\npsubscribe\r\n$2\r\nn*\r\n:3\r\n*3\r\n$10\r\nssubscribe\r\n$4\r\nnews\r\n:1\r\n");
@@ -52,7 +48,7 @@ public sealed class PubSubTests : IDisposable
     public async Task Messages_arrive_in_order_and_never_inside_a_reply()
     {
         const int Messages = 20_000;
-        var (subscriber, publisher) = (_fixture.Connect(), _fixture.Connect());
+        var (subscriber, publisher) = (Fixture.Connect(), Fixture.Connect());
         subscriber.Do("HELLO", "3");
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         subscriber.Do("MSET", "a", "1", "b", "2");
@@ -84,7 +80,7 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Subscriber_that_never_reads_is_disconnected_and_others_receive_everything()
     {
-        var (stalled, subscriber, publisher) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (stalled, subscriber, publisher) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         Assert.Equal("OK", publisher.Do("CONFIG", "SET", "client-output-buffer-limit", "pubsub 1mb 0 0"));
         Assert.Equal("[subscribe, n, 1]", stalled.Do("SUBSCRIBE", "n"));
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
@@ -104,8 +100,8 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Publishing_to_many_subscribers_does_not_block_other_clients()
     {
-        var (publisher, other) = (_fixture.Connect(), _fixture.Connect());
-        var subscribers = Enumerable.Range(0, 1000).Select(_ => _fixture.Connect()).ToList();
+        var (publisher, other) = (Fixture.Connect(), Fixture.Connect());
+        var subscribers = Enumerable.Range(0, 1000).Select(_ => Fixture.Connect()).ToList();
         subscribers.ForEach(subscriber => subscriber.Send("SUBSCRIBE n\r\n"));
         subscribers.ForEach(subscriber => subscriber.Read());
         publisher.Send(string.Concat(Enumerable.Repeat("PUBLISH n x\r\n", 20)));
@@ -124,7 +120,7 @@ public sealed class PubSubTests : IDisposable
     public void Many_subscriptions_do_not_block_others_and_are_removed_on_disconnect()
     {
         const int Channels = 200_000;
-        var (greedy, other) = (_fixture.Connect(), _fixture.Connect());
+        var (greedy, other) = (Fixture.Connect(), Fixture.Connect());
         for (var i = 0; i < Channels; i += 10_000)
         {
             var names = Enumerable.Range(i, 10_000).Select(static number => number.ToString(CultureInfo.InvariantCulture));
@@ -146,12 +142,12 @@ public sealed class PubSubTests : IDisposable
     [InlineData("PSUBSCRIBE", 65_537, "-ERR pattern is longer than the 65536 bytes allowed")]
     [InlineData("PUBSUB CHANNELS", 8_000_000, "[]")]
     public void Channel_and_pattern_lengths_are_limited(string command, int length, string reply) =>
-        Assert.Equal(reply, _fixture.Connect().Do([.. command.Split(' '), new string('*', length)]));
+        Assert.Equal(reply, Fixture.Connect().Do([.. command.Split(' '), new string('*', length)]));
 
     [Fact]
     public void Expensive_patterns_do_not_block_other_clients()
     {
-        var (slow, publisher, other) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (slow, publisher, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         var pattern = string.Concat(Enumerable.Repeat("*a", 500));
         var patterns = Enumerable.Range(0, 4096).Select(number => $"{pattern}{number}x").ToArray();
         slow.Do(["PSUBSCRIBE", .. patterns, "one more"]);
@@ -168,17 +164,17 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Messages_are_broadcast_to_and_received_from_other_servers()
     {
-        var (subscriber, publisher) = (_fixture.Connect(), _fixture.Connect());
+        var (subscriber, publisher) = (Fixture.Connect(), Fixture.Connect());
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         Assert.Equal("1", publisher.Do("PUBLISH", "n", "here"));
         Assert.Equal("0", publisher.Do("PUBLISH", "m", "elsewhere"));
         Assert.Equal("[message, n, here]", subscriber.Read().ToString());
 
         // Replay this server's broadcasts as if another server sent them. The first 9 bytes are its startup query.
-        Assert.True(SpinWait.SpinUntil(() => _fixture.Replica.Broadcasts.Sum(bytes => bytes.Length) == 42, RawClient.Timeout));
-        _fixture.Replica.BroadcastToGateway([.. _fixture.Replica.Broadcasts.SelectMany(bytes => bytes.ToArray())]);
+        Assert.True(SpinWait.SpinUntil(() => Fixture.Replica.Broadcasts.Sum(bytes => bytes.Length) == 42, RawClient.Timeout));
+        Fixture.Replica.BroadcastToGateway([.. Fixture.Replica.Broadcasts.SelectMany(bytes => bytes.ToArray())]);
         Assert.Equal("[message, n, here]", subscriber.Read().ToString());
-        _fixture.Replica.BroadcastToGateway([0, 255, 255, 255, 127]); // A malformed broadcast.
+        Fixture.Replica.BroadcastToGateway([0, 255, 255, 255, 127]); // A malformed broadcast.
         Assert.Equal("1", publisher.Do("PUBLISH", "n", "again"));
         Assert.Equal("[message, n, again]", subscriber.Read().ToString());
     }
@@ -186,7 +182,7 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Messages_published_by_scripts_arrive_in_log_order()
     {
-        var (subscriber, other, publisher) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (subscriber, other, publisher) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         Assert.Equal("[ssubscribe, n, 1]", subscriber.Do("SSUBSCRIBE", "n"));
         Assert.Equal("[psubscribe, *, 1]", other.Do("PSUBSCRIBE", "*"));
@@ -204,7 +200,7 @@ public sealed class PubSubTests : IDisposable
         }
 
         // No broadcast: every server runs the scripts.
-        Assert.DoesNotContain(_fixture.Replica.Broadcasts, static bytes => bytes.Length > 9);
+        Assert.DoesNotContain(Fixture.Replica.Broadcasts, static bytes => bytes.Length > 9);
 
         static string Text(RespValue value) => value.ToString();
     }
@@ -212,7 +208,7 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Flooding_a_channel_from_scripts_does_not_block_other_clients()
     {
-        var (publisher, subscriber, other) = (_fixture.Connect(), _fixture.Connect(), _fixture.Connect());
+        var (publisher, subscriber, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
         Assert.Equal("[subscribe, n, 1]", subscriber.Do("SUBSCRIBE", "n"));
         Assert.Equal("[subscribe, calm, 1]", other.Do("SUBSCRIBE", "calm"));
         const string Flood = "local text = ('x'):rep(1048576) for i = 1, ARGV[1] + 0 do redis.call('publish', 'n', text) end return 0";
@@ -227,7 +223,7 @@ public sealed class PubSubTests : IDisposable
     [Fact]
     public void Subscriptions_end_with_RESET_and_are_listed()
     {
-        var (subscriber, other) = (_fixture.Connect(), _fixture.Connect());
+        var (subscriber, other) = (Fixture.Connect(), Fixture.Connect());
         subscriber.Send("SUBSCRIBE a b\r\nPSUBSCRIBE c*\r\n");
         for (var i = 0; i < 3; i++)
             subscriber.Read();

@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Tests that a user restricted to a key pattern cannot access other keys with any command.</summary>
-public sealed class KeyPermissionTests : IDisposable
+public sealed class KeyPermissionTests : GatewayTestBase
 {
     private const string AllowedKey = "mine:1";
     private const string Secret = "sssecret";
@@ -22,12 +22,11 @@ public sealed class KeyPermissionTests : IDisposable
         "CLIENT TRACKING ON BCAST", "CLIENT TRACKING ON BCAST PREFIX k", "WATCH key", $"WATCH {AllowedKey} key",
     ];
 
-    private readonly GatewayFixture _fixture = new();
     private readonly RawClient _admin;
 
     public KeyPermissionTests()
     {
-        _admin = _fixture.Connect();
+        _admin = Fixture.Connect();
         foreach (var key in ForbiddenKeys)
             Assert.Equal("OK", _admin.Do("SET", key, Secret));
         Assert.Equal("OK", _admin.Do("ACL", "SETUSER", "joe", "on", "nopass", "~mine:*", "&*", "+@all", "-@dangerous"));
@@ -35,8 +34,6 @@ public sealed class KeyPermissionTests : IDisposable
     }
 
     public static TheoryData<bool> InAndOutOfScripts => [false, true];
-
-    public void Dispose() => _fixture.Dispose();
 
     [Theory]
     [MemberData(nameof(InAndOutOfScripts))]
@@ -94,7 +91,7 @@ public sealed class KeyPermissionTests : IDisposable
                 continue;
             var joe = LogIn("joe");
             string[] request = [.. command.Name.Split('|'), .. Enumerable.Repeat("key", Math.Abs(command.Arity))];
-            joe.Send(Wire(request[..Math.Max(Math.Abs(command.Arity), command.Name.Split('|').Length)]) + Wire("QUIT"));
+            joe.Send(RawClient.Wire(request[..Math.Max(Math.Abs(command.Arity), command.Name.Split('|').Length)]) + RawClient.Wire("QUIT"));
             Assert.DoesNotContain(Secret, joe.ReadToEnd(), StringComparison.Ordinal);
         }
 
@@ -103,7 +100,7 @@ public sealed class KeyPermissionTests : IDisposable
 
     private RawClient LogIn(string user)
     {
-        var client = _fixture.Connect();
+        var client = Fixture.Connect();
         Assert.Equal("OK", client.Do("AUTH", user, "x"));
         return client;
     }
@@ -131,7 +128,4 @@ public sealed class KeyPermissionTests : IDisposable
             keyIndexes.Add(target);
         return keyIndexes;
     }
-
-    private static string Wire(params string[] arguments) =>
-        $"*{arguments.Length}\r\n" + string.Concat(arguments.Select(static argument => $"${argument.Length}\r\n{argument}\r\n"));
 }

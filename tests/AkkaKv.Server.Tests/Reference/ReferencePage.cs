@@ -8,7 +8,7 @@ internal sealed record ReferencePage(string Path, string Text)
 {
     public static async Task<ReferencePage[]> GenerateAllAsync()
     {
-        var root = FindRoot(AppContext.BaseDirectory);
+        var root = Checkout.Root;
         var server = await ServerAnswers.CollectAsync();
         var referenceFile = await File.ReadAllLinesAsync($"{root}/hocon/akkakv.conf");
         return
@@ -28,7 +28,4 @@ internal sealed record ReferencePage(string Path, string Text)
         Assert.True(from >= 0 && to > from, $"{Path} lacks the markers {begin.Trim()} and {end}.");
         return this with { Text = $"{Text[..from]}{begin}{string.Join('\n', lines).Trim('\n')}\n{Text[to..]}" };
     }
-
-    private static string FindRoot(string folder) =>
-        File.Exists($"{folder}/AkkaKv.sln") ? folder : FindRoot(System.IO.Path.GetDirectoryName(folder)!);
 }

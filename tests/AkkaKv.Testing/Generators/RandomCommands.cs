@@ -30,7 +30,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
     private static readonly string[] UserRules =
         ["on", "off", "nopass", "resetpass", "reset", "clearselectors", "#" + User.HashOf("a"u8), "#" + User.HashOf("b"u8)];
 
-    private static readonly List<Group> Groups = ReadGroups();
+    private static readonly List<CommandGroup> Groups = ReadGroups();
 
     private readonly Queue<string[]> _setup = [];
     private ArgumentTemplate[] _templates = [];
@@ -64,18 +64,10 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
         new Resp.OwnedRequest(command[0], [.. command.Skip(1).Select(static text => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(text))])
             .Arguments;
 
-    private static List<Group> ReadGroups()
+    private static List<CommandGroup> ReadGroups()
     {
         Values.Dumps.Add("\0\u00C0\n\u0006\0\u00F8r?\u00C5\u00FB\u00FB_(");
-        var groups = new List<Group>();
-        using var reader = new StreamReader(typeof(RandomCommands).Assembly.GetManifestResourceStream("commands.txt")!);
-        while (reader.ReadLine() is { } line)
-        {
-            if (line is ['@', .. var name]) groups.Add(new Group(name, [], []));
-            else if (line is ['!', .. var setup]) groups[^1].Setup.Add(new ArgumentTemplate(setup));
-            else if (line is [not '#', ..]) groups[^1].Commands.Add(new ArgumentTemplate(line));
-        }
-
+        var groups = CommandGroup.ReadAll();
         groups[0].Commands.AddRange([new("PUT <str> <value>"), new("DELIFEQ <str> <value>")]);
         return groups;
     }
@@ -152,6 +144,4 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
     }
 
     private IEnumerable<string> Repeat(Func<string> draw) => [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => draw())];
-
-    private sealed record Group(string Name, List<ArgumentTemplate> Setup, List<ArgumentTemplate> Commands);
 }
