@@ -1,4 +1,3 @@
-using AkkaKv.Core.State;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -8,7 +7,7 @@ namespace AkkaKv.Core;
 internal static class BuildIdentity
 {
     /// <summary>The module ids of the state machine's assemblies, combined. The compiler derives each from the content.</summary>
-    public static ulong Current { get; } = IdOf(typeof(KeyValueState)) ^ IdOf(typeof(LuaMachine)) ^ IdOf(typeof(ReplyWriter));
+    public static ulong Current { get; } = IdOf(typeof(Rules)) ^ IdOf(typeof(LuaMachine)) ^ IdOf(typeof(ReplyWriter));
 
     private static ulong IdOf(Type type) => BitConverter.ToUInt64(type.Module.ModuleVersionId.ToByteArray());
 }

@@ -61,6 +61,7 @@ internal sealed record Rules
         HasUniqueScriptTime = true,
         OrdersAllMessages = true,
         HasPrimary = true,
+        HasRewordedErrors = true,
     };
 
     /// <summary>The rules of the highest level that this build supports.</summary>
@@ -169,6 +170,9 @@ internal sealed record Rules
 
     /// <summary>The leader chooses a primary (rule R33).</summary>
     public bool HasPrimary { get; private init; }
+
+    /// <summary>No command replies with one of the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
+    public bool HasRewordedErrors { get; private init; }
 
     /// <summary>
     /// Returns the rules of a level. A level above this build's, which another server may report, has at least the current rules.

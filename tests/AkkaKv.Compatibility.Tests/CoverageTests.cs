@@ -62,7 +62,7 @@ public sealed class CoverageTests : IDisposable
 
         Assert.NotNull(state.Stores.Roster);
         Assert.NotEmpty(state.Settings.ToString());
-        Assert.True(state.Staging.Area?.ToImage() is { OpenItem: not null, Pending.Count: > 0 });
+        Assert.True(state.Staging.Area is { Pending.IsEmpty: false } area && area.ToImage().OpenItem is not null);
     }
 
     public void Dispose() => _folder.Dispose();
@@ -104,7 +104,8 @@ public sealed class CoverageTests : IDisposable
         while (reader.TryRead(ref commands, out var command))
         {
             found.Add(command.Operation);
-            if (command.Operation is Transaction) Collect(Transaction.CommandsOf(command.Arguments), found);
+            if (command.Operation is not Transaction) continue;
+            foreach (var queued in command.Operation.InnerCommandsOf(command.Arguments)) found.Add(queued.Operation);
         }
     }
 }

@@ -14,7 +14,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
     public static IReadOnlyList<Situation> All { get; } =
     [
         new("staging with a partial record in an open collection", 5,
-            static state => state.Staging.Area?.ToImage() is { Id: > 0, OpenItem: not null, Pending.Count: > 0 }),
+            static state => state.Staging.Area is { Id: > 0, Pending.IsEmpty: false } area && area.ToImage().OpenItem is not null),
         new("staging that holds expiry", 5, static state => state.Staging.LastCommit.HoldsExpiryUntil is not null),
         new("staging after a commit with users", 5, static state => state is { Staging.LastCommit.Id: > 0, Users: not null }),
         new("open upload", 5, static state => state.Uploads.ToImages().Any(static upload => upload.Received < upload.Buffer.Length)),
@@ -40,7 +40,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("staging that replaces only keys", 6, static state => state.Staging.Area?.Mode == Core.Staging.StagingMode.ReplaceKeys),
         new("deferred move", 6, static state => state.Shard is { Deferred.IsEmpty: false }),
         new("successor of a lost shard", 6, static state => state.Shard is { IsSuspended: true, IndexOffset: > 0 }),
-        new("time that scripts have read", 6, static state => state.ScriptTime > 0),
+        new("time that scripts have read", 6, static state => state.Parts.ScriptClock.Last > 0),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
     ];
 

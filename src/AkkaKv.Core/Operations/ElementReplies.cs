@@ -23,10 +23,10 @@ internal static class ElementReplies
         else reply.Null();
     }
 
-    /// <summary>Checks that a write may reply with the elements that it removes, see <see cref="Execution.TryAdmit"/>.</summary>
+    /// <summary>Checks that a write may reply with the elements that it removes, see <see cref="CommandBudget.TryAdmit"/>.</summary>
     /// <param name="bytes">The size of the elements in their tree.</param>
     public static bool TryAdmitReply(this ref Execution x, long count, long bytes) =>
-        count <= 1 || x.TryAdmit(count, bytes + (FramingBytesMax * count));
+        count <= 1 || x.Budget.TryAdmit(count, bytes + (FramingBytesMax * count));
 
     /// <summary>Like the other overload, for <paramref name="count"/> elements of average size.</summary>
     public static bool TryAdmitReply(this ref Execution x, long count, Tree of) =>
@@ -38,14 +38,14 @@ internal static class ElementReplies
     public static void Bulks(this ref Execution x, TreeCursor cursor, long count, int skip)
     {
         cursor.PrefetchNext(count);
-        while (count > 0 && !x.IsOverBudget)
+        while (count > 0 && !x.Budget.IsExceeded)
         {
             var rest = cursor.CurrentPage.AsSpan(cursor.Start);
             var countMax = (int)Math.Min(count, rest.Length / 2);
             var bytesMax = rest.Length + (FramingBytesMax * countMax) + RespBytes.HeaderBytesMax;
 
             // Page boundaries differ between replicas, so they must not decide at which element a reply becomes too large.
-            if (cursor.End - cursor.Start > RespBytes.ShortBytesMax || x.WouldExceedBudget(bytesMax))
+            if (cursor.End - cursor.Start > RespBytes.ShortBytesMax || x.Budget.WouldExceed(bytesMax))
             {
                 x.Reply.Bulk(cursor.Key.IsEmpty ? cursor.Value : cursor.Key[skip..]);
                 cursor.MoveNext();
@@ -80,16 +80,16 @@ internal static class ElementReplies
         }
 
         var count = size == 0 ? 0 : x.Integer(2);
-        if (count > 0 && !x.TryAdmit(WorkOfLookup * Math.Min(count, size), sizeof(long) * Math.Min(count, size))) return;
+        if (count > 0 && !x.Budget.TryAdmit(WorkOfLookup * Math.Min(count, size), sizeof(long) * Math.Min(count, size))) return;
         var chosen = count > 0 ? random.NextDistinct(Math.Min(count, size), size) : null;
         count = chosen?.Length ?? -count;
         var hasValues = x.Count == 4;
         writeValue ??= static (ref x, in cursor) => x.Reply.ValueOf(cursor);
         if (hasValues) x.Reply.Pairs((int)count);
         else x.Reply.Array((int)count);
-        for (var i = 0; i < count && !x.IsOverBudget; i++)
+        for (var i = 0; i < count && !x.Budget.IsExceeded; i++)
         {
-            x.ChargeElements(WorkOfLookup);
+            x.Budget.ChargeElements(WorkOfLookup);
             var number = chosen?[i] ?? random.NextBelow(size);
             var cursor = elements.At(liveIndexes?[number] ?? number);
             if (hasValues) x.Reply.Pair();

@@ -29,7 +29,7 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
         var names = new NameTree(collection.Elements);
         var count = isSmall ? SingleCallMax : options.CountIn(x);
-        if (!x.TryAdmit(WorkOfElement * Math.Min(count, collection.Elements.Count), memoryBytes: 0)) return;
+        if (!x.Budget.TryAdmit(WorkOfElement * Math.Min(count, collection.Elements.Count), memoryBytes: 0)) return;
 
         // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;
@@ -48,7 +48,7 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         x.Reply.Bulk(end.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(hasValues ? 2 * matching : matching);
         position = names.From(options.Cursor);
-        for (; position.IsFound && (end == 0 || NameTree.ScanCursorAt(position) < end) && !x.IsOverBudget; position.MoveNext())
+        for (; position.IsFound && (end == 0 || NameTree.ScanCursorAt(position) < end) && !x.Budget.IsExceeded; position.MoveNext())
         {
             if (!Matches(ref x, options, collection, position)) continue;
             x.Reply.Bulk(NameTree.At(position));

@@ -3,7 +3,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
 
-/// <summary>Error texts that several commands share. Most are Redis's, and all are frozen (rule R22).</summary>
+/// <summary>Error texts that several commands share. Most are Redis's. They change only with a feature level (rule R22).</summary>
 internal static class Errors
 {
     public const string Syntax = "ERR syntax error";
@@ -18,7 +18,6 @@ internal static class Errors
     internal const string Overflow = "ERR increment or decrement would overflow";
     internal const string NotFinite = "ERR increment would produce NaN or Infinity";
     internal const string NoSuchKey = "ERR no such key";
-    internal const string TooMuchWork = "ERR too much work for one command: others would have to wait";
 
     /// <summary>Returns the first 128 bytes of an argument, for quoting in an error.</summary>
     public static string Quote(ReadOnlySpan<byte> argument) => Encoding.UTF8.GetString(argument[..Math.Min(argument.Length, 128)]);

@@ -1,4 +1,3 @@
-using System.Globalization;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Legacy;
@@ -75,14 +74,12 @@ internal abstract class Operation : CommandSpec
 
         var isLegacy = !rules.HasLargeCommands;
         if (arguments.Count > ArgumentsMax && WritesElements && (isLegacy || (!rules.HasConfigurableLimits && Is(CommandFlags.Blocking))))
-            return TooManyArguments(ArgumentsMax);
+            return LegacyErrors.TooManyArguments(ArgumentsMax);
         var key = Keys.FirstIn(arguments);
         var last = Keys.LastIn(arguments);
         var destination = Keys.DestinationIn(arguments);
         if (isLegacy && last > Limits.KeyArgumentsMax && Is(CommandFlags.Write) && !Is(CommandFlags.Composed))
-        {
-            return TooManyArguments(Limits.KeyArgumentsMax);
-        }
+            return LegacyErrors.TooManyArguments(Limits.KeyArgumentsMax);
 
         for (var i = 1; i < arguments.Count; i++)
         {
@@ -91,7 +88,7 @@ internal abstract class Operation : CommandSpec
             var isKey = isListed || i == destination;
             var bytesMax = isKey ? keyBytesMax : valueBytesMax;
             if (arguments[i].Length > bytesMax) return Errors.TooLong(isKey ? "key" : "value", bytesMax);
-            if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.ReadOnlyError;
+            if (isKey && arguments[i].SequenceEqual(ChangeLog.Name) && Is(CommandFlags.Write)) return ChangeLog.ReadOnlyError(rules);
         }
 
         return null;
@@ -109,6 +106,19 @@ internal abstract class Operation : CommandSpec
     /// True if a read counts as an access to its keys for eviction. Commands that inspect keys and not their contents do not.
     /// </summary>
     internal virtual bool CountsAsAccess => Group is not ("generic" or "server");
+
+    /// <summary>Returns the feature level that a valid request needs.</summary>
+    internal virtual int LevelOf(RequestArguments arguments) => Level;
+
+    /// <summary>Returns the commands that a request with a valid arity wraps.</summary>
+    /// <param name="reader">See <see cref="InnerCommands"/>.</param>
+    internal InnerCommands InnerCommandsOf(RequestArguments arguments, OperationReader? reader = null) =>
+        new(EncodedInnerCommands(arguments), reader);
+
+    /// <summary>Returns how many numbers in <see cref="Outcomes"/> follow that of a valid request, for the commands in it.</summary>
+    internal virtual int InnerNumbersOf(RequestArguments arguments) => 0;
+
+    private protected virtual ReadOnlySpan<byte> EncodedInnerCommands(RequestArguments arguments) => default;
 
     /// <summary>Estimates how many elements of a large collection a valid request reads. The default is all of them.</summary>
     internal virtual long ElementsIn(RequestArguments arguments, CollectionItem collection) => collection.Elements.Count;
@@ -164,14 +174,14 @@ internal abstract class Operation : CommandSpec
         var begin = reply.Length;
         var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
-        if (!x.IsOverBudget) return true;
+        if (!x.Budget.IsExceeded) return true;
         reply.Truncate(begin);
-        reply.Error(x.ExceededLimit);
+        reply.Error(x.Budget.ExceededLimit);
         return false;
     }
 
     private static long WorkOfRead(in Execution x) =>
-        x.IsDeferred || x.IsOverBudget ? ReadSet.InlineWorkMax + 1 : x.Work - x.Reply.Length;
+        x.IsDeferred || x.Budget.IsExceeded ? ReadSet.InlineWorkMax + 1 : x.Budget.Work - x.Reply.Length;
 
     /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
     private bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
@@ -215,13 +225,13 @@ internal abstract class Operation : CommandSpec
     internal void RunAt(Rules rules, ref Execution x)
     {
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
-        else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.RefuseAsTooLarge();
+        else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>
     private bool HasTooManyArguments(in Execution x) =>
-        !IsInternal && x.Count > x.Scaled(WritesElements ? ArgumentsMax : Limits.KeyArgumentsMax + 1);
+        !IsInternal && x.Count > x.Budget.Scaled(WritesElements ? ArgumentsMax : Limits.KeyArgumentsMax + 1);
 
     /// <summary>
     /// Runs a request of a log entry. It may have been validated before the level was raised, so a corrected command checks it again.
@@ -238,7 +248,4 @@ internal abstract class Operation : CommandSpec
     }
 
     private bool WritesElements => Is(CommandFlags.Write) && _type is CollectionType;
-
-    private protected static string TooManyArguments(int max) =>
-        string.Create(CultureInfo.InvariantCulture, $"ERR more than the {max} arguments allowed here: others would have to wait");
 }

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -24,11 +23,9 @@ internal sealed class Replica : IReplicaView
     private readonly ReplicaLog _log;
     private readonly LeaseHolder _leases;
     private readonly LocalReads _localReads;
-    private readonly ReadQueue _reads;
-    private readonly EntryTracer _tracer;
     private readonly RequestForwarder _forwarder;
     private readonly MemoryGuard _memory;
-    private readonly RequestAdmission _admission;
+    private readonly ClientService _clients;
     private readonly DivergenceMonitor _divergence;
     private readonly PersistQueue _disk;
     private readonly PeerContacts _contacts;
@@ -44,6 +41,8 @@ internal sealed class Replica : IReplicaView
     private readonly FetchResponder _fetches;
     private readonly SnapshotExchange _snapshots;
     private readonly RemovalProposer _removals;
+    private readonly CleanShutdown _shutdown;
+    private readonly StatusPublisher _status;
     private readonly ClockSkewMonitor _clockSkew = new();
 
     /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
@@ -51,11 +50,6 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
     private bool _hasLearnedCommit;
-
-    private Instant? _leavesBy;
-    private bool _stopped;
-    private Instant _statusDue;
-    private volatile ReplicaStatus _status;
 
     /// <summary>Creates a replica from its recovered store (rule R11).</summary>
     /// <param name="settings">The replication settings.</param>
@@ -82,9 +76,8 @@ internal sealed class Replica : IReplicaView
         _log = new ReplicaLog(recovered.Snapshot);
         _leases = new LeaseHolder(rules, settings.Lease, _incarnation);
         _localReads = new LocalReads(_leases, clock, recovered.State);
-        _reads = new ReadQueue(settings, rules, nonce);
-        _tracer = new EntryTracer(settings.Times, clock);
-        _forwarder = new RequestForwarder(settings, rules, nonce, _tracer);
+        var tracer = new EntryTracer(settings.Times, clock);
+        _forwarder = new RequestForwarder(settings, rules, nonce, tracer);
         _memory = new MemoryGuard(settings, nonce);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
@@ -96,12 +89,19 @@ internal sealed class Replica : IReplicaView
         _claims = new MemberClaims(settings, Ready, _acceptor, _rosters, _guard);
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
-        _applier = new LogApplier(settings, clock, _log, _leases, _tracer, _forwarder, Ready, recovered.State);
-        _admission = new RequestAdmission(settings, rules, clock, _log, _applier, _leader, _memory, _forwarder);
-        _follower = new FollowerLog(rules, _log, _applier, _disk, _tracer, Ready);
+        _applier = new LogApplier(settings, clock, _log, _leases, tracer, _forwarder, Ready, recovered.State);
+        _clients = new ClientService(
+            Ready, _acceptor, _leader, _rosters, _contacts, _leases, _applier, _forwarder,
+            new RequestAdmission(settings, rules, clock, _log, _applier, _leader, _memory, _forwarder),
+            new ReadQueue(settings, rules, nonce));
+        _follower = new FollowerLog(rules, _log, _applier, _disk, tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
         _snapshots = new SnapshotExchange(settings, _rules, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
         _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
+        _shutdown = new CleanShutdown(settings, Ready, _acceptor, _leader, _incarnation);
+        _status = new StatusPublisher(
+            settings, clock, _time, _acceptor, _leader, _log, _disk, _applier, _leases, _snapshots, _divergence, _rosters, _guard, _proven,
+            _memory, _clients);
         _onEntryApplied = OnEntryApplied;
 
         foreach (var entry in recovered.Entries)
@@ -117,7 +117,7 @@ internal sealed class Replica : IReplicaView
         _snapshots.OnTaken(recovered.Snapshot);
         _divergence.OnState(State);
         UpdateRosters();
-        _status = Describe(_leader.LastAck);
+        _status.Start();
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
@@ -135,14 +135,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>
     /// The status, for any thread. It is at most one heartbeat old, unless the process was paused; it then reports not ready.
     /// </summary>
-    public ReplicaStatus Status
-    {
-        get
-        {
-            var status = _status;
-            return status.Ready && status.AsOf + _settings.Lease < _clock.Now ? status with { Ready = false } : status;
-        }
-    }
+    public ReplicaStatus Status => _status.Current;
 
     /// <summary>
     /// The state. Any thread may read it as <see cref="KeyValueState"/> describes; only the replica's thread may open a point-in-time view.
@@ -165,8 +158,8 @@ internal sealed class Replica : IReplicaView
     /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 
-    /// <summary>The free disk space, as last reported by the host.</summary>
-    public DiskRoom DiskRoom { get; private set; } = DiskRoom.Enough;
+    /// <inheritdoc cref="PersistQueue.Room"/>
+    public DiskRoom DiskRoom => _disk.Room;
 
     /// <summary>True from the first chunk of another replica's snapshot until it is installed or discarded.</summary>
     public bool IsReceivingSnapshot => _snapshots.Receiver.Transfer is not null;
@@ -174,7 +167,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
-    public bool MustFlushAgain => !_stopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeEntry;
+    public bool MustFlushAgain => !HasStopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeEntry;
 
     /// <summary>Whether <see cref="Effect.ExecuteLargeEntry"/> is in progress. The host then opens no view and moves no items.</summary>
     public bool IsExecutingLargeEntry => _applier.IsBusy;
@@ -182,7 +175,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>
     /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
     /// </summary>
-    public bool HasStopped => _stopped;
+    public bool HasStopped => _shutdown.IsComplete;
 
     /// <summary>Whether the replica would serve a local read now, for the simulation's checkers.</summary>
     internal bool HoldsLease => _leases.IsValid(_clock.Now);
@@ -205,18 +198,17 @@ internal sealed class Replica : IReplicaView
     /// </summary>
     private bool AcceptsEntries => DiskRoom >= DiskRoom.Low || (DiskRoom == DiskRoom.Short && _leader.AreDisksFull != false);
 
-    /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
-    private bool IsMajorityReachable => _leader.IsServing || _rosters.Newest.Quorum.IsMetBy(_contacts.Recent);
-
-    private ReplyStatus RefusalWithoutLeader => IsMajorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
+    /// <summary>The reply to every request and read while the replica does not serve; otherwise null.</summary>
+    private ReplyStatus? Refusal => IsDiverged ? ReplyStatus.Diverged
+        : _shutdown.HasBegun || !_acceptor.MayVote || State.IsMetadataOnly || _guard.HasYielded ? ReplyStatus.Loading : null;
 
     /// <summary>Each epoch has one roster, so the leader's is known once an entry of its epoch has been applied.</summary>
     private bool IsRosterCurrent =>
         State.Applied.Epoch == _acceptor.Promised && (State.Stores.Roster?.Version ?? 0) == _rosters.Newest.Version && _leader.IsServing;
 
-    private Eligibility Eligibility => _leavesBy is not null ? Eligibility.Leaving
+    private Eligibility Eligibility => _shutdown.HasBegun ? Eligibility.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Eligibility.Impaired
-        : _status.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Eligibility.Healthy
+        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Eligibility.Healthy
         : Eligibility.Eligible;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
@@ -227,7 +219,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Processes a message. Messages from unknown slots are ignored. A store that has yielded ignores all (R15).</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= Limits.ReplicasMax || _stopped || _guard.HasYielded) return;
+        if (from.Slot >= Limits.ReplicasMax || HasStopped || _guard.HasYielded) return;
         if (message is not (Message.ClaimMember or Message.KeysRead)) _contacts.OnHeard(from);
         switch (message)
         {
@@ -256,15 +248,15 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>Submits a client's commands. The sink is called exactly once, now or later.</summary>
-    public void Submit(ClientRequest request) => _admission.Submit(request, CurrentRefusal());
+    public void Submit(ClientRequest request) => _clients.Admission.Submit(request, Refusal);
 
     /// <inheritdoc cref="RequestAdmission.Kill"/>
-    public void Kill(KillScripts kill) => _admission.Kill(kill);
+    public void Kill(KillScripts kill) => _clients.Admission.Kill(kill);
 
     /// <summary>Passes a membership change on to the leader, unless the leader would refuse it (M4).</summary>
     public void ChangeMembers(ChangeMembers request)
     {
-        var problem = !_status.Ready ? "this server is not ready"
+        var problem = !_status.Last.Ready ? "this server is not ready"
             : !State.Rules.HasRosters ? $"all servers must run a release that supports feature level {FeatureLevel.V4}"
             : request.Change.FindProblem(_rosters.Committed, _leader.Working);
         if (problem is null) ToLeader(new Message.ChangeRoster(_acceptor.Promised, request.Change));
@@ -274,7 +266,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Processes another store's claim on this server's address (R15).</summary>
     public void OnClaim(Claim claim)
     {
-        if (!_stopped && _guard.OnClaim(claim)) StopServing(ReplyStatus.Loading);
+        if (!HasStopped && _guard.OnClaim(claim)) StopServing(ReplyStatus.Loading);
     }
 
     /// <summary>Records the <see cref="BootstrapGuard.JoinProblem"/>.</summary>
@@ -284,49 +276,33 @@ internal sealed class Replica : IReplicaView
     public string? Init(bool isForced)
     {
         var refusal = _guard.Init(isForced);
-        Publish(_clock.Now);
+        _status.Publish(_clock.Now);
         return refusal;
     }
 
     /// <summary>Queues a read that <see cref="Reads"/> could not serve. The sink is called exactly once, now or later.</summary>
     public void Read(ClientRead read)
     {
-        var now = _clock.Now;
-        if (CurrentRefusal() is { } refusal) read.Sink.OnRefused(refusal);
-        else _reads.Add(read, State, _leases.IsValid(now), ServiceTime(now));
+        if (Refusal is { } refusal) read.Sink.OnRefused(refusal);
+        else _clients.Read(read, _clock.Now);
     }
 
     /// <summary>Applies entries and sends the accumulated work. The host calls it when no more input is queued.</summary>
     public void Flush()
     {
-        if (_stopped) return;
+        if (HasStopped) return;
         var now = _clock.Now;
         if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
-        var serviceTime = ServiceTime(now);
-        if (_leases.IsValid(now)) _reads.OnLease(State, serviceTime);
-        _reads.OnLogReceived(_follower.Received, State, serviceTime);
-        if (!IsExecutingLargeEntry) _admission.Advance(CurrentRefusal(), RefusalWithoutLeader, now);
-        _forwarder.StartLargeCommand(Applied, serviceTime);
-        if (_status.Ready && _leavesBy is null && !IsExecutingLargeEntry) _forwarder.DropAbandonedUpload(State.Uploads, serviceTime);
-        if (_leader.IsActive)
-        {
-            if (ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
-            if (_leader.HasQuorum) _forwarder.Send(_acceptor.Promised, Ready, serviceTime);
-            _reads.SendRequests(_acceptor.Promised, Ready, serviceTime);
-        }
-
-        _forwarder.Expire(IsMajorityReachable, serviceTime);
-        _reads.Expire(_leader.IsServing ? ReplyStatus.Loading : RefusalWithoutLeader, serviceTime);
+        _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
+        if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
+        _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
-        var haveMembersChanged = !ReferenceEquals(_status.Roster, _rosters.Committed) || _status.ProvenMembers != _proven.Claimable;
-        if (_statusDue <= now || haveMembersChanged || _admission.IsOutOfMemory != _status.IsOutOfMemory)
-            Publish(now);
-        _claims.Send(_status);
-        NextWake = Wake(now);
-        TryLeave(now);
+        if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
+        _claims.Send(_status.Last);
+        NextWake = _shutdown.TryComplete(now) ? Instant.Never : Wake(now);
     }
 
     /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>
@@ -337,22 +313,18 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>
-    /// Begins a clean shutdown (rule R16): the lease ends for good, waiting clients get a reply, and the leader is notified. If the leader
-    /// is on this server, the replica stays until it has promised the next epoch, because the next leader skips the lease wait only if all
-    /// replicas promise (rule R3). It stays at most until W after the last heartbeat, when that wait ends anyway. The host continues to
-    /// drive the replica until <see cref="HasStopped"/>.
+    /// Begins a <see cref="CleanShutdown"/>: the lease ends for good, waiting clients get a reply, and the leader is notified. The host
+    /// continues to drive the replica until <see cref="HasStopped"/>.
     /// </summary>
     public void Stop()
     {
-        if (_leavesBy is not null) return;
+        if (_shutdown.HasBegun) return;
         var now = _clock.Now;
-        var isPromiseNeeded = _acceptor.MayVote && _rosters.Newest.Voters is { Count: > 1 } voters && voters.Contains(_settings.Self);
-        _leavesBy = isPromiseNeeded ? _leader.LastAck + _settings.LeaseWait : now;
+        _shutdown.Begin(_rosters.Newest.Voters, now);
         _leases.Close();
-        FailRequests();
-        _reads.RefuseAll(ReplyStatus.TryAgain);
-        NextWake = Instant.Min(NextWake, _leavesBy.Value);
-        TryLeave(now);
+        _clients.FailRequests();
+        _clients.Reads.RefuseAll(ReplyStatus.TryAgain);
+        NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(NextWake, _shutdown.Deadline);
     }
 
     // Results and reports from the host.
@@ -360,11 +332,11 @@ internal sealed class Replica : IReplicaView
     /// <summary>Records that all records up to <paramref name="ticket"/> are durable, and sends the replies that waited for them.</summary>
     public void OnPersisted(long ticket)
     {
-        if (!_stopped && _disk.TryAdvance(ticket)) Release();
+        if (!HasStopped && _disk.TryAdvance(ticket)) Release();
     }
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
-    public void OnDiskSpace(DiskRoom space) => DiskRoom = space;
+    public void OnDiskSpace(DiskRoom space) => _disk.Room = space;
 
     /// <summary>Receives the result of <see cref="Effect.ReadLog"/>.</summary>
     /// <param name="ticket">The effect's ticket.</param>
@@ -412,10 +384,10 @@ internal sealed class Replica : IReplicaView
             return;
         }
 
-        if (_stopped || !_snapshots.TryInstall(transfer, position, out var seeded)) return;
+        if (HasStopped || !_snapshots.TryInstall(transfer, position, out var seeded)) return;
         ReplaceState(state);
         _divergence.OnSnapshotInstalled(position.Index, _disk.LastTicket);
-        _reads.RefuseAll(ReplyStatus.Loading);
+        _clients.Reads.RefuseAll(ReplyStatus.Loading);
         Ready.Effects.Add(new Effect.LoadSnapshot(position));
         if (seeded is { } cluster)
         {
@@ -432,7 +404,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Receives the result of <see cref="Effect.LoadSnapshot"/>.</summary>
     public void OnSnapshotLoaded(KeyValueState state)
     {
-        if (_stopped || state.Applied != State.Applied) return; // Another snapshot was installed since.
+        if (HasStopped || state.Applied != State.Applied) return; // Another snapshot was installed since.
         for (var index = Applied.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
         ReplaceState(state);
         StopServingIfDiverged();
@@ -445,11 +417,11 @@ internal sealed class Replica : IReplicaView
     /// <summary>Receives the result of <see cref="Effect.ExecuteLargeEntry"/>.</summary>
     public void OnLargeEntryExecuted()
     {
-        if (_stopped) return;
+        if (HasStopped) return;
         _applier.CompleteLarge();
         _watch.OnLargeEntryEnded();
         OnEntryApplied();
-        _reads.OnApplied(State);
+        _clients.Reads.OnApplied(State);
     }
 
     // Starting an epoch (R1, R15).
@@ -496,7 +468,7 @@ internal sealed class Replica : IReplicaView
         _leases.Reset();
         _follower.OnEpoch();
         _leader.OnEpoch(Applied);
-        _reads.Unpark();
+        _clients.Reads.Unpark();
         _snapshots.Sender.CloseAll();
     }
 
@@ -594,10 +566,9 @@ internal sealed class Replica : IReplicaView
 
         _time.Follow(heartbeat.Time);
         _clockSkew.Check(_time, now, Ready.Notices);
-        if (heartbeat.DiskFull && _leader.AreDisksFull != true) _forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
+        _clients.OnHeartbeat(heartbeat);
         _leader.OnHeartbeat(heartbeat, now);
         _watch.OnHeartbeat(heartbeat);
-        _forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
         if (heartbeat.Checksums is { } round && !IsExecutingLargeEntry) CompareChecksums(round, now);
         AdvanceCommit();
         if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
@@ -614,7 +585,7 @@ internal sealed class Replica : IReplicaView
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
         if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
         ShareReads(now);
-        if (_statusDue <= now) Publish(now);
+        if (_status.IsDue(now)) _status.Publish(now);
     }
 
     /// <summary>R25: compares the state with the majority's, and drives its repair if it differs.</summary>
@@ -623,7 +594,7 @@ internal sealed class Replica : IReplicaView
         _divergence.OnRound(round);
         StopServingIfDiverged();
         if (!IsDiverged) return;
-        if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) Publish(now);
+        if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) _status.Publish(now);
         if (_divergence.Repair.Advance(round, _leader.Peers, _log.BytesAfter(Applied), now) is not { } source) return;
         Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, _follower.LoadedAfter.Next));
         if (_log.Last.Index == _follower.LoadedAfter) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
@@ -660,7 +631,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnReadIndexed(Message.ReadIndexed indexed)
     {
-        if (_acceptor.Accepts(indexed)) _reads.OnReadIndexed(indexed.Id, indexed.Index, State, ServiceTime(_clock.Now));
+        if (_acceptor.Accepts(indexed)) _clients.OnReadIndexed(indexed, _clock.Now);
     }
 
     private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
@@ -740,19 +711,17 @@ internal sealed class Replica : IReplicaView
     private void AdvanceCommit()
     {
         if (!_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) return;
-        _reads.OnApplied(State);
+        _clients.Reads.OnApplied(State);
         if (!IsExecutingLargeEntry) return;
-        _reads.Executing = Applied.Next;
+        _clients.Reads.Executing = Applied.Next;
         _watch.OnLargeEntryStarted();
     }
 
     private void UpdateRosters()
     {
         _rosters.Update(State.Stores.Roster, _follower.NewestStores().Roster);
-        _admission.OnRoster(_rosters.Committed);
+        _clients.Admission.OnRoster(_rosters.Committed);
     }
-
-    private Instant ServiceTime(Instant now) => _applier.ServiceClock.At(now);
 
     private void OnEntryApplied()
     {
@@ -767,7 +736,7 @@ internal sealed class Replica : IReplicaView
         state.Feed = Changes;
         _localReads.State = state;
         _divergence.OnState(state);
-        _reads.Unpark();
+        _clients.Reads.Unpark();
         Changes?.NotifyReplaced();
     }
 
@@ -782,99 +751,21 @@ internal sealed class Replica : IReplicaView
     private void StopServing(ReplyStatus refusal)
     {
         _leases.Revoke();
-        _reads.RefuseAll(refusal);
-        FailRequests();
+        _clients.Reads.RefuseAll(refusal);
+        _clients.FailRequests();
         _snapshots.Sender.CloseAll();
-        Publish(_clock.Now);
+        _status.Publish(_clock.Now);
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
-    }
-
-    private void FailRequests()
-    {
-        _forwarder.FailAll(IsMajorityReachable);
-        _admission.RefuseWaiting(RefusalWithoutLeader);
-    }
-
-    private ReplyStatus? CurrentRefusal() => IsDiverged ? ReplyStatus.Diverged
-        : _leavesBy is not null || !_acceptor.MayVote || State.IsMetadataOnly || _guard.HasYielded ? ReplyStatus.Loading : null;
-
-    private void TryLeave(Instant now)
-    {
-        if (_leavesBy is not { } by) return;
-        var hasRemoteLeader = _leader.IsActive && _acceptor.Promised.Leader != _settings.Self && _acceptor.MayVote;
-        if (!hasRemoteLeader && now < by) return;
-        if (hasRemoteLeader) ToLeader(new Message.Leave(_acceptor.Promised, _incarnation));
-        NextWake = Instant.Never;
-        _stopped = true;
     }
 
     private Instant Wake(Instant now)
     {
         if (MustFlushAgain) return now;
-        var wake = Instant.Min(_forwarder.NextWake(_leader.IsServing), _reads.NextWake(_leader.IsActive));
-        wake = Instant.Min(wake, _admission.Deadline);
-        wake = Instant.Min(_applier.ServiceClock.RealTimeOf(wake), _snapshots.NextWake(DiskRoom));
-        if (_leavesBy is { } by) wake = Instant.Min(wake, by);
+        var wake = Instant.Min(Instant.Min(_clients.NextWake, _snapshots.NextWake(DiskRoom)), _shutdown.Deadline);
         if (Applied < Committed && _applier.PausedUntil is { } resumeAt) wake = Instant.Min(wake, resumeAt);
         if (ProposesRemovals) wake = Instant.Min(wake, _removals.NextWake(State, now));
 
         // Anything that is already due is waiting for another party. The minimum delay keeps the host from spinning.
         return Instant.Max(wake, now + (_settings.HeartbeatInterval / 50));
-    }
-
-    private void Publish(Instant now)
-    {
-        _guard.Observe(isShard: State.Shard is not null);
-        _status = Describe(now);
-        _statusDue = now + _settings.HeartbeatInterval;
-    }
-
-    private ReplicaStatus Describe(Instant now)
-    {
-        var isLeaderActive = _leader.IsActive;
-        var hasLargeCommands = IsExecutingLargeEntry || now < _applier.BusyUntil + _settings.RequestTimeout;
-
-        // The backlog behind a large command does not make a ready server unready.
-        var isCaughtUp = _leader.Commit - Applied <= _settings.EntriesInFlightOnLongLinkMax || (hasLargeCommands && _status.Ready);
-        var role = isLeaderActive && _acceptor.Promised.Leader == _settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
-        return new ReplicaStatus
-        {
-            AsOf = now,
-            Id = _settings.Self,
-            Role = isLeaderActive ? role : ReplicaRole.Searching,
-            Mode = _acceptor.Mode,
-            ClusterId = _acceptor.Cluster,
-            Epoch = _acceptor.Promised,
-            EpochSince = _status is { } before && before.Epoch == _acceptor.Promised ? before.EpochSince : _time.Now,
-            Leader = isLeaderActive ? _acceptor.Promised.Leader : null,
-            Commit = Applied,
-            Last = _log.Last,
-            Snapshot = _snapshots.Latest,
-            LeaseValid = _leases.IsValid(now),
-            Ready = _leader.IsServing && _leader.IsBarrierCommitted && !State.IsMetadataOnly && !IsDiverged
-                && _acceptor.Mode == StoreMode.Voter && isCaughtUp && !_guard.HasYielded,
-            HasLargeCommands = hasLargeCommands || _forwarder.LargeCommands.Count > 0,
-            WaitsForEviction = _admission.WaitsForEviction,
-            Divergence = _divergence.Repair.Divergence,
-            DivergedPeers = _divergence.DivergedPeers,
-            IsChecksumDisputed = _divergence.IsDisputed,
-            Roster = _rosters.Committed,
-            ProvenMembers = _proven.Claimable,
-            Stage = _guard.Stage,
-            OperatorReason = _guard.Reason,
-            Room = DiskRoom,
-            DiskWait = _disk.Wait,
-            IsLeaderStandby = isLeaderActive && _leader.IsStandby,
-            RefusesGrowth = _admission.RefusesGrowth,
-            PendingRequests = _admission.Count,
-            ParkedReads = _reads.Count,
-            Memory = _memory.Measure(State, now) with { Max = _memory.LimitAt(State, now).Max },
-            IsOutOfMemory = _admission.IsOutOfMemory,
-            MemoryPeak = _memory.Peak,
-            EvictionPolicy = _memory.LimitAt(State, now).Policy,
-            ConfiguredMemoryLimit = _memory.ConfiguredAt(now),
-            Primary = isLeaderActive ? _leader.Primary : null,
-            Peers = isLeaderActive ? _leader.Peers : ImmutableArray<PeerStatus>.Empty,
-        };
     }
 }

@@ -1,6 +1,5 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
-using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Resp;
@@ -30,19 +29,8 @@ internal static class SlotCheck
     public static int? FindUnserved(this ShardState shard, Operation operation, RequestArguments arguments)
     {
         if (operation.IsInternal) return null;
-        if (operation is ScriptEnvelope && ScriptEnvelope.ScriptIn(arguments) is var script)
-            return shard.FindUnserved(script.Operation.Keys, script.Arguments);
         var slot = shard.FindUnserved(operation.Keys, arguments);
-        if (operation is not Transaction) return slot;
-
-        var reader = new OperationReader();
-        for (var queued = Transaction.CommandsOf(arguments); slot is null && reader.TryRead(ref queued, out var command);)
-        {
-            // A transaction may contain a malformed envelope, which fails when it is executed.
-            if (command.Operation is not ScriptEnvelope || command.Operation.CheckAt(Rules.Current, command.Arguments) is null)
-                slot = shard.FindUnserved(command.Operation, command.Arguments);
-        }
-
+        foreach (var inner in operation.InnerCommandsOf(arguments)) slot ??= shard.FindUnserved(inner.Operation, inner.Arguments);
         return slot;
     }
 

@@ -15,12 +15,13 @@ internal enum WriteKind
 /// at most the keys that exist, and those that existed when it was attached or when they were last copied. It belongs to one server and is
 /// not replicated. Used by the thread that applies entries, except for <see cref="Dispose"/>.
 /// </summary>
-internal sealed class WriteTracker(SlotSet slots) : IDisposable
+internal sealed class WriteTracker(SlotSet slots) : IWriteObserver, IDisposable
 {
     /// <summary>
     /// The written keys of each slot, with their first write. The order of such a dictionary depends only on its insertions and removals.
     /// </summary>
     private readonly Dictionary<int, Dictionary<KeyName, WriteKind>> _bySlot = [];
+    private WriteObservers? _observers;
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
@@ -28,19 +29,25 @@ internal sealed class WriteTracker(SlotSet slots) : IDisposable
     /// <summary>The number of keys that the tracker holds.</summary>
     public int Count => _bySlot.Values.Sum(static writes => writes.Count);
 
-    /// <summary>
-    /// Records a write. A rollback is recorded as the opposite write. Returns false if the tracker is closed and needs no further calls.
-    /// </summary>
-    public bool Add(int database, Item item, WriteKind kind)
+    /// <summary>Begins to observe a state, in place of any other tracker.</summary>
+    public void Attach(WriteObservers observers)
     {
-        if (_isClosed) return false;
-        var slot = HashSlot.Of(item.Key);
-        if (!slots.Contains(slot)) return true;
-        if (!_bySlot.TryGetValue(slot, out var writes)) _bySlot[slot] = writes = new(KeyName.Comparer);
-        var byItem = writes.GetAlternateLookup<(int, Item)>();
-        if (!byItem.TryGetValue((database, item), out var first)) byItem[(database, item)] = kind;
-        else if (first == WriteKind.Creation && kind == WriteKind.Removal) byItem.Remove((database, item));
-        return true;
+        if (observers.Find<WriteTracker>() is { } other) observers.Remove(other);
+        observers.Add(this);
+        _observers = observers;
+    }
+
+    public void OnWrite(int database, Item? old, Item? item)
+    {
+        if (database == Databases.ScriptDatabase) return;
+        if (_isClosed) _observers!.Remove(this);
+        else Add(database, item ?? old!, old is null ? WriteKind.Creation : item is null ? WriteKind.Removal : WriteKind.Change);
+    }
+
+    /// <summary>The tracker cannot tell which keys have come and gone. Its move would fail anyway, and the next one scans again.</summary>
+    public void OnReplace(int database)
+    {
+        if (database != Databases.ScriptDatabase) _observers!.Remove(this);
     }
 
     /// <summary>
@@ -59,4 +66,14 @@ internal sealed class WriteTracker(SlotSet slots) : IDisposable
     }
 
     public void Dispose() => _isClosed = true;
+
+    private void Add(int database, Item item, WriteKind kind)
+    {
+        var slot = HashSlot.Of(item.Key);
+        if (!slots.Contains(slot)) return;
+        if (!_bySlot.TryGetValue(slot, out var writes)) _bySlot[slot] = writes = new(KeyName.Comparer);
+        var byItem = writes.GetAlternateLookup<(int, Item)>();
+        if (!byItem.TryGetValue((database, item), out var first)) byItem[(database, item)] = kind;
+        else if (first == WriteKind.Creation && kind == WriteKind.Removal) byItem.Remove((database, item));
+    }
 }

@@ -49,7 +49,7 @@ internal sealed class ItemLoader(Databases databases)
         var isAuxiliary = header.Elements == 0;
         var count = CountElements(fragment);
         if (count == 0 || count > (isAuxiliary ? header.Auxiliary : header.Elements)) return Malformed(header);
-        x.ChargeBytes((long)count * Limits.ElementWriteBytes);
+        x.Budget.ChargeBytes((long)count * Limits.ElementWriteBytes);
         var next = isAuxiliary ? header with { Auxiliary = header.Auxiliary - count } : header with { Elements = header.Elements - count };
         var isLast = next.Elements + next.Auxiliary == 0;
 

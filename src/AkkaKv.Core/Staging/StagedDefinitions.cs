@@ -60,7 +60,7 @@ internal static class StagedDefinitions
         var scripts = TableOf(area, ScriptStore.Loaded).Count + TableOf(area, ScriptStore.Recent).Count;
         if (!x.Log.IsOffThread && functions.Count + scripts > InlineMergesMax)
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return false;
         }
 

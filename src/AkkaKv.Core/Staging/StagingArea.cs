@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Staging;
@@ -53,18 +54,18 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     public string? Append(ref Execution x, scoped ReadOnlySpan<byte> chunk)
     {
         var rest = chunk;
-        var end = x.Work + x.AtomicWorkMax;
-        while (!rest.IsEmpty && x.Work < end)
+        var end = x.Budget.Work + x.Budget.AtomicWorkMax;
+        while (!rest.IsEmpty && x.Budget.Work < end)
         {
             var untaken = rest;
             var held = Pending.IsEmpty ? [] : Pending.ToArray();
             if (Pending.Take(ref rest, x.Rules, out var record) is { } problem) return problem;
             if (!record.IsEmpty && Apply(ref x, record) is { } invalid) return invalid;
-            if (x.IsRefused)
+            if (x.Budget.IsRefused)
             {
                 foreach (var part in held) Pending.Add(part);
                 rest = untaken;
-                x.IsRefused = rest.Length == chunk.Length;
+                x.Budget.IsRefused = rest.Length == chunk.Length;
                 break;
             }
         }
@@ -74,11 +75,11 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         return null;
     }
 
-    public AreaImage ToImage() => new(Id, Mode, Deadline, Offset, Checksum, _items.Open) { Pending = Pending.ToArray() };
+    public AreaImage ToImage() => new(Id, Mode, Deadline, Offset, Checksum, _items.Open);
 
     private string? Apply(ref Execution x, scoped ReadOnlySpan<byte> record)
     {
-        x.ChargeBytes(RecordFormat.RecordCost + record.Length);
+        x.Budget.ChargeBytes(RecordFormat.RecordCost + record.Length);
         var kind = (RecordKind)record[0];
         var body = record[1..];
         if (kind == RecordKind.Elements != _items.Open is not null) return "a collection has too many or too few elements";
@@ -98,7 +99,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
         using var reply = RecordedReplies.NewSingleReplyWriter();
         scoped var hidden = new Execution(x.Log.ForStaged(databases), reply);
         var problem = StagedScripts.AddLibrary(ref hidden, body);
-        x.ChargeBytes(hidden.Work);
+        x.Budget.ChargeBytes(hidden.Budget.Work);
         return problem;
     }
 
@@ -119,20 +120,20 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             using var reply = RecordedReplies.NewSingleReplyWriter();
             var context = x.Log.ForStaged(databases);
             if (x.Rules.StagesLargeCommands && x.Log.LargeLimits is { } limits)
-                context.LargeBudget = new LargeCommandBudget(limits, databases.First.UndoLog);
+                context.LargeBudget = new LargeCommandBudget(limits, databases.UndoLog);
             scoped var hidden = new Execution(context, reply) { MayWriteAnyKey = true };
             hidden.Enter(command);
             command.Operation.RunAt(x.Rules, ref hidden);
-            x.ChargeBytes(hidden.Work);
-            if (context.LargeBudget is { } large && hidden.IsOverBudget)
+            x.Budget.ChargeBytes(hidden.Budget.Work);
+            if (context.LargeBudget is { } large && hidden.Budget.IsExceeded)
             {
                 reply.Clear();
                 reply.Error(large.IsOutOfMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
             }
-            else if (hidden.IsRefused)
+            else if (hidden.Budget.IsRefused)
             {
-                if (x.Rules.StagesLargeCommands) x.RefuseAsTooLarge();
-                else reply.Error("ERR it is too large for one log entry");
+                if (x.Rules.StagesLargeCommands) x.Budget.RefuseAsTooLarge();
+                else reply.Error(LegacyErrors.StagedCommandTooLarge);
             }
 
             if (reply.Written.Span is not [(byte)'-', .. var message]) return null;

@@ -51,8 +51,4 @@ internal sealed record StagingImage(StagingCommit LastCommit, AreaImage? Area)
 }
 
 /// <summary>The fields of a <see cref="StagingArea"/> at one log position.</summary>
-internal sealed record AreaImage(long Id, StagingMode Mode, long Deadline, long Offset, uint Checksum, ItemHeader? OpenItem)
-{
-    /// <summary>The parts of an incomplete record. A snapshot stores each in a block of its own.</summary>
-    public IReadOnlyList<byte[]> Pending { get; init; } = [];
-}
+internal sealed record AreaImage(long Id, StagingMode Mode, long Deadline, long Offset, uint Checksum, ItemHeader? OpenItem);

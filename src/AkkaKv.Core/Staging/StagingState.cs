@@ -1,3 +1,4 @@
+using System.Buffers;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Staging;
@@ -7,7 +8,7 @@ namespace AkkaKv.Core.Staging;
 /// the owner of an area may repeat a command whose outcome it does not know. Used on the replica's thread only.
 /// </summary>
 /// <param name="live">The databases that clients see.</param>
-internal sealed class StagingState(Databases live)
+internal sealed class StagingState(Databases live) : IStatePart
 {
     /// <summary>
     /// Milliseconds of log time after which an area or an expiry hold ends unless its owner renews it. A longer time keeps the memory of a
@@ -21,6 +22,10 @@ internal sealed class StagingState(Databases live)
     private const long MoveId = 0;
 
     private StagingArea? _area;
+
+    public SnapshotBlock Block => SnapshotBlock.Staging;
+
+    public string Name => "staging state";
 
     /// <summary>The open area, or null.</summary>
     public StagingArea? Area
@@ -96,16 +101,22 @@ internal sealed class StagingState(Databases live)
         SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
     }
 
-    /// <summary>Returns the part of the state that a snapshot stores beside the staged items; null if staging was never used.</summary>
-    public StagingImage? ToImage() =>
-        Area is null && LastCommit == StagingCommit.None ? null : new StagingImage(LastCommit, Area?.ToImage());
-
-    /// <summary>Restores the state from a snapshot. The staged items and pending bytes follow.</summary>
-    public void Restore(StagingImage image)
+    /// <summary>Encodes a <see cref="StagingImage"/>. The staged items and pending bytes have blocks of their own.</summary>
+    public ReadOnlyMemory<byte> Save(Rules rules)
     {
+        if (Area is null && LastCommit == StagingCommit.None) return default;
+        var output = new ArrayBufferWriter<byte>();
+        new StagingImage(LastCommit, Area?.ToImage()).WriteTo(output, rules);
+        return output.WrittenMemory;
+    }
+
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
+    {
+        if (!rules.HasStaging || StagingImage.Read(bytes, rules) is not { } image) return false;
         LastCommit = image.LastCommit;
         SetHold(LastCommit.HoldsExpiryUntil);
         Area = image.Area is { } area ? new StagingArea(area, live.CreateHidden()) : null;
+        return true;
     }
 
     private void SetHold(long? until)

@@ -92,10 +92,9 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     {
         var commands = request.Commands;
         var x = new Execution(context, _replies);
-        var users = context.Users;
         LargeCommandLimits? large = null;
         context.Session = session;
-        for (var i = 0; i < request.Count && MayExecute(session, x.Work); i++)
+        for (var i = 0; i < request.Count && MayExecute(session, x.Budget.Work); i++)
         {
             if (--_lookedAhead < 0) _lookedAhead = LookAhead(commands, later) - 1;
             var number = _databases.Outcomes.Next;
@@ -108,7 +107,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
                 continue;
             }
 
-            var nested = UploadCommit.NestedIn(command);
+            var nested = command.Operation.InnerNumbersOf(command.Arguments);
             if (command.Operation is UploadCommit && UploadCommit.ManifestOf(command.Arguments) is var upload
                 && TryTakeUpload(session!, upload, out var uploaded))
             {
@@ -129,18 +128,16 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             _isPaused = access == SlotAccess.Paused;
             if (_isPaused) break; // The client submits the rest of the request again once the move has ended.
             (_isFirst, large) = (false, null);
-            if (!x.IsDeferred && !x.IsRefused) continue;
+            if (!x.IsDeferred && !x.Budget.IsRefused) continue;
             _replies.Truncate(replyStart);
             _replies.Raw(x.IsDeferred ? ScriptOnAnyKeys.Mark : [LargeCommand.Mark]);
             break;
         }
 
         if (!commands.IsEmpty) Skip(commands);
-        if (context.Users != users) state.PublishUsers(context.Users);
-        if (context.Settings != state.Settings) state.PublishSettings(context.Settings);
-        if (!ReferenceEquals(context.Shard, state.Shard)) state.PublishShard(context.Shard);
-        _work += x.Work;
-        WorkDone += x.Work;
+        context.Parts.Publish();
+        _work += x.Budget.Work;
+        WorkDone += x.Budget.Work;
         return RecordedReplies.Take(_replies);
     }
 
@@ -155,7 +152,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             && Reader.TryRead(ref bytes, out command) && bytes.IsEmpty
             && command.Operation is not (LargeCommand or UploadChunk or UploadCommit)
             && RequestCodec.IsLoggable(command, isInternal: false, context.Rules)
-            && upload.Commands == 1 + UploadCommit.NestedIn(command);
+            && upload.Commands == 1 + command.Operation.InnerNumbersOf(command.Arguments);
     }
 
     /// <summary>Prefetches the data of the next commands, including those of later requests.</summary>
@@ -179,7 +176,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     private void Skip(ReadOnlySpan<byte> commands)
     {
         var next = _databases.Outcomes.Next;
-        while (Reader.TryRead(ref commands, out var command)) next += 1 + UploadCommit.NestedIn(command);
+        while (Reader.TryRead(ref commands, out var command)) next += 1 + command.Operation.InnerNumbersOf(command.Arguments);
         _databases.Outcomes.SkipTo(next);
     }
 

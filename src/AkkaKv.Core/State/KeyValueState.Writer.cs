@@ -1,4 +1,3 @@
-using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
@@ -12,7 +11,6 @@ namespace AkkaKv.Core.State;
 public sealed partial class KeyValueState
 {
     private readonly Databases _databases;
-    private readonly StagingState _staging;
     private OperationReader _reader = new();
     private OperationReader _queuedReader = new();
     private readonly SessionTable _sessions = new();
@@ -73,13 +71,6 @@ public sealed partial class KeyValueState
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
     internal StateChecksum? Checksum => Rules.HasChecksum ? _executor.Checksum : null;
 
-    /// <inheritdoc cref="ApplyContext.ScriptTime"/>
-    internal long ScriptTime
-    {
-        get => _executor.Context.ScriptTime;
-        set => _executor.Context.ScriptTime = value;
-    }
-
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
@@ -89,19 +80,17 @@ public sealed partial class KeyValueState
     /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
     public long SoonestExpiry => Math.Min(StagingDeadline, _databases.IsExpiryHeld ? Item.NoExpiry : _databases.SoonestExpiry);
 
-    /// <inheritdoc cref="UndoLog.Tracker"/>
-    internal WriteTracker? Tracker
-    {
-        get => _databases.First.UndoLog.Tracker;
-        set => _databases.First.UndoLog.Tracker = value;
-    }
+    internal WriteObservers Observers => _databases.Observers;
 
-    internal StagingState Staging => _staging;
+    /// <summary>The observer of written keys while this server copies slots to another shard; otherwise null.</summary>
+    internal WriteTracker? Tracker => Observers.Find<WriteTracker>();
+
+    internal StagingState Staging => Parts.Staging;
 
     internal UploadTable Uploads => _sessions.Uploads;
 
     /// <summary>The earliest log time at which a staging area or an upload is dropped as abandoned.</summary>
-    internal long StagingDeadline => Math.Min(_staging.Deadline, Uploads.Deadline);
+    internal long StagingDeadline => Math.Min(Staging.Deadline, Uploads.Deadline);
 
     /// <summary>
     /// Marks the keys of a logged entry as pending. Must be called before the append is acknowledged, and at startup for every entry after
@@ -178,7 +167,7 @@ public sealed partial class KeyValueState
         _databases.Notifier.Begin();
         Volatile.Write(ref _sequence, _sequence + 1);
         Volatile.WriteBarrier(); // In-place writes must not be reordered before the increment.
-        _staging.Expire(entry.Timestamp);
+        Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
@@ -225,7 +214,7 @@ public sealed partial class KeyValueState
         var clock = Usage.ClockAfter(now - _startedAt.Value);
         if (clock == _usageClock) return;
         _databases.SetClock(clock);
-        _staging.Area?.Databases.SetClock(clock);
+        Staging.Area?.Databases.SetClock(clock);
         Volatile.Write(ref _usageClock, clock);
     }
 
@@ -263,7 +252,7 @@ public sealed partial class KeyValueState
     {
         Invariant.Holds(!IsMetadataOnly);
         var view = OpenViewWithoutItems(isWhole: only is null);
-        _databases.Attach(view, only, only is null ? _staging.Area?.Databases : null);
+        _databases.Attach(view, only, only is null ? Staging.Area?.Databases : null);
         return view;
     }
 
@@ -271,17 +260,22 @@ public sealed partial class KeyValueState
     /// <param name="isWhole">False to leave out what only a snapshot needs.</param>
     internal PointInTimeView OpenViewWithoutItems(bool isWhole = true)
     {
-        var outcomes = isWhole ? _databases.Outcomes.ToImage() : null;
-        return new PointInTimeView(Cluster, Applied, Timestamp, Stores, Level, _users, _sessions.ToImages(), _sessions.LastId, outcomes)
+        return new PointInTimeView
         {
-            Checksum = _executor.Checksum,
-            Removals = isWhole ? Removals.Encode() : default,
+            Cluster = Cluster,
+            Position = Applied,
+            Timestamp = Timestamp,
             ExpiryTime = ExpiryTime,
-            ScriptTime = ScriptTime,
-            Settings = _settings,
-            Shard = _shard,
-            Staging = isWhole ? _staging.ToImage() : null,
+            Stores = Stores,
+            Rules = Rules,
+            Shard = Shard,
+            Checksum = _executor.Checksum,
+            Parts = isWhole ? Parts.Save(Rules) : [],
+            StagedBytes = isWhole ? Staging.Area?.Pending.ToArray() ?? [] : [],
             Uploads = isWhole ? Uploads.ToImages() : [],
+            Sessions = isWhole ? _sessions.ToImages() : [],
+            Outcomes = isWhole ? Outcomes.ToImage() : null,
+            LastSessionId = _sessions.LastId,
         };
     }
 
@@ -295,15 +289,21 @@ public sealed partial class KeyValueState
     internal PointInTimeView OpenViewForNewCluster(ClusterId cluster, LogPosition position, StoreRegistry stores)
     {
         Invariant.Holds(!IsMetadataOnly && cluster != Cluster && position.Index > AppliedIndex);
-        var isImporting = _shard?.Incoming is not null; // The staging area may hold the only copy of released slots.
-        var view = new PointInTimeView(cluster, position, Timestamp, stores, Math.Max(Level, FeatureLevel.V4), _users, [], _sessions.LastId)
+        var import = Shard?.Incoming is null ? null : Staging.Area; // It may hold the only copy of released slots.
+        var rules = Rules.HasRosters ? Rules : Rules.V4;
+        var view = new PointInTimeView
         {
-            ScriptTime = ScriptTime,
-            Settings = _settings,
-            Shard = _shard,
-            Staging = isImporting ? _staging.ToImage() : null,
+            Cluster = cluster,
+            Position = position,
+            Timestamp = Timestamp,
+            Stores = stores,
+            Rules = rules,
+            Shard = Shard,
+            Parts = Parts.Save(rules).FindAll(part => part.Block != Removals.Block && (part.Block != Staging.Block || import is not null)),
+            StagedBytes = import?.Pending.ToArray() ?? [],
+            LastSessionId = _sessions.LastId,
         };
-        _databases.Attach(view, only: null, isImporting ? _staging.Area!.Databases : null);
+        _databases.Attach(view, only: null, import?.Databases);
         return view;
     }
 
@@ -314,7 +314,7 @@ public sealed partial class KeyValueState
     {
         const int KeysPerPage = 4096;
 
-        var (shard, items) = (_shard!, new List<Item>());
+        var (shard, items) = (Shard!, new List<Item>());
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
             if (_databases.Find(database) is not { } store) continue;
@@ -329,7 +329,7 @@ public sealed partial class KeyValueState
             while (cursor != 0);
         }
 
-        _shard = _executor.Context.Shard = null;
+        Parts.Shard.Reset(null);
     }
 
     /// <summary>
@@ -360,26 +360,11 @@ public sealed partial class KeyValueState
         _executor.Context.Rules = Rules.At(level);
     }
 
-    internal void Restore(UserList users) => _users = _executor.Context.Users = users;
-
-    /// <summary>Makes a change of users visible to other threads, before the request that made it is answered.</summary>
-    internal void PublishUsers(UserList? users) => Volatile.Write(ref _users, users);
-
-    internal void Restore(ClusterSettings settings) => _settings = _executor.Context.Settings = settings;
-
-    /// <summary>Makes a change of settings visible to other threads, before the request that made it is answered.</summary>
-    internal void PublishSettings(ClusterSettings settings) => Volatile.Write(ref _settings, settings);
-
-    internal void Restore(ShardState shard) => _shard = _executor.Context.Shard = shard;
-
-    /// <summary>Makes a change of the shard's state visible to other threads, before the request that made it is answered.</summary>
-    internal void PublishShard(ShardState? shard) => Volatile.Write(ref _shard, shard);
-
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 
     /// <summary>Returns the store for a database number of a snapshot.</summary>
     internal ItemStore OpenForRestore(int database) =>
-        database < Databases.FirstStaged ? _databases.Open(database) : _staging.Area!.Databases.Open(database - Databases.FirstStaged);
+        database < Databases.FirstStaged ? _databases.Open(database) : Staging.Area!.Databases.Open(database - Databases.FirstStaged);
 
     private void RequireLevel(int level)
     {

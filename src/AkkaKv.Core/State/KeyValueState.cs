@@ -2,7 +2,6 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
 
@@ -46,7 +45,7 @@ namespace AkkaKv.Core.State;
 /// </para>
 /// <para>Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.</para>
 /// </remarks>
-public sealed partial class KeyValueState
+public sealed partial class KeyValueState : IWholeState
 {
     /// <summary>One more than the largest SCAN cursor.</summary>
     public const int ScanCursors = KeyTable.PartitionCount;
@@ -63,9 +62,6 @@ public sealed partial class KeyValueState
     private long _expiryTime;
     private long _lastLogTimestamp;
     private uint _usageClock;
-    private UserList? _users;
-    private ShardState? _shard;
-    private ClusterSettings _settings = ClusterSettings.Default;
 
     /// <summary>The index of the last logged entry that changes ACL users.</summary>
     private long _usersPending;
@@ -79,13 +75,15 @@ public sealed partial class KeyValueState
     {
         Cluster = cluster;
         _databases = new Databases(cluster);
-        _staging = new StagingState(_databases);
-        _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, _staging));
+        Parts = new StateParts(_databases);
+        _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, Parts));
         _table = _databases.First.Table;
         Reads = new KeyReads(this);
     }
 
     public ClusterId Cluster { get; }
+
+    internal StateParts Parts { get; }
 
     internal RemovalHistory Removals => _databases.Removals;
 
@@ -125,13 +123,13 @@ public sealed partial class KeyValueState
     public long ExpiryTime => Volatile.Read(ref _expiryTime);
 
     /// <summary>The ACL users as of the last applied entry; null until an entry changes them.</summary>
-    public UserList? Users => Volatile.Read(ref _users);
+    public UserList? Users => Parts.Users.Published;
 
     /// <summary>The settings that CONFIG SET replicates, as of the last applied request.</summary>
-    internal ClusterSettings Settings => Volatile.Read(ref _settings);
+    internal ClusterSettings Settings => Parts.Settings.Published ?? ClusterSettings.Default;
 
     /// <summary>The state of the shard as of the last applied request; null if the store is not part of a deployment.</summary>
-    internal ShardState? Shard => Volatile.Read(ref _shard);
+    internal ShardState? Shard => Parts.Shard.Published;
 
     /// <summary>True if the log holds an unapplied change to the users, which may already be in effect on other servers.</summary>
     public bool AreUsersChanging => Volatile.Read(ref _usersPending) > Volatile.Read(ref _applied);
@@ -186,7 +184,7 @@ public sealed partial class KeyValueState
     /// <summary>
     /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
     /// </summary>
-    internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (_staging.Area?.SnapshotBytes ?? 0);
+    internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
     internal long DataBytes => _databases.MemoryBytes;
@@ -195,7 +193,7 @@ public sealed partial class KeyValueState
     internal long LockBytes => _databases.LockBytes;
 
     /// <summary>The part of <see cref="MemoryBytes"/> that a restore or import has staged and not yet committed.</summary>
-    public long StagedBytes => _staging.MemoryBytes;
+    public long StagedBytes => Staging.MemoryBytes;
 
     /// <summary>
     /// Reads one key, unless an unapplied entry affects it. Lock-free and allocation-free. The caller must check its lease before and
@@ -331,4 +329,16 @@ public sealed partial class KeyValueState
     internal long CountIn(SlotSet slots) => _databases.CountIn(slots);
 
     internal KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;
+
+    Rules IWholeState.Rules => Rules;
+
+    ClusterSettings IWholeState.Settings => Settings;
+
+    ShardState? IWholeState.Shard => Shard;
+
+    RemovalHistory IWholeState.Removals => Removals;
+
+    KeyTable? IWholeState.TableOf(int database) => TableOf(database);
+
+    Item? IWholeState.FindScriptTable(ReadOnlySpan<byte> name) => Find(name, Databases.ScriptDatabase);
 }

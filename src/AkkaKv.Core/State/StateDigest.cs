@@ -1,9 +1,6 @@
 using System.Buffers;
 using System.IO.Hashing;
 using System.Runtime.InteropServices;
-using System.Text;
-using AkkaKv.Core.Access;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -41,16 +38,11 @@ internal sealed class StateDigest
     {
         var (epoch, index) = view.Position;
         Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Slot, (long)epoch.Nonce, view.Timestamp);
-        Add("feature level", [], view.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
-        Add("time of scripts", [], view.ScriptTime);
+        Add("feature level", [], view.Rules.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
         Add("servers", view.Stores.Encode());
-        Add("settings", Encoding.ASCII.GetBytes(view.Settings.ToString()));
-        Add("removal history", view.Removals.Span);
-        Add("command outcomes", Encode((view.Outcomes ?? OutcomesImage.After(view.Position)).WriteTo));
-        if (view.Users is { } users) Add("users", UserCodec.Encode(users));
-        if (view.Shard is { } shard) Add("shard state", ShardEncoder.Encode(shard));
-        if (view.Staging is { } staging) Add("staging state", Encode(output => staging.WriteTo(output, Rules.Current)));
-        foreach (var bytes in view.Staging?.Area?.Pending ?? []) AddStagedBytes(bytes);
+        Add("command outcomes", Encode(view.Outcomes ?? OutcomesImage.After(view.Position)));
+        foreach (var part in view.Parts) Add(part.Name, part.Digested.Span);
+        foreach (var bytes in view.StagedBytes) AddStagedBytes(bytes);
         foreach (var (slot, session, id, buffer, received, deadline) in view.Uploads)
             AddUpload(slot, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));
 
@@ -103,10 +95,10 @@ internal sealed class StateDigest
         return hash;
     }
 
-    private static ReadOnlySpan<byte> Encode(Action<IBufferWriter<byte>> write)
+    private static ReadOnlySpan<byte> Encode(OutcomesImage outcomes)
     {
         var output = new ArrayBufferWriter<byte>();
-        write(output);
+        outcomes.WriteTo(output);
         return output.WrittenSpan;
     }
 

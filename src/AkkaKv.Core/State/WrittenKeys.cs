@@ -25,27 +25,22 @@ internal static class WrittenKeys
     /// <summary>
     /// Passes the keys to a sink. A read-only command has none: it can only remove keys that readers already treat as expired.
     /// </summary>
-    /// <param name="queuedReader">Reads the commands of a transaction.</param>
-    public static WriteScope Collect<T>(in OperationFrame command, OperationReader queuedReader, T sink)
+    /// <param name="innerReader">Reads the commands of a transaction.</param>
+    public static WriteScope Collect<T>(in OperationFrame command, OperationReader innerReader, T sink)
         where T : IKeySink
     {
         var operation = command.Operation;
         if (operation.Is(CommandFlags.ReadOnly)) return WriteScope.None;
         var scope = operation.Is(CommandFlags.ChangesUsers) ? WriteScope.Users : WriteScope.None;
-        if (operation is Transaction)
+        var keys = operation.Keys;
+        if (keys.IsWholeStore) return scope | WriteScope.AllKeys;
+        foreach (var inner in operation.InnerCommandsOf(command.Arguments, innerReader))
         {
-            var queued = Transaction.CommandsOf(command.Arguments);
-            while (queuedReader.TryRead(ref queued, out var inner))
-            {
-                if (inner.Operation.Keys.IsIncomplete) scope |= WriteScope.AllKeys; // A script inside a transaction may write any key.
-                scope |= Collect(inner, queuedReader, sink);
-            }
-
-            return scope;
+            if (inner.Operation.Keys.IsIncomplete) scope |= WriteScope.AllKeys; // A script inside a transaction may write any key.
+            scope |= Collect(inner, innerReader, sink);
         }
 
-        var keys = operation.Keys;
-        if (keys.IsWholeStore) scope |= WriteScope.AllKeys;
+        if (operation is Transaction) return scope; // Its own keys are only watched.
         if (operation is UploadCommit) scope |= UploadCommit.ManifestOf(command.Arguments).Scope;
         var last = keys.LastIn(command.Arguments);
         for (var i = keys.FirstIn(command.Arguments); i <= last; i += keys.Step) sink.Add(command.Arguments[i]);

@@ -15,7 +15,7 @@ internal static class ClockCheck
     /// <summary>Returns when the store's time has passed the backup's.</summary>
     /// <exception cref="IOException">The store's time is too far behind.</exception>
     public static void AwaitTimeOf(BackupContent backup, IEnumerable<ServerAddress> servers, TextWriter output) => AwaitTime(
-        backup.Parts.Max(static part => part.ScriptTime), backup.Parts.Max(static part => part.Timestamp), servers, output);
+        backup.Parts.Max(static part => part.Parts.ScriptClock.Last), backup.Parts.Max(static part => part.Timestamp), servers, output);
 
     /// <param name="scriptTime">The last TIME that a script has read, in Unix microseconds; 0 if none is recorded.</param>
     /// <param name="timestamp">

@@ -74,7 +74,7 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
     public void Join(int shard, ShardDirectory directory)
     {
         var state = new KeyValueState(directory.Shards[shard].Cluster);
-        state.Restore(new ShardState(shard, directory));
+        state.Parts.Shard.Reset(new ShardState(shard, directory));
         State = state;
     }
 

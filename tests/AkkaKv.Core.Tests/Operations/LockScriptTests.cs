@@ -37,7 +37,8 @@ public sealed class LockScriptTests
         using var recovered = _log.State.OpenViewForNewCluster(new ClusterId(Guid.Empty), position, _log.State.Stores);
 
         Assert.Equal(tokens.Distinct().Order(), tokens);
-        Assert.Equal(tokens[^1], recovered.ScriptTime);
+        var clock = recovered.Parts.Single(static part => part.Block == SnapshotBlock.ScriptTime);
+        Assert.Equal(tokens[^1], BitConverter.ToInt64(clock.Stored.Span));
     }
 
     [Fact]

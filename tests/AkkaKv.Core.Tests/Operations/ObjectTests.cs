@@ -31,8 +31,27 @@ public sealed class ObjectTests
     [Theory]
     [InlineData("FREQ")]
     [InlineData("IDLETIME")]
-    public void Access_statistics_are_unavailable_in_the_log(string subcommand) =>
-        Assert.Equal("-ERR every server counts uses by itself: ask outside of what writes", _log.Do("OBJECT", subcommand, "a"));
+    public void Access_statistics_are_unavailable_in_the_log(string subcommand)
+    {
+        var (released, current) = (TestLog.AtLevel(FeatureLevel.V5), TestLog.AtLevel(FeatureLevel.Current));
+        released.Do("SET", "a", "v");
+        current.Do("SET", "a", "v");
+
+        Assert.Equal("-ERR every server counts uses by itself: ask outside of what writes", released.Do("OBJECT", subcommand, "a"));
+        Assert.Equal(
+            $"-ERR OBJECT {subcommand} is not allowed in a script or transaction that writes", current.Do("OBJECT", subcommand, "a"));
+    }
+
+    [Theory]
+    [InlineData(FeatureLevel.V5, "nobody else writes to it", "alone and outside of transactions")]
+    [InlineData(FeatureLevel.Current, "is read-only", "not in a script or transaction")]
+    public void Errors_about_the_change_stream_keep_their_released_texts(int level, string write, string read)
+    {
+        var log = TestLog.AtLevel(level);
+
+        Assert.Contains(write, log.Do("EVAL", "return redis.pcall('SET', 'akkakv:changes', 1)", "0"), StringComparison.Ordinal);
+        Assert.Contains(read, log.Do("XREAD", "STREAMS", "akkakv:changes", "0"), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void No_touch_reads_do_not_update_the_access_time_except_for_TOUCH()

@@ -78,13 +78,14 @@ public sealed class EntryBudgetTests
     [Fact]
     public void Visited_elements_are_charged_in_addition_to_written_bytes()
     {
-        var context = new ApplyContext(new Databases(TestLog.Cluster), new SessionTable(), null) { Index = new LogIndex(1) };
+        var databases = new Databases(TestLog.Cluster);
+        var context = new ApplyContext(databases, new SessionTable(), new StateParts(databases)) { Index = new LogIndex(1) };
         var x = new Execution(context, RecordedReplies.NewWriter());
-        x.ChargeElements(1000);
+        x.Budget.ChargeElements(1000);
         x.Write(x.LookupForWrite("k"u8), new byte[500], Item.NoExpiry);
         x.Reply.Ok();
 
-        Assert.Equal((1000 * Limits.ElementWorkBytes) + 500 + "+OK\r\n".Length, x.Work);
+        Assert.Equal((1000 * Limits.ElementWorkBytes) + 500 + "+OK\r\n".Length, x.Budget.Work);
     }
 
     private static void Read(OperationWriter writer, string key, int times)

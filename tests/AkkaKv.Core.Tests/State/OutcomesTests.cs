@@ -51,7 +51,7 @@ public sealed class OutcomesTests
         for (var i = 0; i < 2 * Outcomes.RangesMax; i++)
         {
             outcomes.Enter();
-            if (i % 2 == 0) outcomes.RecordChange();
+            if (i % 2 == 0) outcomes.OnReplace(database: 0);
         }
 
         outcomes.End(new LogPosition(new Epoch(1, 0, 7), new LogIndex(1)));

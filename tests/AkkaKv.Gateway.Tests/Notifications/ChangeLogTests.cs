@@ -117,19 +117,19 @@ public sealed class ChangeLogTests : IDisposable
         var ids = Read("0").Select(change => change.Id).ToList();
         lock (_fixture.Replica.Entries)
             _fixture.Replica.Entries.RemoveRange(0, 4);
-        Assert.StartsWith("GONE not all changes behind this id", ReadReply(ids[0]).Text, StringComparison.Ordinal);
+        Assert.StartsWith("GONE this server's log no longer has", ReadReply(ids[0]).Text, StringComparison.Ordinal);
         Assert.Equal(ids[3..], Read("0").Select(change => change.Id));
         Assert.Equal(ids[4..], Read(ids[3]).Select(change => change.Id));
         Assert.Empty(Read("999999"));
     }
 
     [Theory]
-    [InlineData("SET akkakv:changes a", "nobody else writes to it")]
-    [InlineData("XADD akkakv:changes * a b", "nobody else writes to it")]
-    [InlineData("RENAME a akkakv:changes", "nobody else writes to it")]
-    [InlineData("XREADGROUP GROUP g c STREAMS akkakv:changes >", "nobody else writes to it")]
-    [InlineData("XREAD STREAMS akkakv:changes s 0 0", "alone and outside of transactions")]
-    [InlineData("XREAD STREAMS s akkakv:changes 0 0", "alone and outside of transactions")]
+    [InlineData("SET akkakv:changes a", "is read-only")]
+    [InlineData("XADD akkakv:changes * a b", "is read-only")]
+    [InlineData("RENAME a akkakv:changes", "is read-only")]
+    [InlineData("XREADGROUP GROUP g c STREAMS akkakv:changes >", "is read-only")]
+    [InlineData("XREAD STREAMS akkakv:changes s 0 0", "not in a script or transaction")]
+    [InlineData("XREAD STREAMS s akkakv:changes 0 0", "not in a script or transaction")]
     public void Change_stream_must_be_read_alone_and_cannot_be_written(string command, string error)
     {
         _client.Send(command + "\r\n");

@@ -74,7 +74,8 @@ public sealed class PrimaryHandOverTests
             var directory = TestShards.Directory(3);
             var listing = directory.Shards[0];
             var state = new KeyValueState(listing.Cluster);
-            state.Restore(new ShardState(0, directory.With(0, listing with { Servers = [listing.Primary with { Id = primary }] })));
+            var moved = listing with { Servers = [listing.Primary with { Id = primary }] };
+            state.Parts.Shard.Reset(new ShardState(0, directory.With(0, moved)));
             return state;
         }
 

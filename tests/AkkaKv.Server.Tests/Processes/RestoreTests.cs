@@ -114,11 +114,11 @@ public sealed class RestoreTests : ProcessTestBase
         long ScriptTime() => long.Parse(Send(0, "EVAL", ReadTime, "0"), CultureInfo.InvariantCulture);
         var state = BackupFile.Read(Backup(), static _ => new SnapshotReader()).Parts[0];
 
-        state.ScriptTime = ScriptTime() + 1_000_000;
+        state.Parts.ScriptClock.Last = ScriptTime() + 1_000_000;
         Restore(Write(state));
-        Assert.InRange(ScriptTime(), state.ScriptTime + 1, long.MaxValue);
+        Assert.InRange(ScriptTime(), state.Parts.ScriptClock.Last + 1, long.MaxValue);
 
-        state.ScriptTime += 3_600_000_000;
+        state.Parts.ScriptClock.Last += 3_600_000_000;
         var refusal = Assert.Throws<IOException>(() => Restore(Write(state)));
         Assert.Contains("--ignore-clock", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("1", Send(0, "DBSIZE"));

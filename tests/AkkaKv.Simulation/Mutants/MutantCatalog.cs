@@ -212,7 +212,10 @@ internal static class MutantCatalog
         },
         new("snapshots do not store the time of scripts")
         {
-            AfterReplicaStep = static server => (server.Replica?.State is { WorkDone: 0 } loaded ? loaded : null)?.ScriptTime = 0,
+            AfterReplicaStep = static server =>
+            {
+                if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.ScriptClock.Last = 0;
+            },
         },
         new("staged data is visible before the commit")
         {
@@ -320,7 +323,7 @@ internal static class MutantCatalog
         /// <summary>Resets the settings of a state that has just been loaded from a snapshot.</summary>
         public static void ForgetSettingsAtStart(SimulatedServer server)
         {
-            if (server.Replica?.State is { WorkDone: 0 } state) state.Restore(ClusterSettings.Default);
+            if (server.Replica?.State is { WorkDone: 0 } state) state.Parts.Settings.Reset(null);
         }
 
         /// <summary>Evicts a key after every 20th entry.</summary>

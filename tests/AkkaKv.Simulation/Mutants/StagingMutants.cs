@@ -32,7 +32,7 @@ internal static class StagingMutants
     {
         if (server.Replica is not { IsExecutingLargeEntry: false, State: { WorkDone: 0, Users: { } users } state }) return;
         UserList.ReadUntrimmed(users.ToString(), out var parsed);
-        state.Restore(parsed);
+        state.Parts.Users.Reset(parsed);
     }
 
     /// <summary>One replica makes an area visible before the commit.</summary>

@@ -95,10 +95,11 @@ internal static class Patterns
     public static bool Matches(this ref Execution x, scoped ReadOnlySpan<byte> pattern, scoped ReadOnlySpan<byte> key)
     {
         var isLong = pattern.Length > Glob.ShortPatternBytesMax;
-        if (isLong && x.IsOverBudget) return false;
+        if (isLong && x.Budget.IsExceeded) return false;
         var star = pattern.IndexOf((byte)'*');
         var isLinear = star < 0 || star == pattern.Length - 1;
-        x.ChargeElements(1 + ((isLinear ? pattern.Length : (long)pattern.Length * key.Length) / StepsPerElement));
-        return !x.IsOverBudget && (isLong ? GlobPattern.Match(pattern, key, int.MaxValue) == GlobMatch.Yes : Glob.IsMatch(pattern, key));
+        x.Budget.ChargeElements(1 + ((isLinear ? pattern.Length : (long)pattern.Length * key.Length) / StepsPerElement));
+        return !x.Budget.IsExceeded
+            && (isLong ? GlobPattern.Match(pattern, key, int.MaxValue) == GlobMatch.Yes : Glob.IsMatch(pattern, key));
     }
 }

@@ -9,17 +9,18 @@ namespace AkkaKv.Core.Operations;
 /// What a command in the log works with, and the rules that depend on the feature level. Everything here is the same on all replicas. Used
 /// by the one thread that applies the current entry.
 /// </summary>
-/// <param name="staging">Null for commands that run inside a staging area.</param>
-internal sealed class ApplyContext(Databases databases, SessionTable sessions, StagingState? staging)
+internal sealed class ApplyContext(Databases databases, SessionTable sessions, StateParts parts) : IWholeState
 {
     public Databases Databases => databases;
 
     public SessionTable Sessions => sessions;
 
-    public StagingState Staging => staging!;
+    public StateParts Parts => parts;
+
+    public StagingState Staging => parts.Staging;
 
     /// <summary>True if the command runs inside a staging area.</summary>
-    public bool IsStaged => staging is null;
+    public bool IsStaged { get; private init; }
 
     /// <summary>The index of the current entry, which becomes the version of every item that it writes.</summary>
     public LogIndex Index { get; set; }
@@ -27,20 +28,33 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The timestamp of the current entry, in Unix milliseconds.</summary>
     public long Timestamp { get; set; }
 
-    /// <summary>The last TIME that a script has read, in Unix microseconds; 0 if none has since feature level 6.</summary>
-    public long ScriptTime { get; set; }
+    public long ExpiryTime => databases.IsExpiryHeld ? 0 : Timestamp;
 
     /// <summary>The rules of the cluster's feature level (rule R22).</summary>
     public Rules Rules { get; set; } = Rules.V1;
 
     /// <summary>The users and their permissions; null until a command has changed them.</summary>
-    public UserList? Users { get; set; }
+    public UserList? Users
+    {
+        get => parts.Users.Value;
+        set => parts.Users.Value = value;
+    }
 
     /// <summary>The settings that CONFIG SET replicates.</summary>
-    public ClusterSettings Settings { get; set; } = ClusterSettings.Default;
+    public ClusterSettings Settings
+    {
+        get => parts.Settings.Value ?? ClusterSettings.Default;
+        set => parts.Settings.Value = value;
+    }
 
     /// <summary>The state of the shard; null outside a deployment, and inside a staging area.</summary>
-    public ShardState? Shard { get; set; }
+    public ShardState? Shard
+    {
+        get => parts.Shard.Value;
+        set => parts.Shard.Value = value;
+    }
+
+    public RemovalHistory Removals => databases.Removals;
 
     /// <summary>The session of the current request; null for an internal one.</summary>
     public Session? Session { get; set; }
@@ -68,12 +82,14 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         return (long)((bits ^ (bits >> 31)) >> 1);
     }
 
-    /// <summary>
-    /// Returns the TIME of a script, in Unix microseconds. From level 6 it is later than that of every earlier script, also within one
-    /// entry, which fencing tokens rely on (rule R32). A script takes over a microsecond, so this stays close to the timestamp.
-    /// </summary>
-    public long NextScriptTime() => Rules.HasUniqueScriptTime ? ScriptTime = Math.Max(Timestamp * 1000, ScriptTime + 1) : Timestamp * 1000;
+    /// <summary>Returns the TIME of a script, in Unix microseconds.</summary>
+    public long NextScriptTime() => parts.ScriptClock.Next(Timestamp, Rules);
 
-    /// <summary>Creates the context for a command that runs in the hidden databases of a staging area.</summary>
-    public ApplyContext ForStaged(Databases staged) => new(staged, sessions, null) { Index = Index, Timestamp = Timestamp, Rules = Rules };
+    public KeyTable? TableOf(int database) => databases.Find(database)?.Table;
+
+    public Item? FindScriptTable(ReadOnlySpan<byte> name) => databases.Open(Databases.ScriptDatabase).LookupForWrite(name, Timestamp).Item;
+
+    /// <summary>Creates the context for a command in the hidden databases of a staging area, which has nothing but them.</summary>
+    public ApplyContext ForStaged(Databases staged) =>
+        new(staged, sessions, new StateParts(staged)) { IsStaged = true, Index = Index, Timestamp = Timestamp, Rules = Rules };
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Operations.Transactions;
 
 namespace AkkaKv.Core.Operations;
 
@@ -113,7 +112,7 @@ internal static class RequestCodec
             && operation is not RaiseLevel // Only the leader itself raises the level.
             && !(operation.Keys.IsWholeStore && operation.Is(CommandFlags.ReadOnly))
             && (IsValidAt(rules, command) || (rules.HasCorrectedCommands && IsValidAt(Rules.V2, command)))
-            && (operation is not Transaction || Transaction.LevelOf(command.Arguments) <= rules.Level);
+            && operation.LevelOf(command.Arguments) <= rules.Level;
     }
 
     /// <summary>

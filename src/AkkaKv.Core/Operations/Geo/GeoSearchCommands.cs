@@ -61,7 +61,7 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
         var area = options.AreaAround(options.Member > 0 ? Coordinates.Of(center) : null);
         var ranges = set.IsEmpty ? [] : area.Find(set);
-        if (options.Target > 0 && !x.TryChargeElements(WorkOfDistance * ranges.Sum(static range => range.Count))) return;
+        if (options.Target > 0 && !x.Budget.TryChargeElements(WorkOfDistance * ranges.Sum(static range => range.Count))) return;
         var matches = Find(ref x, options, area, set, ranges);
         if (options.Target > 0) StoreMatches(ref x, options, set, matches);
         else WriteMatches(ref x, options, set, matches);
@@ -79,9 +79,9 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
         foreach (var range in ranges)
         {
             var cursor = set.ScoreIndex.Order.At(range.Start);
-            for (var rank = range.Start; rank < range.End && matches.Count < matchesMax && !x.IsOverBudget; rank++, cursor.MoveNext())
+            for (var rank = range.Start; rank < range.End && matches.Count < matchesMax && !x.Budget.IsExceeded; rank++, cursor.MoveNext())
             {
-                if (options.Target == 0) x.ChargeElements(WorkOfDistance);
+                if (options.Target == 0) x.Budget.ChargeElements(WorkOfDistance);
                 if (area.Contains(Coordinates.Of(SortedSetValue.ScoreAt(cursor)), out var distance))
                 {
                     matches.Add(new GeoMatch(distance, rank));
@@ -101,8 +101,8 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
         x.Reply.Array(matches.Count);
         foreach (var (distance, rank) in matches)
         {
-            if (x.IsOverBudget) return;
-            x.ChargeElements(ElementReplies.WorkOfLookup);
+            if (x.Budget.IsExceeded) return;
+            x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
             var cursor = set.ScoreIndex.Order.At(rank);
             if (details > 0) x.Reply.Array(1 + details);
             x.Reply.Bulk(ScoreIndex.NameAt(cursor));
@@ -114,10 +114,10 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
 
     private static void StoreMatches(ref Execution x, in GeoSearchOptions options, SortedSetValue set, List<GeoMatch> matches)
     {
-        if (!x.TryChargeElements(RankRange.WriteCost * (long)matches.Count)) return;
+        if (!x.Budget.TryChargeElements(RankRange.WriteCost * (long)matches.Count)) return;
 
         // The edit holds each member twice in buffers that double, and then the new set holds it twice.
-        if (!x.TryAdmit(elements: 0, matches.Count == 0 ? 0 : 6L * matches.Count * (set.Elements.Bytes / set.Count))) return;
+        if (!x.Budget.TryAdmit(elements: 0, matches.Count == 0 ? 0 : 6L * matches.Count * (set.Elements.Bytes / set.Count))) return;
         using var edit = new ScoreIndexEdit(default, matches.Count);
         foreach (var (distance, rank) in matches)
         {

@@ -15,9 +15,9 @@ internal sealed class HRandField() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        if (hash.Count < hash.Elements.Count && !x.TryAdmit(2 * hash.Elements.Count, sizeof(long) * hash.Count)) return;
+        if (hash.Count < hash.Elements.Count && !x.Budget.TryAdmit(2 * hash.Elements.Count, sizeof(long) * hash.Count)) return;
         var liveIndexes = hash.FindLiveIndexes();
-        if (liveIndexes is not null) x.ChargeElements(2 * hash.Elements.Count); // Every field and its expiry were read.
+        if (liveIndexes is not null) x.Budget.ChargeElements(2 * hash.Elements.Count); // Every field and its expiry were read.
         x.RandomElements(hash.Elements, liveIndexes);
     }
 }

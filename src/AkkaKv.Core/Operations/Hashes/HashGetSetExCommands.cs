@@ -83,7 +83,7 @@ internal sealed class HSetEx() : Operation(
             hash = hash.Expire(fields, step: 2, options.Expiry.Kind == ExpiryKind.None ? Item.NoExpiry : options.Expiry.Resolve(x.Now));
         x.Write(target, hash, fields.Count / 2);
         x.Event = "hexpire";
-        if (options.Expiry.Kind is not (ExpiryKind.None or ExpiryKind.Keep)) x.AlsoNotify(x[1], ItemType.Hash);
+        if (options.Expiry.Kind is not (ExpiryKind.None or ExpiryKind.Keep)) x.Events?.Raise(x[1], ItemType.Hash);
         x.Reply.Integer(1);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class HMGet() : Operation(
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.IsOverBudget; i++) x.Reply.ValueOf(hash.Find(x[i]));
+        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++) x.Reply.ValueOf(hash.Find(x[i]));
     }
 }
 
@@ -65,9 +65,9 @@ internal sealed class HGetAll() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.ChargeElements(hash.Elements.Count);
+        x.Budget.ChargeElements(hash.Elements.Count);
         x.Reply.Map((int)hash.Count);
-        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.Budget.IsExceeded; fields.MoveNext())
         {
             x.Reply.Bulk(NameTree.At(fields.Field));
             x.Reply.Bulk(fields.Field.Value);
@@ -81,9 +81,9 @@ internal sealed class HKeys() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.ChargeElements(hash.Elements.Count);
+        x.Budget.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.Budget.IsExceeded; fields.MoveNext())
         {
             x.Reply.Bulk(NameTree.At(fields.Field));
         }
@@ -96,8 +96,9 @@ internal sealed class HVals() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryFind<HashValue>(x[1], out var hash)) return;
-        x.ChargeElements(hash.Elements.Count);
+        x.Budget.ChargeElements(hash.Elements.Count);
         x.Reply.Array((int)hash.Count);
-        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.IsOverBudget; fields.MoveNext()) x.Reply.Bulk(fields.Field.Value);
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.Budget.IsExceeded; fields.MoveNext())
+            x.Reply.Bulk(fields.Field.Value);
     }
 }

@@ -44,7 +44,7 @@ internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents
         writer.WriteType(hasTimes ? DumpType.TimesAndHash : DumpType.Hash);
         if (hasTimes) writer.WriteInt64(earliest);
         writer.WriteNumber(hash.Count);
-        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.WouldExceedBudget(writer.Length); fields.MoveNext())
+        for (var fields = hash.EnumerateFields(); fields.IsFound && !x.Budget.WouldExceed(writer.Length); fields.MoveNext())
         {
             var field = NameTree.At(fields.Field);
             if (hasTimes) writer.WriteNumber(hash.ExpiryOf(field) is < Item.NoExpiry and var time ? time - earliest + 1 : 0);

@@ -1,4 +1,5 @@
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -63,17 +64,21 @@ internal sealed class ObjectDetails() : Operation(
 
     private static void WriteUsage(ref Execution x, Item item, bool wantsFrequency)
     {
-        var isByFrequency = x.Inputs.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
-        if (x.IsInLog) x.Reply.Error("ERR every server counts uses by itself: ask outside of what writes");
-        else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.Inputs.UsageClock));
+        var isByFrequency = x.Read.Inputs.Policy is EvictionPolicy.AllKeysLfu or EvictionPolicy.VolatileLfu;
+        if (x.IsInLog) x.Reply.Error(x.Rules.HasRewordedErrors ? InLogError(wantsFrequency) : LegacyErrors.UsageInLog);
+        else if (wantsFrequency && isByFrequency) x.Reply.Integer(item.Usage.LevelAt(x.Read.Inputs.UsageClock));
         else if (wantsFrequency) x.Reply.Error("ERR An LFU maxmemory policy is not selected, access frequency not tracked." + PolicyNote);
         else if (isByFrequency) x.Reply.Error("ERR An LFU maxmemory policy is selected, idle time not tracked." + PolicyNote);
-        else x.Reply.Integer((long)item.Usage.IdleAt(x.Inputs.UsageClock).TotalSeconds);
+        else x.Reply.Integer((long)item.Usage.IdleAt(x.Read.Inputs.UsageClock).TotalSeconds);
     }
+
+    /// <summary>Each server records accesses on its own, so the replicas would give different replies.</summary>
+    private static string InLogError(bool wantsFrequency) =>
+        $"ERR OBJECT {(wantsFrequency ? "FREQ" : "IDLETIME")} is not allowed in a script or transaction that writes";
 
     private static void WriteEncoding(ref Execution x, Item item)
     {
-        if (item is CollectionItem collection) x.ChargeElements(Math.Min(collection.Elements.Count, NameTreeType.InspectedMax));
+        if (item is CollectionItem collection) x.Budget.ChargeElements(Math.Min(collection.Elements.Count, NameTreeType.InspectedMax));
         x.Reply.Bulk(DataTypeTable.Of(item).EncodingOf(item, x.Settings));
     }
 }

@@ -15,19 +15,19 @@ internal sealed class AllKeys() : Operation(
     internal override void Run(ref Execution x)
     {
         var found = new List<Item>();
-        var (bytes, cursor) = (0L, 0L);
-        while (!x.WouldExceedBudget(bytes) && x.TryIterate(ref cursor, out var items))
+        var (view, bytes, cursor) = (x.Read.View, 0L, 0L);
+        while (!x.Budget.WouldExceed(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)
             {
-                if (x.View?.IsVisible(item) == false || !x.Matches(x[1], item.Key)) continue;
+                if (view?.IsVisible(item) == false || !x.Matches(x[1], item.Key)) continue;
                 found.Add(item);
                 bytes += item.Key.Length;
             }
         }
 
         x.Reply.Array(found.Count);
-        for (var i = 0; i < found.Count && !x.IsOverBudget; i++) x.Reply.Bulk(found[i].Key);
+        for (var i = 0; i < found.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(found[i].Key);
     }
 }
 
@@ -44,8 +44,8 @@ internal sealed class Scan() : Operation(
     {
         var options = ScanOptions.Read(x.Arguments, 1, "TYPE", Rules.Current);
         var count = options.CountIn(x);
-        var visited = Math.Min(count, x.KeyCount);
-        if (!x.TryAdmit(ElementReplies.WorkOfLookup * visited, BytesPerKey * visited)) return;
+        var visited = Math.Min(count, x.CountKeys());
+        if (!x.Budget.TryAdmit(ElementReplies.WorkOfLookup * visited, BytesPerKey * visited)) return;
         var items = new List<Item>();
         var next = x.Scan(options.Cursor, count, items);
         var matching = new List<Item>();
@@ -55,7 +55,7 @@ internal sealed class Scan() : Operation(
             if (isOfType && options.Matches(ref x, item.Key)) matching.Add(item);
         }
 
-        if (!x.TryAdmit(elements: 0, matching.Sum(static item => (long)item.Key.Length))) return;
+        if (!x.Budget.TryAdmit(elements: 0, matching.Sum(static item => (long)item.Key.Length))) return;
         x.Reply.Array(2);
         x.Reply.Bulk(next.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(matching.Count);

@@ -24,18 +24,18 @@ internal sealed class KeysInSlot() : Operation(
     {
         var (slot, count) = (x.Integer(2), x.Integer(3));
         var found = new List<Item>();
-        var (bytes, cursor) = (0L, 0L);
-        while (found.Count < count && !x.WouldExceedBudget(bytes) && x.TryIterate(ref cursor, out var items))
+        var (view, bytes, cursor) = (x.Read.View, 0L, 0L);
+        while (found.Count < count && !x.Budget.WouldExceed(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)
             {
-                if (found.Count == count || HashSlot.Of(item.Key) != slot || x.View?.IsVisible(item) == false) continue;
+                if (found.Count == count || HashSlot.Of(item.Key) != slot || view?.IsVisible(item) == false) continue;
                 found.Add(item);
                 bytes += item.Key.Length;
             }
         }
 
         x.Reply.Array(found.Count);
-        for (var i = 0; i < found.Count && !x.IsOverBudget; i++) x.Reply.Bulk(found[i].Key);
+        for (var i = 0; i < found.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(found[i].Key);
     }
 }

@@ -50,7 +50,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         foreach (var get in options.Gets) work += (end - start) * SortPattern.WorkOf(x[get]);
         var count = options.Sorts ? elements.Count : end - start;
         var memoryBytes = (count * Unsafe.SizeOf<SortedElement>()) + ((long)(end - start) * options.Gets.Count * sizeof(int));
-        if (!x.TryChargeElements(work) || !x.TryAdmit(elements: 0, memoryBytes)) return;
+        if (!x.Budget.TryChargeElements(work) || !x.Budget.TryAdmit(elements: 0, memoryBytes)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read.
         var isBackward = !options.Sorts && options.IsReversed;
@@ -102,7 +102,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             return false;
         }
 
-        return x.TryChargeElements(WorkOfSorting * comparisonWork);
+        return x.Budget.TryChargeElements(WorkOfSorting * comparisonWork);
     }
 
     private static bool TryParse(ReadOnlySpan<byte> weight, Rules rules, out double number) =>
@@ -120,10 +120,10 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     {
         var gets = Math.Max(1, options.Gets.Count);
         var (begin, bytes) = (x.Reply.Length, 0L);
-        var bytesMax = x.Rules.HasLargeCommands ? x.MemoryLeft : Limits.OrdinaryMemoryBytesMax;
+        var bytesMax = x.Rules.HasLargeCommands ? x.Budget.MemoryLeft : Limits.OrdinaryMemoryBytesMax;
         var list = options.Store > 0 ? new TreeBuilder() : null;
         if (list is null) x.Reply.Array(elements.Length * gets);
-        for (var i = 0; i < elements.Length * gets && !x.IsOverBudget; i++)
+        for (var i = 0; i < elements.Length * gets && !x.Budget.IsExceeded; i++)
         {
             var value = elements[i / gets].Text;
             var isFound = options.Gets.Count == 0 || SortPattern.TryResolve(ref x, x[options.Gets[i % gets]], value, out value);
@@ -131,7 +131,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             if (x.IsInLog && i > 0 && bytes > bytesMax)
             {
                 x.Reply.Truncate(begin);
-                x.RefuseForMemory();
+                x.Budget.RefuseForMemory();
                 return;
             }
 

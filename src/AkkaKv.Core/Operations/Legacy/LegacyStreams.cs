@@ -20,7 +20,7 @@ internal static class LegacyStreams
     public static long RemoveUnreferenced(ref Execution x, ref StreamValue stream, long count, long scansMax)
     {
         var scansLeft = Math.Min(scansMax, Limits.DeliveriesMax / (1 + StreamGroup.CountIn(stream.Metadata.Groups)));
-        x.ChargeElements(ElementReplies.WorkOfLookup * scansLeft);
+        x.Budget.ChargeElements(ElementReplies.WorkOfLookup * scansLeft);
         var removed = 0;
         for (var cursor = stream.Elements.First; cursor.IsFound && removed < count && scansLeft-- > 0; cursor.MoveNext())
         {

@@ -111,11 +111,11 @@ internal ref struct ListSearch(ListValue list, ReadOnlySpan<byte> element, bool 
     /// <summary>Advances to the next match. Returns false if there is none.</summary>
     public bool MoveNext(ref Execution x)
     {
-        while (_next.IsFound && _work < workMax && !x.IsOverBudget)
+        while (_next.IsFound && _work < workMax && !x.Budget.IsExceeded)
         {
             var value = _next.Value;
             var work = 1 + (value.Length == _element.Length ? value.Length / Limits.ElementBytes : 0);
-            x.ChargeElements(work);
+            x.Budget.ChargeElements(work);
             _work += work;
             Index = _nextIndex;
             _nextIndex += isBackward ? -1 : 1;

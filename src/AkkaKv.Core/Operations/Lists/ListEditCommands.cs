@@ -36,7 +36,7 @@ internal sealed class LInsert() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
-        var search = new ListSearch(list, x[3], isBackward: false, x.Scaled(Limits.CommandElementsMax));
+        var search = new ListSearch(list, x[3], isBackward: false, x.Budget.Scaled(Limits.CommandElementsMax));
         if (search.MoveNext(ref x))
         {
             var cursor = list.Elements.At(search.Index + (x.Arguments.Is(2, "AFTER"u8) ? 1 : 0));
@@ -45,7 +45,7 @@ internal sealed class LInsert() : Operation(
         }
         else if (search.IsOverBudget)
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
         }
         else
         {
@@ -68,17 +68,17 @@ internal sealed class LRem() : Operation(
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list)) return;
         var count = x.Integer(2);
-        var search = new ListSearch(list, x[3], isBackward: count < 0, x.Scaled(Limits.CommandElementsMax));
+        var search = new ListSearch(list, x[3], isBackward: count < 0, x.Budget.Scaled(Limits.CommandElementsMax));
         var found = new List<long>();
         while ((count == 0 || found.Count < Math.Abs(count)) && search.MoveNext(ref x)) found.Add(search.Index);
         if (search.IsOverBudget)
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return;
         }
 
         if (count < 0) found.Reverse();
-        x.ChargeElements(found.Count);
+        x.Budget.ChargeElements(found.Count);
         if (found.Count > 0) x.Write(target, new ListValue(list.Elements.Without(CollectionsMarshal.AsSpan(found))), 1);
         x.Reply.Integer(found.Count);
     }

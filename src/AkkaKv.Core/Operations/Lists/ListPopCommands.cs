@@ -113,7 +113,7 @@ internal abstract class ListMoveOperation(int code, string syntax, string summar
         x.Event = toLeft ? "lpush" : "rpush";
         x.Write(target, (isRotation ? remaining : to).Push(element.Value, toLeft), 1);
         x.Event = fromLeft ? "lpop" : "rpop";
-        if (isRotation) x.AlsoNotify(x[1], ItemType.List);
+        if (isRotation) x.Events?.Raise(x[1], ItemType.List);
         else x.Write(source, remaining, 1);
         x.Reply.Bulk(element.Value);
     }
@@ -134,7 +134,7 @@ internal static class ListEnds
     {
         remaining = list.Without(count, isLeft);
         var bytes = list.Elements.Bytes - remaining.Elements.Bytes;
-        return count <= 1 || (x.TryAdmitReply(count, bytes) && x.TryChargeElements(count + (bytes / Limits.ElementWorkBytes)));
+        return count <= 1 || (x.TryAdmitReply(count, bytes) && x.Budget.TryChargeElements(count + (bytes / Limits.ElementWorkBytes)));
     }
 
     /// <summary>Stores a list after a pop, which is one cut however many elements it removes. Below level 3 each is charged.</summary>

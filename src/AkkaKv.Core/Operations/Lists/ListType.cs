@@ -33,7 +33,7 @@ internal sealed class ListType() : CollectionType(ItemType.List, "list", KeyEven
         var elements = ((CollectionItem)item).Elements;
         writer.WriteType(DumpType.List);
         writer.WriteNumber(elements.Count);
-        for (var cursor = elements.First; cursor.IsFound && !x.WouldExceedBudget(writer.Length); cursor.MoveNext())
+        for (var cursor = elements.First; cursor.IsFound && !x.Budget.WouldExceed(writer.Length); cursor.MoveNext())
             writer.WriteString(cursor.Value);
         return RdbVersion.Dump;
     }

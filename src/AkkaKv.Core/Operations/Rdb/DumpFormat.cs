@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Rdb;
@@ -33,7 +34,7 @@ internal static class DumpFormat
         {
             var valueBytesMax = rules.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
             var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Restore(rules, valueBytesMax));
-            return error == Errors.TooMuchWork && rules.HasLargeCommands ? null : error;
+            return error == LegacyErrors.TooMuchWork && rules.HasLargeCommands ? null : error;
         }
 
         var content = ContentOf(dump);
@@ -50,7 +51,7 @@ internal static class DumpFormat
         {
             var content = ContentOf(dump);
             if (!DumpedString.TryRead(ref content, out var text, x.Rules) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
-            if (x.Rules.LoadsAnyItem && text.IsCompressed && !x.TryAdmit(elements: 0, text.Length)) return null;
+            if (x.Rules.LoadsAnyItem && text.IsCompressed && !x.Budget.TryAdmit(elements: 0, text.Length)) return null;
             Invariant.Holds(text.TryOpen(out var value));
             x.Write(target, value, expireAt);
             return null;
@@ -58,11 +59,11 @@ internal static class DumpFormat
 
         var limits = DumpLimits.Restore(x);
         var decoded = type.Decode((DumpType)dump[0], ContentOf(dump), limits, x.ExpiryTime);
-        x.ChargeElements(decoded.Work);
-        if (decoded.Error == Errors.TooMuchWork && x.Rules.HasLargeCommands)
+        x.Budget.ChargeElements(decoded.Work);
+        if (decoded.Error == LegacyErrors.TooMuchWork && x.Rules.HasLargeCommands)
         {
-            if (limits.WorkMax < x.Scaled(Limits.RestoredElementsMax)) x.RefuseForMemory();
-            else x.RefuseAsTooLarge();
+            if (limits.WorkMax < x.Budget.Scaled(Limits.RestoredElementsMax)) x.Budget.RefuseForMemory();
+            else x.Budget.RefuseAsTooLarge();
             return null;
         }
 

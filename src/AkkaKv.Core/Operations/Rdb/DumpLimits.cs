@@ -17,7 +17,9 @@ internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long Unpac
         new(rules, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
 
     /// <summary>The limits of the RESTORE that is being applied.</summary>
-    public static DumpLimits Restore(in Execution x) => !x.IsLarge
+    public static DumpLimits Restore(in Execution x) => !x.Budget.IsLarge
         ? Restore(x.Rules, x.ValueBytesMax)
-        : new(x.Rules, Math.Min(x.Scaled(Limits.RestoredElementsMax), x.MemoryLeft / BytesPerWork), x.MemoryLeft / 2, x.ValueBytesMax);
+        : new(
+            x.Rules, Math.Min(x.Budget.Scaled(Limits.RestoredElementsMax), x.Budget.MemoryLeft / BytesPerWork), x.Budget.MemoryLeft / 2,
+            x.ValueBytesMax);
 }

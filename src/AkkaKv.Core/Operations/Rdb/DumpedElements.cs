@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -75,7 +76,7 @@ internal ref struct DumpedElements
         if (!TryReadElement()) Error ??= BadFormat;
         var hasNumber = _collection == ItemType.SortedSet || ExpireAt < Item.NoExpiry;
         Work += _collection == ItemType.List ? 1 : hasNumber ? 2 * WorkOfName : WorkOfName;
-        if (Work > _limits.WorkMax) Error = Errors.TooMuchWork;
+        if (Work > _limits.WorkMax) Error = LegacyErrors.TooMuchWork;
         return Error is null;
     }
 
@@ -141,7 +142,7 @@ internal ref struct DumpedElements
         text = default;
         if (!DumpedString.TryRead(ref _remaining, out var dumped, _limits.Rules)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
-        if (_unpackedLeft < 0) Error = Errors.TooMuchWork;
+        if (_unpackedLeft < 0) Error = LegacyErrors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
     }
 

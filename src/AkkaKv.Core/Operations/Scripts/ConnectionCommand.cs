@@ -54,14 +54,14 @@ internal sealed class ConnectionCommand : CommandSpec
         : null;
 
     /// <summary>Executes a valid request.</summary>
-    /// <returns>Its cost, in the units of <see cref="Execution.Work"/>.</returns>
+    /// <returns>Its cost, in the units of <see cref="CommandBudget.Work"/>.</returns>
     public long Run(RequestArguments arguments, ScriptContext context, ReplyWriter reply)
     {
         _run(arguments, context, reply);
         return Is(CommandFlags.PubSub) ? CostOfMessage(arguments[1], arguments[2]) : 0;
     }
 
-    /// <summary>Returns the cost of publishing a message, in the units of <see cref="Execution.Work"/>.</summary>
+    /// <summary>Returns the cost of publishing a message, in the units of <see cref="CommandBudget.Work"/>.</summary>
     public static long CostOfMessage(ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content) =>
         Limits.ElementWriteBytes + (WorkPerMessageByte * ((long)channel.Length + content.Length));
 

@@ -1,4 +1,4 @@
-using System.Globalization;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -73,9 +73,7 @@ internal abstract class ScriptOperation : Operation
 
     /// <summary>Returns the error for a source that is too long under any settings; otherwise null.</summary>
     public static string? CheckSourceLength(long bytes, Rules rules) =>
-        bytes <= rules.ScriptBytesMax ? null
-        : rules.HasConfigurableLimits ? LargeCommandBudget.MemoryError
-        : string.Create(CultureInfo.InvariantCulture, $"ERR a script cannot have more than {Limits.OrdinaryScriptBytesMax} bytes");
+        bytes <= rules.ScriptBytesMax ? null : rules.HasConfigurableLimits ? LargeCommandBudget.MemoryError : LegacyErrors.ScriptTooLong;
 
     /// <summary>
     /// Always false. A read-only script is tried outside the log first (<see cref="IsTriedOutside"/>), and goes through the log if it
@@ -89,16 +87,16 @@ internal abstract class ScriptOperation : Operation
     {
         // The arguments become Lua strings before the script's own limits apply.
         var bytes = LengthOf(x.Arguments);
-        if (!x.TryAdmit(bytes / ArgumentBytesPerElement, bytes)) return;
+        if (!x.Budget.TryAdmit(bytes / ArgumentBytesPerElement, bytes)) return;
         if (x.IsInLog)
         {
-            Run(ref x, x.Scripts);
+            Run(ref x, x.Log.Databases.Scripts);
             return;
         }
 
-        var engine = x.ReadOnlyEngines.Rent();
+        var engine = x.Read.State!.ReadingEngines.Rent();
         Run(ref x, engine);
-        x.ReadOnlyEngines.Return(engine);
+        x.Read.State!.ReadingEngines.Return(engine);
     }
 
     private protected abstract void Run(ref Execution x, ScriptEngine engine);
@@ -106,7 +104,7 @@ internal abstract class ScriptOperation : Operation
     internal sealed override string? CheckAt(Rules rules, RequestArguments arguments) =>
         CheckKeyCount(arguments)
         ?? (!rules.HasLargeCommands && LengthOf(arguments) > Limits.TransactionWorkBytesMax
-            ? Errors.TooMuchWork
+            ? LegacyErrors.TooMuchWork
             : CheckScript(arguments[1], rules));
 
     /// <summary>Validates the argument that contains or names the script.</summary>

@@ -69,7 +69,7 @@ internal sealed class FunctionList() : Operation(
             if (options.Pattern == 0 || x.Matches(x[options.Pattern], NameTree.At(cursor))) count++;
 
         x.Reply.Array(count);
-        for (var cursor = libraries.First; cursor.IsFound && !x.IsOverBudget; cursor.MoveNext())
+        for (var cursor = libraries.First; cursor.IsFound && !x.Budget.IsExceeded; cursor.MoveNext())
             if (options.Pattern == 0 || x.Matches(x[options.Pattern], NameTree.At(cursor))) Write(x.Reply, cursor, options.HasCode);
     }
 
@@ -154,7 +154,7 @@ internal sealed class FunctionDump() : Operation(
     internal override void Run(ref Execution x)
     {
         var dump = new DumpWriter();
-        for (var cursor = x.GetScriptTable(Libraries.All).Elements.First; cursor.IsFound && !x.WouldExceedBudget(dump.Length);
+        for (var cursor = x.GetScriptTable(Libraries.All).Elements.First; cursor.IsFound && !x.Budget.WouldExceed(dump.Length);
             cursor.MoveNext())
         {
             dump.WriteType(DumpType.Library);
@@ -188,19 +188,19 @@ internal sealed class FunctionRestore() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryBeginDefinitionChange()) return;
-        var scope = x.BeginAtomic();
+        var scope = new AtomicScope(ref x);
         var isValid = true;
         if (x.Count == 4 && x.Arguments.Is(3, "FLUSH"u8)) Libraries.Clear(ref x);
-        for (var rest = DumpFormat.ContentOf(x[2], hasType: false); !rest.IsEmpty && isValid && !x.IsOverBudget;)
+        for (var rest = DumpFormat.ContentOf(x[2], hasType: false); !rest.IsEmpty && isValid && !x.Budget.IsExceeded;)
         {
             Invariant.Holds(TryTake(ref rest, out var text));
             Invariant.Holds(text.TryOpen(out var source));
             isValid = Libraries.TryAdd(ref x, source, replaces: x.Count == 4 && x.Arguments.Is(3, "REPLACE"u8)) is not null;
         }
 
-        var error = isValid ? default : x.Reply.From(scope.Begin).ToArray();
-        if (x.EndAtomic(scope, !isValid)) x.Reply.Ok();
-        else if (isValid) x.RefuseAsTooLarge();
+        var error = isValid ? default : x.Reply.From(scope.ReplyStart).ToArray();
+        if (scope.End(ref x, !isValid)) x.Reply.Ok();
+        else if (isValid) x.Budget.RefuseAsTooLarge();
         else x.Reply.Raw(error);
     }
 

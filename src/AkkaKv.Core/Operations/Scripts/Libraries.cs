@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Scripts;
@@ -20,7 +21,7 @@ internal static class Libraries
     /// <param name="replaces">True if it may replace a library of the same name.</param>
     public static string? TryAdd(ref Execution x, scoped ReadOnlySpan<byte> source, bool replaces)
     {
-        if (x.Scripts.Compiled.Open(ref x, source, isLibrary: true) is not { } compiled) return null;
+        if (x.Log.Databases.Scripts.Compiled.Open(ref x, source, isLibrary: true) is not { } compiled) return null;
         var name = compiled.Shebang.Library!;
         var existing = x.GetScriptTable(All).Find(Encoding.ASCII.GetBytes(name));
         var exists = existing.IsFound;
@@ -33,21 +34,21 @@ internal static class Libraries
             return null;
         }
 
-        if (x.Scripts.FunctionsOf(ref x, compiled) is not { } functions) return null;
+        if (x.Log.Databases.Scripts.FunctionsOf(ref x, compiled) is not { } functions) return null;
         var (before, owners) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
         if (exists) Remove(ref x, name);
         var (libraries, known) = (x.GetScriptTable(All), x.GetScriptTable(Functions));
         var record = LibraryRecord.Write(compiled.Id, functions, source);
         var error = x.MayStoreScript(libraries, record.Length)
             ? null
-            : "ERR there are too many functions; FUNCTION DELETE removes a library";
+            : LegacyErrors.TooManyFunctions;
         foreach (var function in functions)
         {
             if (known.Find(KeyOf(function.Name)).IsFound) error ??= $"ERR Function {function.Name} already exists";
             known = known.Put(KeyOf(function.Name), Encoding.ASCII.GetBytes(name));
         }
 
-        x.ChargeBytes(record.Length + (functions.Count * Limits.ElementWriteBytes));
+        x.Budget.ChargeBytes(record.Length + (functions.Count * Limits.ElementWriteBytes));
         x.SetScriptTable(All, error is null ? libraries.Put(Encoding.ASCII.GetBytes(name), record) : before);
         x.SetScriptTable(Functions, error is null ? known : owners);
         if (error is null) return name;
@@ -71,7 +72,7 @@ internal static class Libraries
         if (!cursor.IsFound) return false;
         foreach (var function in LibraryRecord.Read(cursor.Value).Functions)
         {
-            x.ChargeBytes(Limits.ElementWriteBytes);
+            x.Budget.ChargeBytes(Limits.ElementWriteBytes);
             functions = functions.Remove(KeyOf(function.Name));
         }
 

@@ -90,7 +90,7 @@ internal sealed class ScriptCache
             _scripts[hash] = script = new CompiledScript(source, isLibrary);
         }
 
-        if (script.ChargedEntry != x.Index) x.ChargeBytes((long)source.Length * WorkPerSourceByte);
+        if (script.ChargedEntry != x.Index) x.Budget.ChargeBytes((long)source.Length * WorkPerSourceByte);
         script.ChargedEntry = x.Index;
         if (script.Error is null) return script;
         x.Reply.Error(script.Error);
@@ -105,8 +105,8 @@ internal sealed class ScriptCache
     {
         if (!x.IsInLog) x.IsDeferred = true;
         else if (x.Log.IsStaged) return true;
-        else if (!x.IsLarge) x.RefuseAsTooLarge();
-        else return x.TryAdmit(elements: 0, (long)bytes * Limits.MemoryPerToken);
+        else if (!x.Budget.IsLarge) x.Budget.RefuseAsTooLarge();
+        else return x.Budget.TryAdmit(elements: 0, (long)bytes * Limits.MemoryPerToken);
         return false;
     }
 

@@ -100,8 +100,8 @@ internal sealed class ScriptCalls
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
             var x = new Execution(Context, operation, arguments, _reply);
             operation.RunAt(Context.Rules, ref x);
-            work = x.Work;
-            if (x.IsRefused) Abort(ref call);
+            work = x.Budget.Work;
+            if (x.Budget.IsRefused) Abort(ref call);
         }
 
         if (Context.Apply?.LargeBudget is { } large)

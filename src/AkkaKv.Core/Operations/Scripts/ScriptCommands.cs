@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State.Collections;
@@ -15,9 +16,9 @@ internal sealed class ScriptLoad() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (x.Scripts.Compiled.Open(ref x, x[2]) is not { } script) return;
+        if (x.Log.Databases.Scripts.Compiled.Open(ref x, x[2]) is not { } script) return;
         if (x.TryLoad(script.Id, x[2])) x.Reply.Bulk(script.Id.ToString());
-        else x.Reply.Error("ERR too many scripts are loaded; SCRIPT FLUSH forgets them");
+        else x.Reply.Error(LegacyErrors.TooManyScripts);
     }
 }
 
@@ -71,7 +72,7 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? x.ClusterRules.ScriptPrices : LuaPrices.Flat;
+        x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
 
     public static void Set(ref Execution x, bool isLong) =>
         x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);

@@ -7,18 +7,18 @@ namespace AkkaKv.Core.Operations.Scripts;
 internal sealed class ScriptContext
 {
     /// <summary>The context of a script in the log; null outside it.</summary>
-    public ApplyContext? Apply { get; set; }
+    public ApplyContext? Apply { get; private set; }
 
     /// <summary>The context of a script outside the log.</summary>
-    public ReadContext Read { get; set; }
+    public ReadContext Read { get; private set; }
 
-    public long Now { get; set; }
+    public long Now { get; private set; }
 
     /// <summary>The script's TIME in Unix microseconds, which stands still while it runs; null until it has been read.</summary>
     public long? Time { get; set; }
 
-    /// <inheritdoc cref="Execution.ClusterRules"/>
-    public Rules ClusterRules { get; set; } = Rules.Current;
+    /// <summary>The rules of the cluster's level, which limit a script also outside the log.</summary>
+    public Rules ClusterRules { get; private set; } = Rules.Current;
 
     /// <inheritdoc cref="Execution.Rules"/>
     public Rules Rules => Apply?.Rules ?? Rules.Current;
@@ -30,23 +30,38 @@ internal sealed class ScriptContext
     public int Database { get; set; }
 
     /// <summary>The origin's value size limit; 0 if the origin is out of memory or disk space.</summary>
-    public int ValueBytesMax { get; set; }
+    public int ValueBytesMax { get; private set; }
 
     /// <summary>See <see cref="Execution.MayWriteAnyKey"/>.</summary>
-    public bool MayWriteAnyKey { get; set; }
+    public bool MayWriteAnyKey { get; private set; }
 
     /// <summary>See <see cref="Execution.Caller"/>.</summary>
-    public User? Caller { get; set; }
+    public User? Caller { get; private set; }
 
     /// <summary>The subscriber counts that were logged with the script; null if there are none.</summary>
     public SubscriberCounts? Subscribers { get; set; }
 
     /// <summary>Is notified of the keys that the script reads; may be null.</summary>
-    public IReadObserver? Observer { get; set; }
+    public IReadObserver? Observer { get; private set; }
 
     /// <summary>The keys that the script declares.</summary>
     public List<LuaString> Keys { get; } = [];
 
-    /// <summary>See <see cref="Execution.WorkLeft"/>.</summary>
+    /// <summary>See <see cref="CommandBudget.WorkLeft"/>.</summary>
     public long WorkLeft { get; set; }
+
+    /// <summary>Prepares the context for the script of a command.</summary>
+    public void Begin(in Execution x)
+    {
+        Apply = x.IsInLog ? x.Log : null;
+        Read = x.Read.ForScriptCalls();
+        (Now, Time) = (x.Now, null);
+        ClusterRules = x.State!.Rules;
+        Random = new DeterministicRandom(x.RandomSeed);
+        Database = x.Database;
+        ValueBytesMax = x.ValueBytesMax;
+        MayWriteAnyKey = x.MayWriteAnyKey;
+        Caller = x.Caller;
+        Observer = x.Observer;
+    }
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Lua;
 using AkkaKv.Resp;
 
@@ -8,9 +9,6 @@ internal sealed class ScriptEngine
 {
     /// <summary>The work of one script step. The budget of an atomic scope is about 40 ms of steps.</summary>
     public const int WorkPerStep = 4;
-
-    private const string BudgetExceeded =
-        "ERR the script asks for more than can be done at one moment; nothing of it was executed, do less at once";
 
     private static readonly LuaEnvironment Environment = RedisLibrary.CreateEnvironment();
     private static readonly LuaValue KeysName = "KEYS";
@@ -44,11 +42,11 @@ internal sealed class ScriptEngine
     /// <param name="onlyReads">True if it must not write.</param>
     public void Run(ref Execution x, CompiledScript script, bool onlyReads)
     {
-        var scope = x.BeginAtomic();
+        var scope = new AtomicScope(ref x);
         _machine.Begin(LuaLimits.None, x.RandomSeed);
         _machine.Globals[KeysName] = KeysOf(x.Arguments);
         _machine.Globals[ArgumentsName] = ArgumentsOf(x.Arguments);
-        x.CopyTo(_calls.Context);
+        _calls.Context.Begin(x);
         _calls.Begin(onlyReads);
         Limit(x);
         if (_calls.Slots.Begin(script.Shebang.Flags) is { } refusal) Refuse(ref x, scope, refusal);
@@ -61,11 +59,11 @@ internal sealed class ScriptEngine
     /// <param name="onlyReads">True if the function must have the flag <c>no-writes</c>.</param>
     public void Run(ref Execution x, CompiledScript library, string name, bool onlyReads)
     {
-        var scope = x.BeginAtomic();
+        var scope = new AtomicScope(ref x);
         _machine.Begin(LuaLimits.None, x.RandomSeed);
         LuaValue keys = KeysOf(x.Arguments);
         LuaValue arguments = ArgumentsOf(x.Arguments);
-        x.CopyTo(_calls.Context);
+        _calls.Context.Begin(x);
         _calls.Begin(onlyReads: true);
         Limit(x);
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
@@ -95,7 +93,7 @@ internal sealed class ScriptEngine
         _calls.Begin(onlyReads: true);
         Limit(x);
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
-        x.ChargeBytes(outcome.Steps * WorkPerStep);
+        x.Budget.ChargeBytes(outcome.Steps * WorkPerStep);
         if (outcome.IsReturned && functions.Count > 0) return functions;
         x.Reply.Error(outcome.IsReturned
             ? "ERR No functions registered"
@@ -105,14 +103,14 @@ internal sealed class ScriptEngine
 
     private static void Refuse(ref Execution x, in AtomicScope scope, string error)
     {
-        x.EndAtomic(scope);
+        scope.End(ref x);
         x.Reply.Error(error);
     }
 
     private void Limit(in Execution x)
     {
-        var work = Math.Min(x.WorkLeft, x.AtomicWorkMax);
-        var bytes = x.IsInLog && x.Log.LargeBudget is { } large ? large.Limits.MemoryBytes : work;
+        var work = Math.Min(x.Budget.WorkLeft, x.Budget.AtomicWorkMax);
+        var bytes = x.Budget.Large is { } large ? large.Limits.MemoryBytes : work;
         _machine.Limit(new LuaLimits(work / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
     }
 
@@ -127,29 +125,29 @@ internal sealed class ScriptEngine
             end = _machine.Run(WriteResult, outcome.Value);
         }
 
-        x.ChargeBytes(end.Steps * WorkPerStep);
+        x.Budget.ChargeBytes(end.Steps * WorkPerStep);
         if (end.Status == LuaStatus.Stopped)
         {
-            x.EndAtomic(scope, rollsBack: true);
+            scope.End(ref x, rollsBack: true);
             x.IsDeferred = true;
             return;
         }
 
         if (end.Status == LuaStatus.Failed)
         {
-            x.Reply.Truncate(scope.Begin);
+            x.Reply.Truncate(scope.ReplyStart);
             x.Reply.Error($"{ScriptReplies.TextOf(end)} script: {function ?? script.Id.ToString()}, on @{script.Name}:{end.Line}.");
         }
 
-        if (x.IsInLog && x.Log.LargeBudget is { } large)
+        if (x.Budget.Large is { } large)
         {
             large.IsOutOfMemory |= end.Status == LuaStatus.OutOfMemory;
             _machine.Begin(LuaLimits.None); // Releases what the script allocated.
             _calls.Begin(onlyReads: true);
         }
 
-        if (x.EndAtomic(scope, rollsBack: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
-        x.RefuseAsTooLarge(BudgetExceeded);
+        if (scope.End(ref x, rollsBack: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
+        x.Budget.RefuseAsTooLarge(LegacyErrors.ScriptTooLarge);
         x.IsDeferred = !x.IsInLog;
     }
 

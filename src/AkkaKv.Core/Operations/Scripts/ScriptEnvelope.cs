@@ -31,6 +31,10 @@ internal abstract class ScriptEnvelope : Operation
             : Malformed;
     }
 
+    /// <summary>A transaction may contain a malformed envelope. It wraps nothing, and fails when it is executed.</summary>
+    private protected sealed override ReadOnlySpan<byte> EncodedInnerCommands(RequestArguments arguments) =>
+        CheckAt(Rules.Current, arguments) is null ? arguments[1] : default;
+
     /// <param name="x">The execution of the envelope.</param>
     /// <param name="caller">The user whose permissions limit the script; null for no limit.</param>
     private protected static void RunScript(ref Execution x, User? caller)

@@ -43,16 +43,16 @@ internal sealed class ScriptInContext() : ScriptEnvelope(
 
     internal override void Run(ref Execution x)
     {
-        x.ChargeBytes(x[3].Length);
+        x.Budget.ChargeBytes(x[3].Length);
         var caller = x[2].IsEmpty ? null : CallerOf(x, Encoding.Latin1.GetString(x[2]));
         var counts = x[4].IsEmpty ? null : new SubscriberCounts(x[4], ScriptIn(x.Arguments).Arguments);
-        x.ChargeElements(counts?.Count ?? 0);
-        x.Scripts.Subscribers = counts;
+        x.Budget.ChargeElements(counts?.Count ?? 0);
+        x.Log.Databases.Scripts.Subscribers = counts;
         RunScript(ref x, caller);
-        x.Scripts.Subscribers = null;
+        x.Log.Databases.Scripts.Subscribers = null;
     }
 
     /// <summary>An ACL change that precedes the script in the log overrides the configuration. An unknown user may do nothing.</summary>
     private static User CallerOf(in Execution x, string name) =>
-        (x.Log.Users ?? x.Scripts.ConfiguredUsers.Parse(x[3], x.ClusterRules))?.Find(name) ?? new User(name);
+        (x.Log.Users ?? x.Log.Databases.Scripts.ConfiguredUsers.Parse(x[3], x.State!.Rules))?.Find(name) ?? new User(name);
 }

@@ -1,11 +1,12 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
 /// <summary>
-/// The hashes that store scripts. They are replicated, so a script that was loaded at one server can be called at any server, also after a
-/// restart.
+/// The hashes that store scripts and functions, in a database that clients cannot select. Snapshots include them and changes to them can be
+/// rolled back, so a script that was loaded at one server can be called at any server, also after a restart.
 /// </summary>
 internal static class ScriptStore
 {
@@ -20,6 +21,20 @@ internal static class ScriptStore
 
     /// <summary>Returns true for the names of <see cref="Loaded"/> and <see cref="Recent"/>.</summary>
     public static bool HoldsSources(ReadOnlySpan<byte> table) => table.SequenceEqual(Loaded) || table.SequenceEqual(Recent);
+
+    /// <summary>Returns one of the hashes.</summary>
+    public static HashValue GetScriptTable(this scoped in Execution x, scoped ReadOnlySpan<byte> name) =>
+        HashValue.Of((x.State?.FindScriptTable(name) as CollectionItem)?.Elements ?? default, null, x.Now);
+
+    /// <summary>Replaces one of the hashes.</summary>
+    public static void SetScriptTable(this scoped ref Execution x, scoped ReadOnlySpan<byte> name, HashValue content)
+    {
+        x.Budget.ChargeBytes(Limits.ElementWriteBytes);
+        var store = x.Log.Databases.Open(Databases.ScriptDatabase);
+        var target = store.LookupForWrite(name, x.Now);
+        if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, x.Index, Item.NoExpiry, isChange: false);
+        else if (target.Item is not null) store.Remove(target.Item);
+    }
 
     /// <summary>Finds the source of a script.</summary>
     public static bool TryFindScript(this in Execution x, ScriptId id, out ReadOnlySpan<byte> source)
@@ -53,7 +68,7 @@ internal static class ScriptStore
 
         x.RaiseDefinitionVersion();
         x.SetScriptTable(Loaded, loaded.Put(name, source));
-        x.ChargeBytes(source.Length);
+        x.Budget.ChargeBytes(source.Length);
         return true;
     }
 
@@ -69,6 +84,6 @@ internal static class ScriptStore
         Span<byte> name = stackalloc byte[ScriptId.Length];
         id.CopyTo(name);
         x.SetScriptTable(Recent, recent.Put(name, source));
-        x.ChargeBytes(source.Length);
+        x.Budget.ChargeBytes(source.Length);
     }
 }

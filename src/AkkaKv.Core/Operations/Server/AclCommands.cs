@@ -92,7 +92,7 @@ internal abstract class UsersOperation(int code, string line, string summary) : 
     {
         if (!x.TryBeginDefinitionChange()) return;
         var users = x.Log.Users ?? x.FindConfiguredUsers();
-        x.ChargeElements(x[2].Length / Limits.ElementBytes);
+        x.Budget.ChargeElements(x[2].Length / Limits.ElementBytes);
         if (users is null) Invariant.Holds(UserArgument.Decode(x[2], x.Rules, out users) is null);
         Change(ref x, users!);
     }

@@ -6,7 +6,8 @@ internal sealed class FlushAll() : FlushOperation(56, "FLUSHALL [ASYNC|SYNC]", "
 {
     internal override void Run(ref Execution x)
     {
-        x.ClearAll();
+        x.Budget.ChargeBytes(x.Log.Databases.Clear());
+        x.Log.Databases.NotifyAll();
         x.Reply.Ok();
     }
 }
@@ -15,7 +16,8 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
 {
     internal override void Run(ref Execution x)
     {
-        x.Clear();
+        x.Budget.ChargeBytes(x.Store.Clear());
+        x.Log.Databases.Notifier.AddAll(x.Database);
         x.Reply.Ok();
     }
 }
@@ -40,7 +42,10 @@ internal sealed class SwapDb() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        x.Swap((int)x.Integer(1), (int)x.Integer(2));
+        var (databases, one, other) = (x.Log.Databases, (int)x.Integer(1), (int)x.Integer(2));
+        databases.Swap(one, other);
+        databases.Notifier.AddAll(one);
+        databases.Notifier.AddAll(other);
         x.Reply.Ok();
     }
 }

@@ -28,12 +28,12 @@ internal sealed class LargeCommand() : Operation(
     public static void RunWithin(LargeCommandLimits limits, Operation operation, ref Execution x)
     {
         var context = x.Log;
-        var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.First.UndoLog);
-        var scope = x.BeginAtomic();
+        var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.UndoLog);
+        var scope = new AtomicScope(ref x);
         operation.Apply(ref x);
-        if (!x.EndAtomic(scope) && !x.IsDeferred)
+        if (!scope.End(ref x) && !x.IsDeferred)
             x.Reply.Error(budget.IsOutOfMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
-        x.IsRefused = false;
+        x.Budget.IsRefused = false;
         context.LargeBudget = null;
     }
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
@@ -10,13 +11,36 @@ namespace AkkaKv.Core.Operations.Server;
 internal sealed class ExpireIfUnchanged() : RemovalIfUnchanged(
     60, "EXPIREIFUNCHANGED key version", "Removes an expired key.", CommandFlags.ReadOnly)
 {
-    internal override void Run(ref Execution x) => x.Reply.Integer(x.Expire(x[1], x.Integer(2)) ? 1 : 0);
+    protected override bool TryRemove(ref Execution x, Item item)
+    {
+        if (item.DueAt > x.ExpiryTime) return false;
+        if (item.IsExpired(x.ExpiryTime)) x.Store.Expire(item, x.ExpiryTime);
+        else Sweep(ref x, (CollectionItem)item);
+        return true;
+    }
+
+    /// <summary>Removes expired fields. No client can observe that, so the item keeps its version.</summary>
+    private static void Sweep(ref Execution x, CollectionItem item)
+    {
+        var hash = HashValue.Of(item.Elements, item.Index, x.ExpiryTime).Sweep(Limits.FieldsPerSweep, out var removed);
+        x.Budget.ChargeBytes(removed * Limits.ElementWriteBytes);
+        x.Store.ExpiredFields += removed;
+        x.Store.Put(item, new CollectionItem(item.KeyArray, item.Hash, item.Type, hash.Elements, hash.Index, item.Version, item.ExpireAt));
+        x.Events?.Raise(item.Key, KeyEvent.FieldsExpired, item.Type);
+    }
 }
 
 /// <summary>Evicts a key if it still has the version (rule R23).</summary>
 internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHANGED key version", "Evicts a key.")
 {
-    internal override void Run(ref Execution x) => x.Reply.Integer(x.Evict(x[1], x.Integer(2)) ? 1 : 0);
+    protected override bool TryRemove(ref Execution x, Item item)
+    {
+        x.Store.Evicted++;
+        x.Store.EvictedBytes += item.MemoryBytes;
+        x.Store.Remove(item);
+        x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
+        return true;
+    }
 }
 
 /// <summary>A removal that the leader's server proposes. It replies 1 if the key was removed, otherwise 0.</summary>
@@ -33,4 +57,18 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
 
     protected sealed override string? Check(RequestArguments arguments) =>
         RespNumber.TryParse(arguments[2], out _) ? null : Errors.NotAnInteger;
+
+    internal sealed override void Run(ref Execution x)
+    {
+        // An ordinary lookup would also remove an expired item of another version.
+        var item = x.Store.Table.Find(x[1], x.Store.Table.Hash(x[1]));
+
+        // The shard to which a key has moved raises its events.
+        var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;
+        if (hasMoved) x.Store.Drop(item!);
+        x.Reply.Integer(!hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item) ? 1 : 0);
+    }
+
+    /// <summary>Removes an item that has the proposed version. Returns false if it stays unchanged.</summary>
+    protected abstract bool TryRemove(ref Execution x, Item item);
 }

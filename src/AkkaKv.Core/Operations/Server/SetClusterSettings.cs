@@ -19,7 +19,7 @@ internal sealed class SetClusterSettings() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        x.ChargeElements(x.Count);
+        x.Budget.ChargeElements(x.Count);
         x.Log.Settings = Change(x.Settings, x.Arguments)!;
         x.Reply.Ok();
     }

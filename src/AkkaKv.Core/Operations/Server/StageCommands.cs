@@ -57,7 +57,7 @@ internal sealed class StageAppend() : StageOperation(
         if (FindArea(ref x, staging, id) is not { } area) return;
         if (!x.Log.IsOffThread && area.Pending.CompletesLongRecord(x[4].Length))
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return;
         }
 
@@ -69,7 +69,7 @@ internal sealed class StageAppend() : StageOperation(
             return;
         }
 
-        if (!x.IsRefused) x.Reply.Integer(area.Offset);
+        if (!x.Budget.IsRefused) x.Reply.Integer(area.Offset);
     }
 }
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Server;
 internal sealed class DbSize() : Operation(
     58, "server", "DBSIZE", "Counts the keys.", CommandFlags.ReadOnly | CommandFlags.Fast, KeySpec.WholeStore)
 {
-    internal override void Run(ref Execution x) => x.Reply.Integer(x.KeyCount);
+    internal override void Run(ref Execution x) => x.Reply.Integer(x.CountKeys());
 }
 
 internal sealed class MemoryUsage() : Operation(

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -57,7 +56,7 @@ internal sealed class UploadChunk() : Operation(
             return;
         }
 
-        x.ChargeBytes(x[5].Length);
+        x.Budget.ChargeBytes(x[5].Length);
         if (uploads.TryAppend(session, id, offset, x[5], x.Now)) x.Reply.Ok();
         else x.Reply.Raw(UploadCommit.LostReply);
     }
@@ -97,9 +96,7 @@ internal sealed class UploadCommit() : Operation(
         (WriteScope)UploadChunk.NumberAt(arguments, 6),
         new LargeCommandLimits(UploadChunk.NumberAt(arguments, 7), UploadChunk.NumberAt(arguments, 8)));
 
-    /// <summary>Returns how many numbers in <see cref="Outcomes"/> follow that of a command, for the commands that it contains.</summary>
-    public static int NestedIn(in OperationFrame command) =>
-        command.Operation is UploadCommit ? ManifestOf(command.Arguments).Commands : Transaction.CountIn(command);
+    internal override int InnerNumbersOf(RequestArguments arguments) => ManifestOf(arguments).Commands;
 
     protected override string? Check(RequestArguments arguments) =>
         UploadChunk.NumberAt(arguments, 1) > 0

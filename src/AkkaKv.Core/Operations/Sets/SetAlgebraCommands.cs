@@ -94,10 +94,10 @@ file static class SetCombiner
         var work = operation == SetOperator.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
         for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.MergeCost * sets[i].Count;
         if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
-        if (!x.TryChargeElements(work)) return false;
+        if (!x.Budget.TryChargeElements(work)) return false;
         result = operation == SetOperator.Union
-            ? SetAlgebra.Union(sets, x.MemoryLeft)
-            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.MemoryLeft, limit);
-        return x.TryAdmit(elements: 0, result.Elements.Bytes);
+            ? SetAlgebra.Union(sets, x.Budget.MemoryLeft)
+            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.Budget.MemoryLeft, limit);
+        return x.Budget.TryAdmit(elements: 0, result.Elements.Bytes);
     }
 }

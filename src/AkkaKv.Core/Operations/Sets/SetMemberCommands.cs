@@ -111,7 +111,7 @@ internal static class SetReplies
 {
     public static void WriteMembers(this ref Execution x, SetValue set)
     {
-        x.ChargeElements(set.Count);
+        x.Budget.ChargeElements(set.Count);
         x.Reply.Set((int)set.Count);
         x.Bulks(set.Elements.First, set.Count, NameTree.HashBytes);
     }

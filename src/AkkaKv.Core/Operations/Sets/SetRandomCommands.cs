@@ -45,7 +45,7 @@ internal sealed class SPop() : Operation(
             return;
         }
 
-        if (!x.TryChargeElements(Math.Min(WorkOfRemoval * count, 2 * (size + count)))) return;
+        if (!x.Budget.TryChargeElements(Math.Min(WorkOfRemoval * count, 2 * (size + count)))) return;
         if (x.Count == 2 && count == 0) x.Reply.Null();
         else if (x.Count == 3) x.Reply.Set((int)count);
         if (count == 0) return;

@@ -28,7 +28,7 @@ internal sealed class SetType() : NameTreeType(ItemType.Set, "set", KeyEvents.Se
         var members = ((CollectionItem)item).Elements;
         writer.WriteType(DumpType.Set);
         writer.WriteNumber(members.Count);
-        for (var member = members.First; member.IsFound && !x.WouldExceedBudget(writer.Length); member.MoveNext())
+        for (var member = members.First; member.IsFound && !x.Budget.WouldExceed(writer.Length); member.MoveNext())
             writer.WriteString(NameTree.At(member));
         return RdbVersion.Dump;
     }

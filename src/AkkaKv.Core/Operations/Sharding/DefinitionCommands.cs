@@ -44,7 +44,7 @@ internal sealed class ShardOffer() : ShardOperation(
 
         var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered) : default;
         foreach (var part in parts) offered = offered.Put(part.Key, part.Value.Span);
-        x.ChargeBytes((long)parts.Count * Limits.ElementWriteBytes);
+        x.Budget.ChargeBytes((long)parts.Count * Limits.ElementWriteBytes);
         x.SetScriptTable(DefinitionTables.Offered, offered);
         x.Log.Shard = shard with { Definitions = held with { Offered = version } };
         return null;
@@ -75,7 +75,7 @@ internal sealed class ShardDefine() : ShardOperation(
         var offered = version == held.Offered ? x.GetScriptTable(DefinitionTables.Offered).Elements : default;
         if (!x.Log.IsOffThread && (offered.Count > InlinePartsMax || offered.Bytes > InlineBytesMax))
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return null;
         }
 
@@ -99,7 +99,7 @@ internal sealed class ShardDefine() : ShardOperation(
         foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
             Libraries.Remove(ref x, Encoding.UTF8.GetString(part.Name.Span));
         foreach (var part in parts) Apply(ref x, part);
-        x.ChargeBytes(offered.Bytes);
+        x.Budget.ChargeBytes(offered.Bytes);
         x.SetScriptTable(DefinitionTables.Offered, default);
         x.Log.Shard = shard with { Definitions = held with { Version = version, FlushedAt = flushedAt } };
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.Operations.Sharding;
@@ -139,7 +140,7 @@ internal abstract class PlanOperation(int code, string line, string summary) : S
     {
         var directory = shard.Directory;
         if (shard.Id != 0) return $"ERR only shard 0, at {directory.Shards[0].Primary.ClientAddress}, changes the deployment";
-        x.ChargeElements(HashSlot.Count);
+        x.Budget.ChargeElements(HashSlot.Count);
         if (Change(ref x, ref directory) is { } error) return error;
         x.Log.Shard = shard with { Directory = directory, Revision = shard.Revision + 1 };
         return null;

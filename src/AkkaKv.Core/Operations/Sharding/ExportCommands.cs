@@ -41,14 +41,14 @@ internal sealed class ShardRelease() : ExportOperation(482, "RELEASE move", "Giv
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
             // A flush removes keys without writing them, so the copy still has them.
-            if (x.Removals.WasReplacedAfter(database, begun)) return "TRYAGAIN a database was flushed meanwhile";
+            if (x.Log.Removals.WasReplacedAfter(database, begun)) return "TRYAGAIN a database was flushed meanwhile";
         }
 
         var slots = shard.Directory.Slots;
         var owner = new SlotOwner(move.Target, 1 + move.Slots.Max(slot => slots[slot].Generation));
 
         // The target's scripts must read later times than this shard's did (rule R32).
-        var releasedAt = Math.Max(x.Now, (x.Log.ScriptTime / 1000) + 1);
+        var releasedAt = Math.Max(x.Now, (x.Log.Parts.ScriptClock.Last / 1000) + 1);
         x.Log.Shard = shard with
         {
             Directory = shard.Directory with { Slots = slots.Assign(move.Slots, owner) },
@@ -131,7 +131,7 @@ internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Delete
                 if (shard.IsLeftover(item.Key)) store.Drop(item);
         }
 
-        x.ChargeElements(items.Count + shard.Leftover.Count);
+        x.Budget.ChargeElements(items.Count + shard.Leftover.Count);
         var occupied = databases.OccupiedIn(shard.Leftover);
         if (occupied.Count < shard.Leftover.Count) x.Log.Shard = shard with { Leftover = occupied };
         x.Reply.Integer(((next == 0 ? database + 1 : database) * KeyTable.PartitionCount) + next);

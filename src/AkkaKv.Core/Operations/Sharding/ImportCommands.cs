@@ -50,7 +50,7 @@ internal sealed class ShardAppend() : ImportOperation(
 
         if (!x.Log.IsOffThread && area.Pending.CompletesLongRecord(x[5].Length))
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return null;
         }
 
@@ -60,7 +60,7 @@ internal sealed class ShardAppend() : ImportOperation(
             return $"ERR the copy was dropped: {problem}";
         }
 
-        if (!x.IsRefused) x.Reply.Integer(area.Offset);
+        if (!x.Budget.IsRefused) x.Reply.Integer(area.Offset);
         return null;
     }
 }
@@ -105,11 +105,11 @@ internal sealed class ShardOwn() : ImportOperation(
         var area = x.Log.Staging.Area!;
         if (!x.Log.IsOffThread && area.Databases.Count > InlineKeysMax)
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return;
         }
 
-        x.ChargeElements(area.Databases.Count);
+        x.Budget.ChargeElements(area.Databases.Count);
         x.Log.Databases.AddAll(area.Databases);
         x.Log.Databases.Outcomes.Cut();
         var slots = shard.Directory.Slots.Assign(shard.Incoming!.Slots, new SlotOwner(shard.Id, generation));

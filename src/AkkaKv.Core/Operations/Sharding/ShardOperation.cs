@@ -64,10 +64,10 @@ internal abstract class ShardOperation : Operation
     internal sealed override void Run(ref Execution x)
     {
         var replyStart = x.Reply.Length;
-        for (var i = 2; i < x.Count; i++) x.ChargeBytes(x[i].Length);
+        for (var i = 2; i < x.Count; i++) x.Budget.ChargeBytes(x[i].Length);
         var error = x.Log.Shard is { } shard ? Run(ref x, shard) : RunOutsideDeployment(ref x);
         if (error is not null) x.Reply.Error(error);
-        else if (x.Reply.Length == replyStart && !x.IsRefused) x.Reply.Ok();
+        else if (x.Reply.Length == replyStart && !x.Budget.IsRefused) x.Reply.Ok();
     }
 
     /// <summary>Executes the command. Returns an error, or null. The reply is OK unless the method writes another.</summary>

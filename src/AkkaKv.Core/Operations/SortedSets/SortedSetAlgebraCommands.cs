@@ -96,7 +96,7 @@ file static class SortedSetCombiner
     public static bool TryCombine(this ref Execution x, in SortedSetAlgebraOptions options, SortedSetOperator combination, out Tree result)
     {
         result = default;
-        if (!x.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
+        if (!x.Budget.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
         var sets = new WeightedSet[options.Count];
         for (var i = 0; i < sets.Length; i++)
         {
@@ -116,8 +116,8 @@ file static class SortedSetCombiner
         // An intersection only needs to iterate over the smallest set, and Redis also sums scores in this order.
         if (combination != SortedSetOperator.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
-        if (!x.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
-        var bytesMax = x.MemoryLeft;
+        if (!x.Budget.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
+        var bytesMax = x.Budget.MemoryLeft;
         result = combination switch
         {
             SortedSetOperator.Union => ScoreAlgebra.Union(sets, options.Aggregate, bytesMax),
@@ -128,7 +128,7 @@ file static class SortedSetCombiner
 
         // The score index is as large as the members again.
         var indexBytes = combination == SortedSetOperator.Count ? 0 : result.Bytes + (SortBytesPerMember * result.Count);
-        return x.TryAdmit(elements: 0, result.Bytes + indexBytes);
+        return x.Budget.TryAdmit(elements: 0, result.Bytes + indexBytes);
     }
 
     private static Tree Difference(SetValue first, SetValue[] others, long bytesMax)

@@ -88,13 +88,13 @@ internal static class RankRangeRemoval
 
     /// <summary>Removes a rank range whose members the command returns, see <see cref="TryRemove"/>.</summary>
     public static bool TryPop(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range) =>
-        x.TryAdmit(WorkOfReply * range.Count, memoryBytes: 0) && x.TryAdmitReply(range.Count, set.Elements)
+        x.Budget.TryAdmit(WorkOfReply * range.Count, memoryBytes: 0) && x.TryAdmitReply(range.Count, set.Elements)
         && x.TryRemove(target, set, range);
 
     /// <summary>Removes a rank range from a sorted set. Returns false if that exceeds the command's budget.</summary>
     public static bool TryRemove(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range)
     {
-        if (!x.TryChargeElements(range.SplitCost(set.Count))) return false;
+        if (!x.Budget.TryChargeElements(range.SplitCost(set.Count))) return false;
         if (range.Count > 0) x.Write(target, set.Without(range), 1);
         return true;
     }

@@ -60,7 +60,7 @@ internal sealed class ZRangeStore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
         var range = Read(x.Arguments).Find(set, x.Arguments, x.Rules);
-        if (!x.TryChargeElements(range.SplitCost(set.Count))) return;
+        if (!x.Budget.TryChargeElements(range.SplitCost(set.Count))) return;
         x.Replace(x.LookupForWrite(x[1]), set.Slice(range));
         x.Reply.Integer(range.Count);
     }

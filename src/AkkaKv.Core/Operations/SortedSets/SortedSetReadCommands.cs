@@ -93,7 +93,7 @@ internal sealed class ZScan() : ElementScan<SortedSetValue>(
         x.Reply.Bulk("0"u8);
         x.Reply.Array(matches.Count(true) * (options.IsWithoutValues ? 1 : 2));
         member = collection.ScoreIndex.Order.First;
-        for (var i = 0; i < matches.Length && !x.IsOverBudget; i++, member.MoveNext())
+        for (var i = 0; i < matches.Length && !x.Budget.IsExceeded; i++, member.MoveNext())
         {
             if (!matches[i]) continue;
             x.Reply.Bulk(ScoreIndex.NameAt(member));
@@ -132,7 +132,7 @@ internal static class SortedSetReplies
     public static void WriteMembers(
         this ref Execution x, SortedSetValue set, RankRange range, bool isReversed, bool hasScores, bool isNested = false)
     {
-        x.ChargeElements(range.Count);
+        x.Budget.ChargeElements(range.Count);
         if (hasScores && !isNested) x.Reply.Pairs((int)range.Count);
         else x.Reply.Array((int)range.Count);
         var cursor = set.ScoreIndex.Order.At(isReversed ? range.End - 1 : range.Start);
@@ -142,7 +142,7 @@ internal static class SortedSetReplies
             return;
         }
 
-        for (var left = range.Count; left > 0 && !x.IsOverBudget; left--)
+        for (var left = range.Count; left > 0 && !x.Budget.IsExceeded; left--)
         {
             if (isNested) x.Reply.Array(2);
             else if (hasScores) x.Reply.Pair();

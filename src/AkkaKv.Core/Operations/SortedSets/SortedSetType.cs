@@ -65,7 +65,7 @@ internal sealed class SortedSetType() : NameTreeType(
         var members = ((CollectionItem)item).Elements;
         writer.WriteType(DumpType.SortedSet);
         writer.WriteNumber(members.Count);
-        for (var member = members.First; member.IsFound && !x.WouldExceedBudget(writer.Length); member.MoveNext())
+        for (var member = members.First; member.IsFound && !x.Budget.WouldExceed(writer.Length); member.MoveNext())
         {
             writer.WriteString(NameTree.At(member));
             writer.WriteInt64(BitConverter.DoubleToInt64Bits(SortedSetValue.ScoreOfElement(member)));

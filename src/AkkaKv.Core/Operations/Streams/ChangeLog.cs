@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
@@ -21,10 +22,9 @@ namespace AkkaKv.Core.Operations.Streams;
 internal sealed class ChangeLog(KeyValueState state, ILogView log)
 {
     public const string UnsupportedRead =
-        "ERR akkakv:changes is the log of all changes; read it with XREAD or XRANGE, alone and outside of transactions";
-    public const string ReadOnlyError = "ERR akkakv:changes is the log of all changes; nobody else writes to it";
+        "ERR akkakv:changes can be read only with XRANGE, or with XREAD as its only stream, and not in a script or transaction";
 
-    private const string ForeignIdError = "GONE this id is from another cluster, or from before a restore or an import; read the data anew";
+    private const string ForeignIdError = "GONE this id is from another cluster, or from before a restore or an import; reload the data";
 
     /// <summary>The number of bytes read from the log at a time.</summary>
     private const int ChunkBytes = 256 * 1024;
@@ -42,6 +42,10 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private long _bytes;
 
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
+
+    /// <summary>Returns the error for a write to the change log.</summary>
+    public static string ReadOnlyError(Rules rules) =>
+        rules.HasRewordedErrors ? "ERR akkakv:changes is the stream of all changes, and is read-only" : LegacyErrors.ChangeLogIsReadOnly;
 
     /// <summary>Returns true if the request reads the change log. It must then run on a thread that may read files.</summary>
     public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>
@@ -157,7 +161,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
 
     private string CompactedError() => string.Create(
         CultureInfo.InvariantCulture,
-        $"GONE not all changes behind this id are in this server's log any more: it begins at {FirstId}; read the data anew");
+        $"GONE this server's log no longer has all changes after this id: it begins at {FirstId}; reload the data");
 
     private static string UploadError(LogIndex index) => string.Create(
         CultureInfo.InvariantCulture,
@@ -214,14 +218,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         Invariant.Holds(_reader.TryRead(ref commands, out var command));
         Collect(entry, payload, begin[..^commands.Length], ref number, ref noOps, after, last, countMax);
         if (command.Operation is UploadCommit) return UploadCommit.ManifestOf(command.Arguments);
-        var queued = command.Operation is Transaction ? Transaction.CommandsOf(command.Arguments) : default;
-        while (!queued.IsEmpty)
-        {
-            begin = queued;
-            Invariant.Holds(_queuedReader.TryRead(ref queued, out _));
-            Collect(entry, payload, begin[..^queued.Length], ref number, ref noOps, after, last, countMax);
-        }
-
+        if (command.Operation.InnerNumbersOf(command.Arguments) == 0) return null;
+        for (var queued = command.Operation.InnerCommandsOf(command.Arguments, _queuedReader); queued.MoveNext();)
+            Collect(entry, payload, queued.Encoded, ref number, ref noOps, after, last, countMax);
         return null;
     }
 

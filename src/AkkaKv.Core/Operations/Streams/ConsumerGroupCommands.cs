@@ -101,7 +101,7 @@ internal sealed class XGroupDelConsumer() : Operation(
         if (!x.TryLookupGroupForWrite(out var target, out var stream, out var group)) return;
         var exists = group.TryFindConsumer(x[4], out var consumer);
         var pending = exists ? group.CountOf(consumer.Number) : 0;
-        if (exists && !x.TryChargeElements(group.WorkOfRemoval(consumer.Number))) return;
+        if (exists && !x.Budget.TryChargeElements(group.WorkOfRemoval(consumer.Number))) return;
         if (exists) x.Write(target, stream.WithGroups(group.RemoveConsumer(consumer.Number).All), 2);
         x.Reply.Integer(pending);
     }
@@ -193,7 +193,7 @@ internal static class GroupLookup
         x.Write(target, stream.WithGroups(group.Saved), elements);
         if (!hasNewConsumer) return;
         x.Event = "xgroup-createconsumer";
-        x.AlsoNotify(target.Key, ItemType.Stream);
+        x.Events?.Raise(target.Key, ItemType.Stream);
         x.Event = null;
     }
 

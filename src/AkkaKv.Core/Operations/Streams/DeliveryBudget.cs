@@ -34,15 +34,15 @@ internal struct DeliveryBudget
     /// <param name="isBatched">False if the command changes pending entries one at a time, without <see cref="EditOf"/>.</param>
     public DeliveryBudget(in Execution x, bool isBatched = true)
     {
-        var memory = x.MemoryLeft / 2;
-        _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Scaled(Limits.DeliveriesMax));
-        _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Scaled(ScansMax));
+        var memory = x.Budget.MemoryLeft / 2;
+        _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Budget.Scaled(Limits.DeliveriesMax));
+        _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Budget.Scaled(ScansMax));
         _bytes = x.Rules.HasLargeCommands ? Math.Max(1, memory / 2) : Limits.EntryWorkBytesMax;
-        _mayStopEarly = !x.Rules.HasLargeCommands || x.IsLarge;
-        _isBulk = isBatched && x.IsLarge && x.Rules.HasConfigurableLimits;
+        _mayStopEarly = !x.Rules.HasLargeCommands || x.Budget.IsLarge;
+        _isBulk = isBatched && x.Budget.IsLarge && x.Rules.HasConfigurableLimits;
 
         // An entry costs up to 2.5 times its memory in work. The rest of both budgets is for scans and for the last entry's overdraft.
-        if (_isBulk) (_entries, _bytes) = (long.MaxValue, Math.Max(1, Math.Min(x.MemoryLeft / 4 * 3, x.WorkLeft / 3)));
+        if (_isBulk) (_entries, _bytes) = (long.MaxValue, Math.Max(1, Math.Min(x.Budget.MemoryLeft / 4 * 3, x.Budget.WorkLeft / 3)));
     }
 
     /// <summary>The number of pending entries examined so far.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.State.Collections;
 
@@ -113,7 +114,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         Work++;
         _unpackedLeft -= _fields.WrittenCount;
         if (_fields.WrittenCount > limits.ValueBytesMax) _error = Errors.TooLarge;
-        if (Work > limits.WorkMax || _unpackedLeft < 0) _error = Errors.TooMuchWork;
+        if (Work > limits.WorkMax || _unpackedLeft < 0) _error = LegacyErrors.TooMuchWork;
         if (_error is not null) return false;
 
         _last = new StreamId(unchecked(first.Time + (ulong)time), unchecked(first.Number + (ulong)number));
@@ -234,7 +235,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
     private bool TryCharge(int work)
     {
         Work += work;
-        if (Work > limits.WorkMax) _error = Errors.TooMuchWork;
+        if (Work > limits.WorkMax) _error = LegacyErrors.TooMuchWork;
         return _error is null;
     }
 
@@ -243,7 +244,7 @@ internal ref struct DumpedStream(DumpType type, ReadOnlySpan<byte> content, Dump
         text = default;
         if (!DumpedString.TryRead(ref _remaining, out var dumped, limits.Rules)) return false;
         if (dumped.IsCompressed) _unpackedLeft -= dumped.Length;
-        if (_unpackedLeft < 0) _error = Errors.TooMuchWork;
+        if (_unpackedLeft < 0) _error = LegacyErrors.TooMuchWork;
         return _unpackedLeft >= 0 && dumped.TryOpen(out text);
     }
 

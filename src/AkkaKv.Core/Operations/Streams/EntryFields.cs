@@ -64,7 +64,7 @@ internal static class EntryFields
     public static void WriteEntries(this ref Execution x, TreeCursor cursor, long count, bool isReverse = false)
     {
         x.Reply.Array((int)count);
-        for (; count > 0 && !x.IsOverBudget; count--)
+        for (; count > 0 && !x.Budget.IsExceeded; count--)
         {
             x.Reply.WriteEntry(cursor);
             _ = isReverse ? cursor.MovePrevious() : cursor.MoveNext();

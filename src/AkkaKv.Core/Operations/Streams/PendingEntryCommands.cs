@@ -67,11 +67,11 @@ internal sealed class XPending() : Operation(
 
         x.Reply.WriteId(group.FirstPending);
         x.Reply.WriteId(group.LastPending);
-        x.ChargeElements(ElementReplies.WorkOfLookup * group.ConsumerCount);
+        x.Budget.ChargeElements(ElementReplies.WorkOfLookup * group.ConsumerCount);
         var busy = new List<(uint Consumer, long Count)>();
         foreach (var consumer in group.ListConsumers())
         {
-            if (x.IsOverBudget) return;
+            if (x.Budget.IsExceeded) return;
             var pending = group.CountOf(consumer.Number);
             if (pending > 0) busy.Add((consumer.Number, pending));
         }
@@ -80,7 +80,7 @@ internal sealed class XPending() : Operation(
         Span<byte> buffer = stackalloc byte[RespNumber.DigitsMax];
         foreach (var (consumer, pending) in busy)
         {
-            if (x.IsOverBudget) return;
+            if (x.Budget.IsExceeded) return;
             x.Reply.Array(2);
             x.Reply.Bulk(group.NameOf(consumer));
             x.Reply.Bulk(IntegerText.Format(pending, buffer));
@@ -96,8 +96,8 @@ internal sealed class XPending() : Operation(
         {
             foreach (var (id, entry) in group.ListPending(options.Range.First, options.Consumer == 0 ? null : consumer.Number))
             {
-                x.ChargeElements(1);
-                if (id > options.Range.Last || found.Count >= options.Count || x.IsOverBudget) break;
+                x.Budget.ChargeElements(1);
+                if (id > options.Range.Last || found.Count >= options.Count || x.Budget.IsExceeded) break;
                 if (x.Now - entry.Time >= options.IdleMin || options.IdleMin == 0) found.Add((id, entry));
             }
         }
@@ -105,7 +105,7 @@ internal sealed class XPending() : Operation(
         x.Reply.Array(found.Count);
         foreach (var (id, entry) in found)
         {
-            if (x.IsOverBudget) return;
+            if (x.Budget.IsExceeded) return;
             x.Reply.Array(4);
             x.Reply.WriteId(id);
             x.Reply.Bulk(group.NameOf(entry.Consumer));

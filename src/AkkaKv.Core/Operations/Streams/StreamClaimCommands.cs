@@ -45,8 +45,8 @@ internal sealed class XClaim() : ClaimOperation(
         // The reply has no cursor from which the client could continue, so a large command must not stop early either.
         if (budget.IsExhausted && x.Rules.HasLargeCommands)
         {
-            if (claimed.Count < x.Scaled(Limits.DeliveriesMax)) x.RefuseForMemory();
-            else x.RefuseAsTooLarge();
+            if (claimed.Count < x.Budget.Scaled(Limits.DeliveriesMax)) x.Budget.RefuseForMemory();
+            else x.Budget.RefuseAsTooLarge();
             return;
         }
 
@@ -171,7 +171,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
                 break;
             }
 
-            x.ChargeElements(1);
+            x.Budget.ChargeElements(1);
             if (!cursor.IsFound)
             {
                 edit.Remove(id, entry);
@@ -186,7 +186,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
 
         if (budget.NeedsLargeCommand)
         {
-            x.RefuseAsTooLarge();
+            x.Budget.RefuseAsTooLarge();
             return;
         }
 

@@ -79,7 +79,7 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
         Read(x.Arguments, out var references, out var first, out var count);
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var groups = references == ReferencePolicy.Keep ? 1 : 1 + StreamGroup.CountIn(stream.Metadata.Groups);
-        if (!x.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
+        if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
         var written = 0L;
         x.Reply.Array(count);
         for (var i = first; i < first + count; i++)

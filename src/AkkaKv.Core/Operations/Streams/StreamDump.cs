@@ -17,7 +17,7 @@ internal static class StreamDump
     public static void Write(ref Execution x, StreamValue stream, DumpWriter writer)
     {
         var (nodes, pack, count) = (new DumpWriter(), new ListPackWriter(), 0);
-        for (var cursor = stream.Elements.First; cursor.IsFound && !x.WouldExceedBudget(nodes.Length); count++)
+        for (var cursor = stream.Elements.First; cursor.IsFound && !x.Budget.WouldExceed(nodes.Length); count++)
         {
             nodes.WriteString(cursor.Key);
             AddNode(pack, ref cursor);
@@ -35,7 +35,7 @@ internal static class StreamDump
         writer.WriteNumber(StreamGroup.CountIn(stream.Metadata.Groups));
         foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
-            if (x.WouldExceedBudget(writer.Length)) break;
+            if (x.Budget.WouldExceed(writer.Length)) break;
             WriteGroup(ref x, writer, group);
         }
     }
@@ -97,7 +97,7 @@ internal static class StreamDump
         writer.WriteNumber(group.PendingCount);
         foreach (var (id, entry) in group.ListPending(StreamId.Zero))
         {
-            if (x.WouldExceedBudget(writer.Length)) return;
+            if (x.Budget.WouldExceed(writer.Length)) return;
             writer.WriteRawId(id);
             writer.WriteInt64(entry.Time);
             writer.WriteNumber(entry.Deliveries);
@@ -111,7 +111,7 @@ internal static class StreamDump
             writer.WriteNumber(group.CountOf(consumer.Number));
             foreach (var (id, _) in group.ListPending(StreamId.Zero, consumer.Number))
             {
-                if (x.WouldExceedBudget(writer.Length)) return;
+                if (x.Budget.WouldExceed(writer.Length)) return;
                 writer.WriteRawId(id);
             }
         }

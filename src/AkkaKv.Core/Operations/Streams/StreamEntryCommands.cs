@@ -45,7 +45,7 @@ internal sealed class XAdd() : Operation(
         if (!options.TryTrim(ref x, ref stream, out var removed)) return;
         x.Write(target, stream, 1);
         x.Event = "xtrim";
-        if (removed > 0) x.AlsoNotify(x[1], ItemType.Stream);
+        if (removed > 0) x.Events?.Raise(x[1], ItemType.Stream);
         x.Reply.WriteId(id);
     }
 

@@ -78,8 +78,8 @@ internal sealed class XInfoStream() : Operation(
         x.Reply.Array((int)StreamGroup.CountIn(stream.Metadata.Groups));
         foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
-            if (x.IsOverBudget) return;
-            x.ChargeElements(ElementReplies.WorkOfLookup);
+            if (x.Budget.IsExceeded) return;
+            x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(7);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
@@ -90,9 +90,9 @@ internal sealed class XInfoStream() : Operation(
             x.Reply.Array((int)group.ConsumerCount);
             foreach (var consumer in group.ListConsumers())
             {
-                if (x.IsOverBudget) return;
+                if (x.Budget.IsExceeded) return;
                 var pending = group.CountOf(consumer.Number);
-                x.ChargeElements(ElementReplies.WorkOfLookup);
+                x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
                 x.Reply.Map(5);
                 x.Reply.Bulk("name"u8);
                 x.Reply.Bulk(group.NameOf(consumer.Number));
@@ -112,13 +112,13 @@ internal sealed class XInfoStream() : Operation(
         if (count == 0) return;
         foreach (var (id, entry) in group.ListPending(StreamId.Zero, consumer))
         {
-            if (consumer is not null) x.ChargeElements(ElementReplies.WorkOfLookup);
+            if (consumer is not null) x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Array(consumer is null ? 4 : 3);
             x.Reply.WriteId(id);
             if (consumer is null) x.Reply.Bulk(group.NameOf(entry.Consumer));
             x.Reply.Integer(entry.Time);
             x.Reply.Integer(entry.Deliveries);
-            if (--count == 0 || x.IsOverBudget) return;
+            if (--count == 0 || x.Budget.IsExceeded) return;
         }
     }
 }
@@ -132,8 +132,8 @@ internal sealed class XInfoGroups() : Operation(
         x.Reply.Array((int)StreamGroup.CountIn(stream.Metadata.Groups));
         foreach (var group in StreamGroup.In(stream.Metadata.Groups))
         {
-            if (x.IsOverBudget) return;
-            x.ChargeElements(ElementReplies.WorkOfLookup);
+            if (x.Budget.IsExceeded) return;
+            x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(6);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.Name());
@@ -160,8 +160,8 @@ internal sealed class XInfoConsumers() : Operation(
         x.Reply.Array((int)group.ConsumerCount);
         foreach (var consumer in group.ListConsumers())
         {
-            if (x.IsOverBudget) return;
-            x.ChargeElements(ElementReplies.WorkOfLookup);
+            if (x.Budget.IsExceeded) return;
+            x.Budget.ChargeElements(ElementReplies.WorkOfLookup);
             x.Reply.Map(4);
             x.Reply.Bulk("name"u8);
             x.Reply.Bulk(group.NameOf(consumer.Number));

@@ -76,11 +76,12 @@ internal struct TrimOptions
             removed = x.Rules.HasCorrectedCommands
                 ? RemoveUnreferenced(ref x, ref stream, removed)
                 : LegacyStreams.RemoveUnreferenced(ref x, ref stream, removed, scansMax: _first is null ? stream.Count : removed);
-            return !x.IsRefused;
+            return !x.Budget.IsRefused;
         }
 
-        if (_references == ReferencePolicy.Delete && !x.TryChargeElements(ElementReplies.WorkOfLookup * stream.ConsumerCount)) return false;
-        x.ChargeElements(removed / EntriesPerElement);
+        if (_references == ReferencePolicy.Delete && !x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * stream.ConsumerCount))
+            return false;
+        x.Budget.ChargeElements(removed / EntriesPerElement);
         if (_references == ReferencePolicy.Delete)
         {
             stream = x.Rules.HasCorrectedCommands
@@ -89,7 +90,7 @@ internal struct TrimOptions
         }
 
         stream = stream.Trim(removed);
-        return !x.IsRefused;
+        return !x.Budget.IsRefused;
     }
 
     /// <summary>Removes the first entries of a stream from all pending lists. Entries that were deleted earlier stay pending.</summary>
@@ -108,14 +109,14 @@ internal struct TrimOptions
                 if (id >= last) break;
                 stream.Find(id, ref cursor);
                 work += cursor.IsFound ? 1 : WorkOfChange;
-                if (!x.TryAdmit(work, memoryBytes: 0)) return stream;
+                if (!x.Budget.TryAdmit(work, memoryBytes: 0)) return stream;
                 if (!cursor.IsFound) remaining = remaining.Put(id, entry);
             }
 
             groups = remaining.All;
         }
 
-        x.ChargeElements(work);
+        x.Budget.ChargeElements(work);
         return stream.WithGroups(groups);
     }
 
@@ -136,7 +137,7 @@ internal struct TrimOptions
         var (removed, work) = (0L, workOfScan);
         for (var cursor = stream.Elements.First; removed < count && scans-- > 0; cursor.MoveNext())
         {
-            if (_isApproximate ? work > x.Scaled(Limits.CommandElementsMax) : !x.TryAdmit(work, memoryBytes: 0)) break;
+            if (_isApproximate ? work > x.Budget.Scaled(Limits.CommandElementsMax) : !x.Budget.TryAdmit(work, memoryBytes: 0)) break;
             var id = StreamValue.IdAt(cursor);
             work += workOfScan;
             if (stream.IsNeeded(id)) continue;
@@ -145,7 +146,7 @@ internal struct TrimOptions
             removed++;
         }
 
-        x.ChargeElements(work);
+        x.Budget.ChargeElements(work);
         return removed;
     }
 

@@ -24,7 +24,7 @@ internal sealed class XRead() : Operation(
         LegacySpelling.Check(this, rules, arguments) is { } refusal ? refusal
         : StreamReadOptions.Check(arguments, isGroupRead: false, out var options) is { } error ? error
         : !rules.HasConfigurableLimits && options.BlockTimeout is not null && arguments.Count > Limits.CollectionArgumentsMax
-            ? TooManyArguments(Limits.CollectionArgumentsMax)
+            ? LegacyErrors.TooManyArguments(Limits.CollectionArgumentsMax)
         : null;
 
     public long? TimeoutIn(RequestArguments arguments) => StreamReadOptions.Of(arguments, isGroupRead: false).BlockTimeout;
@@ -99,7 +99,7 @@ internal sealed class XRead() : Operation(
         {
             if (x[i].SequenceEqual(ChangeLog.Name))
             {
-                x.Reply.Error(ChangeLog.UnsupportedRead);
+                x.Reply.Error(x.Rules.HasRewordedErrors ? ChangeLog.UnsupportedRead : LegacyErrors.ChangeLogRead);
                 return;
             }
 
@@ -120,7 +120,7 @@ internal sealed class XRead() : Operation(
         x.Reply.Table(unread.Count);
         foreach (var (key, stream, count) in unread)
         {
-            if (x.IsOverBudget) return;
+            if (x.Budget.IsExceeded) return;
             var id = x[key + options.Streams];
             x.Reply.Row();
             x.Reply.Bulk(x[key]);

@@ -70,9 +70,9 @@ internal sealed class XReadGroup() : Operation(
         }
 
         // The budget may run out after earlier streams have been written.
-        var scope = x.BeginAtomic();
+        var scope = new AtomicScope(ref x);
         Deliver(ref x, options);
-        if (!x.EndAtomic(scope)) x.RefuseAsTooLarge();
+        if (!scope.End(ref x)) x.Budget.RefuseAsTooLarge();
     }
 
     private static void Deliver(ref Execution x, in StreamReadOptions options)
@@ -94,7 +94,7 @@ internal sealed class XReadGroup() : Operation(
             if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref budget);
             if (budget.NeedsLargeCommand)
             {
-                x.RefuseAsTooLarge();
+                x.Budget.RefuseAsTooLarge();
                 return;
             }
 
@@ -105,7 +105,7 @@ internal sealed class XReadGroup() : Operation(
             if (delivery.Count > 0 || !isNew) deliveries.Add((i, delivery));
         }
 
-        x.ChargeElements(budget.Scans);
+        x.Budget.ChargeElements(budget.Scans);
         if (deliveries.Count == 0)
         {
             x.Reply.NullArray();

@@ -60,7 +60,7 @@ internal sealed class BitOp() : Operation(
             totalBytes += bytes;
         }
 
-        if (!x.TryChargeElements(totalBytes / Limits.ElementBytes) || !x.TryAdmit(elements: 0, 2L * length)) return;
+        if (!x.Budget.TryChargeElements(totalBytes / Limits.ElementBytes) || !x.Budget.TryAdmit(elements: 0, 2L * length)) return;
 
         // The result is built in a pooled buffer and copied, so repeating the command overwrites the destination in place without
         // allocating.

@@ -109,7 +109,7 @@ file static class BitRange
         start = Math.Max(0, start < 0 ? start + length : start);
         end = Math.Min(length - 1, Math.Max(0, end < 0 ? end + length : end));
         if (start > end) return (1, 0);
-        x.ChargeElements((end - start + 1) * unit / (8 * Limits.ElementBytes));
+        x.Budget.ChargeElements((end - start + 1) * unit / (8 * Limits.ElementBytes));
         return (start * unit, (end * unit) + unit - 1);
     }
 }

@@ -61,7 +61,7 @@ internal static class ValueCondition
     public static ulong DigestOf(ref Execution x, Item item)
     {
         var value = item.Value;
-        x.ChargeElements(value.Length / Limits.ElementBytes);
+        x.Budget.ChargeElements(value.Length / Limits.ElementBytes);
         return XxHash3.HashToUInt64(value);
     }
 

@@ -19,7 +19,7 @@ internal sealed class GetDel() : Operation(
     {
         if (!x.TryFindString(x[1], out var item)) return;
         x.Value(item);
-        if (x.IsRefused) return;
+        if (x.Budget.IsRefused) return;
         if (item is not null) x.Remove(item);
     }
 }
@@ -43,7 +43,7 @@ internal sealed class GetEx() : Operation(
 
         if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         x.Value(target.Item);
-        if (x.IsRefused) return;
+        if (x.Budget.IsRefused) return;
         if (target.Item is not { } item) return;
         ReadExpiry(x.Arguments, out var expiry);
         var expireAt = expiry.For(item, x.Now);

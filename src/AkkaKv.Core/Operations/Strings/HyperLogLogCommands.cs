@@ -24,7 +24,7 @@ internal sealed class PfAdd() : Operation(
             Span<byte> registers = stackalloc byte[HyperLogLog.Registers];
             registers.Clear();
             if (item is not null && !HyperLogLogKeys.TryMerge(ref x, value, registers)) return;
-            x.ChargeElements(value.Length / 8);
+            x.Budget.ChargeElements(value.Length / 8);
             changes = item is null;
             for (var i = 2; i < x.Count; i++)
             {
@@ -119,7 +119,7 @@ file static class HyperLogLogKeys
     public static bool TryMergeKeys(ref Execution x, scoped Span<byte> registers, out bool isAnyDense)
     {
         isAnyDense = false;
-        if (!x.TryChargeElements((x.Count - 1L) * HyperLogLog.ReadCost)) return false;
+        if (!x.Budget.TryChargeElements((x.Count - 1L) * HyperLogLog.ReadCost)) return false;
         for (var i = 1; i < x.Count; i++)
         {
             if (!x.TryFindString(x[i], out var item)) return false;

@@ -25,7 +25,7 @@ internal sealed class Lcs() : Operation(
         var first = firstItem is null ? default : firstItem.Value;
         var second = secondItem is null ? default : secondItem.Value;
         var words = CommonSubsequence.WorkOf(first.Length, second.Length);
-        if (!x.TryChargeElements(words)) return;
+        if (!x.Budget.TryChargeElements(words)) return;
         if (options.WantsLength)
         {
             x.Reply.Integer(CommonSubsequence.Measure(first, second));
@@ -33,7 +33,7 @@ internal sealed class Lcs() : Operation(
         }
 
         // The pool rounds the table up to a power of two.
-        if (!x.TryAdmit(elements: 0, 2 * sizeof(ulong) * words)) return;
+        if (!x.Budget.TryAdmit(elements: 0, 2 * sizeof(ulong) * words)) return;
         var runs = CommonSubsequence.Find(first, second);
         var length = 0;
         foreach (var run in runs) length += run.Length;

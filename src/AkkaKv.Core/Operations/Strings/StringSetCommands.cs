@@ -37,7 +37,7 @@ internal abstract class SetOperation(int code, string syntax, string summary) : 
         var options = SetOptions.Read(x.Arguments, 3, Name, isSingleKey: true);
         if (options.ReadsValue && !x.IsString(target.Item)) return;
         if (options.ReturnsOld) x.Value(target.Item);
-        if (x.IsRefused) return;
+        if (x.Budget.IsRefused) return;
         var holds = options.ConditionHolds(ref x, target.Item);
         if (holds) x.Write(target, x[2], options.Expiry.For(target.Item, x.Now));
         if (options.ReturnsOld) return;
@@ -90,7 +90,7 @@ internal sealed class GetSet() : Operation(
     {
         if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         x.Value(target.Item);
-        if (x.IsRefused) return;
+        if (x.Budget.IsRefused) return;
         x.Write(target, x[2], Item.NoExpiry);
     }
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Transactions;
@@ -12,8 +13,6 @@ internal sealed class Transaction() : Operation(
     CommandFlags.Write | CommandFlags.Nondeterministic | CommandFlags.Composed, new KeySpec(3, -3, 3))
 {
     private const string Malformed = "ERR malformed transaction";
-    private const string BudgetExceeded =
-        "ERR the transaction asks for more than can be done at one moment; nothing of it was executed, do less at once";
 
     /// <summary>The least cost of one command, in elements. It limits commands such as SET, whose own charge is only their bytes.</summary>
     private const int WorkOfCommand = Limits.CommandElementsMax / Limits.CommandsPerRequestMax;
@@ -40,20 +39,15 @@ internal sealed class Transaction() : Operation(
         writer.Add(database);
     }
 
-    /// <summary>Returns the queued commands, for <see cref="OperationReader"/>.</summary>
-    internal static ReadOnlySpan<byte> CommandsOf(RequestArguments arguments) => arguments[2];
+    private protected override ReadOnlySpan<byte> EncodedInnerCommands(RequestArguments arguments) => arguments[2];
 
-    /// <summary>Returns the number of queued commands; 0 for any other command.</summary>
-    internal static int CountIn(in OperationFrame frame) =>
-        frame.Operation is Transaction && RespNumber.TryParse(frame.Arguments[1], out var count) ? (int)count : 0;
+    internal override int InnerNumbersOf(RequestArguments arguments) => RespNumber.TryParse(arguments[1], out var count) ? (int)count : 0;
 
-    /// <summary>Returns the feature level that a valid transaction needs: the highest of its commands and conditions.</summary>
-    internal static int LevelOf(RequestArguments arguments)
+    /// <summary>Returns the highest level of the transaction's commands and conditions.</summary>
+    internal override int LevelOf(RequestArguments arguments)
     {
         var level = 1;
-        var reader = new OperationReader();
-        var commands = CommandsOf(arguments);
-        while (reader.TryRead(ref commands, out var command))
+        foreach (var command in InnerCommandsOf(arguments))
             level = Math.Max(level, Math.Max(command.Operation.Level, command.ValueBytesMax > Limits.ValueBytesMax ? FeatureLevel.V3 : 1));
         for (var i = 3; i < arguments.Count; i += 3) level = Math.Max(level, ConditionAt(arguments, i + 1).Level);
         return level;
@@ -66,7 +60,7 @@ internal sealed class Transaction() : Operation(
     {
         if (!RespNumber.TryParse(arguments[1], out var count) || count < 0 || count > CommandsMaxAt(rules)) return Malformed;
         var reader = new OperationReader();
-        var commands = CommandsOf(arguments);
+        var commands = EncodedInnerCommands(arguments);
         for (; count > 0; count--)
         {
             if (!reader.TryRead(ref commands, out var command) || !command.IsDecodableAt(rules)) return Malformed;
@@ -95,13 +89,13 @@ internal sealed class Transaction() : Operation(
         }
 
         var count = (int)x.Integer(1);
-        if (!x.TryAdmit((long)WorkOfCommand * count, memoryBytes: 0)) return;
-        var commands = CommandsOf(x.Arguments);
+        if (!x.Budget.TryAdmit((long)WorkOfCommand * count, memoryBytes: 0)) return;
+        var commands = EncodedInnerCommands(x.Arguments);
         var reader = new OperationReader();
-        var scope = x.BeginAtomic();
+        var scope = new AtomicScope(ref x);
         x.MayWriteAnyKey = true; // A transaction that contains a script has marked all keys.
         x.Reply.Array(count);
-        for (; count > 0 && !x.IsOverBudget; count--)
+        for (; count > 0 && !x.Budget.IsExceeded; count--)
         {
             Invariant.Holds(reader.TryRead(ref commands, out var command));
             x.EnterNext(command);
@@ -111,8 +105,8 @@ internal sealed class Transaction() : Operation(
         }
 
         x.MayWriteAnyKey = false;
-        if (x.EndAtomic(scope)) return;
-        x.RefuseAsTooLarge(BudgetExceeded);
+        if (scope.End(ref x)) return;
+        x.Budget.RefuseAsTooLarge(LegacyErrors.TransactionTooLarge);
         x.IsDeferred = !x.IsInLog; // A quick attempt outside the log is repeated with the full budget.
     }
 

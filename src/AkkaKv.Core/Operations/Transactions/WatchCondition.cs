@@ -66,10 +66,11 @@ internal readonly record struct WatchCondition(long Version, LogIndex? Unchanged
         // The lookup comes first: it removes an expired key, which the history then knows.
         if ((x.Find(key)?.Version.Value ?? Transaction.Absent) != Version) return false;
         if (UnchangedUpTo is not { } index) return true;
-        if (x.HasExpired(FieldExpiry) || x.Removals.WasReplacedAfter(x.Database, index)) return false;
+        var state = x.State!;
+        if (FieldExpiry <= state.ExpiryTime || state.Removals.WasReplacedAfter(x.Database, index)) return false;
         if (Version != Transaction.Absent) return true;
 
         // Another shard may have had the slot meanwhile. A key that comes back has a new version, but an absent key leaves no trace.
-        return !(x.Shard?.SlotsChangedAt > index) && !x.Removals.MayHaveExistedAfter(x.Database, x.HashOf(key), index);
+        return !(x.Shard?.SlotsChangedAt > index) && !state.Removals.MayHaveExistedAfter(x.Database, state.TableOf(0)!.Hash(key), index);
     }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Transactions;
 
 namespace AkkaKv.Core.Replication;
 
@@ -109,11 +108,12 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     }
 
     /// <summary>A lock does not wait, because a late renewal loses it.</summary>
-    private static bool MayGrow(in OperationFrame command) => command.Operation switch
+    private static bool MayGrow(in OperationFrame command)
     {
-        Transaction => MayGrow(Transaction.CommandsOf(command.Arguments)),
-        ScriptEnvelope => MayGrow(ScriptEnvelope.ScriptIn(command.Arguments)),
-        ScriptOperation script => script.Is(CommandFlags.Write) && !LockScripts.IsLockCommand(script, command.Arguments),
-        var other => other.Is(CommandFlags.DenyOutOfMemory),
-    };
+        if (command.Operation is ScriptOperation script)
+            return script.Is(CommandFlags.Write) && !LockScripts.IsLockCommand(script, command.Arguments);
+        foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments))
+            if (MayGrow(inner)) return true;
+        return command.Operation.Is(CommandFlags.DenyOutOfMemory);
+    }
 }

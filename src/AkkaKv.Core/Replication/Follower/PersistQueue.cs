@@ -18,6 +18,9 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
     /// <summary>The ticket of the last record that is durable.</summary>
     public long Persisted { get; private set; }
 
+    /// <summary>The free disk space, as last reported by the host.</summary>
+    public DiskRoom Room { get; set; } = DiskRoom.Enough;
+
     /// <summary>How long the oldest outstanding write has waited; zero if there is none.</summary>
     public TimeSpan Wait => Persisted == LastTicket ? TimeSpan.Zero : clock.Now - _busySince;
 

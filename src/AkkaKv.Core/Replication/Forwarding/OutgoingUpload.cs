@@ -109,7 +109,7 @@ internal sealed class OutgoingUpload(
         if (reader.TryRead(ref bytes, out var command) && command.Operation.Accepts(command.Arguments.Count))
         {
             scope = WrittenKeys.Collect(command, new OperationReader(settings.Operations), keys);
-            commands += UploadCommit.NestedIn(command);
+            commands += command.Operation.InnerNumbersOf(command.Arguments);
         }
 
         if (keys.IsFull) scope |= WriteScope.AllKeys;

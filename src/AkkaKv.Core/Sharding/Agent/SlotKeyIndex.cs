@@ -24,7 +24,12 @@ internal sealed class SlotKeyIndex(SlotSet slots) : IDisposable
     /// <summary>Begins to track writes, unless that has been done. Runs on the replica's thread.</summary>
     public void Attach(KeyValueState state)
     {
-        if (_state is null && !Tracker.IsClosed) (_state, state.Tracker) = (state, Tracker);
+        if (_state is null && !Tracker.IsClosed)
+        {
+            Tracker.Attach(state.Observers);
+            _state = state;
+        }
+
     }
 
     /// <summary>Continues the scan, after <see cref="Attach"/>. Returns false once it is complete.</summary>

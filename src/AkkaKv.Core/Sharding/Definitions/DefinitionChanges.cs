@@ -54,7 +54,7 @@ internal static class DefinitionChanges
         var (shard, unshared) = (x.Log.Shard!, x.GetScriptTable(DefinitionTables.Unshared));
         if (unshared.Find(name).IsFound) return;
         x.SetScriptTable(DefinitionTables.Unshared, unshared.Put(name, source));
-        x.ChargeBytes(source.Length);
+        x.Budget.ChargeBytes(source.Length);
         x.Log.Shard = shard with { Definitions = shard.Definitions with { LocalLoads = shard.Definitions.LocalLoads + 1 } };
     }
 

@@ -23,7 +23,7 @@ internal static class ItemPatcher
             return "a patch is malformed";
         }
 
-        x.ChargeBytes(cost);
+        x.Budget.ChargeBytes(cost);
         var store = databases.Open(header.Database);
         var target = store.LookupForWrite(header.Key, timestamp: 0);
         var isApplied = target.Item?.Type == header.Type.Code && (target.Item is CollectionItem
@@ -53,7 +53,7 @@ internal static class ItemPatcher
         if (ReceivedEdit.TryTake(ref rest, out var first) && first.Kind == EditKind.Extend)
         {
             if (first.Position != length || first.Count > Limits.UploadedValueBytesMax - length) return false;
-            x.ChargeBytes(first.Count);
+            x.Budget.ChargeBytes(first.Count);
             length += (int)first.Count;
             edits = rest;
         }

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.State;
 /// Only no-ops are stored, as ranges. Beyond <see cref="RangesMax"/> the oldest entries are discarded and <see cref="First"/> advances. The
 /// replica's thread is the only writer; readers may be on any thread.
 /// </remarks>
-internal sealed class Outcomes
+internal sealed class Outcomes : IWriteObserver
 {
     /// <summary>The limit on the retained size, where a range counts as one and an entry as two. It amounts to about 4 MiB.</summary>
     internal const int RangesMax = 128 * 1024;
@@ -60,8 +60,9 @@ internal sealed class Outcomes
         _next++;
     }
 
-    /// <summary>Records that the current command changes something.</summary>
-    public void RecordChange() => _hasChanged = true;
+    public void OnWrite(int database, Item? old, Item? item) => _hasChanged |= database != Databases.ScriptDatabase;
+
+    public void OnReplace(int database) => _hasChanged = true;
 
     /// <summary>The current entry replaces all data, so the commands up to its end no longer explain the state.</summary>
     public void Cut() => _isCut = true;

@@ -8,34 +8,38 @@ namespace AkkaKv.Core.State;
 /// is part of the replicated state from level 3 on and has a fixed size: a query may report a removal that did not happen, but never misses
 /// one. One writer; other threads read it under the sequence of <see cref="KeyValueState"/>.
 /// </summary>
-internal sealed class RemovalHistory
+internal sealed class RemovalHistory : IWriteObserver, IStatePart
 {
-    /// <summary>A query is wrong only if two other keys of its slot were both written and removed after the index it asks about.</summary>
-    private const int SlotCount = 4096;
+    /// <summary>A query is wrong only if two other keys of its bucket were written and removed after the index it asks about.</summary>
+    private const int BucketCount = 4096;
 
     /// <summary>For each database, the last entry that flushed or swapped it.</summary>
     private readonly long[] _replacedAt = new long[Limits.DatabasesMax];
 
     /// <summary>Allocated by the first removal.</summary>
-    private volatile RemovalSlot[]? _slots;
+    private volatile RemovalBucket[]? _buckets;
 
     /// <summary>The entry that is being applied; zero while nothing is recorded.</summary>
     private LogIndex _entry;
 
+    public SnapshotBlock Block => SnapshotBlock.Removals;
+
+    public string Name => "removal history";
+
     /// <summary>Starts an entry. Below level 3 nothing is recorded, because older snapshots do not contain the history.</summary>
     public void Begin(LogIndex entry, Rules rules) => _entry = rules.HasRemovalHistory ? entry : LogIndex.Zero;
 
-    public void RecordRemoval(int database, Item item)
+    public void OnWrite(int database, Item? old, Item? item)
     {
-        if (!IsRecorded(database)) return;
-        var (tag, version) = (TagOf(database, item.Hash), item.Version.Value);
-        ref var slot = ref (_slots ??= new RemovalSlot[SlotCount])[tag % SlotCount];
-        slot = slot.Tag == tag ? slot with { Version = Math.Max(slot.Version, version) }
-            : version > slot.Version ? new RemovalSlot(tag, version, slot.Version)
-            : slot with { OthersVersion = Math.Max(slot.OthersVersion, version) };
+        if (item is not null || !IsRecorded(database)) return;
+        var (tag, version) = (TagOf(database, old!.Hash), old.Version.Value);
+        ref var bucket = ref (_buckets ??= new RemovalBucket[BucketCount])[tag % BucketCount];
+        bucket = bucket.Tag == tag ? bucket with { Version = Math.Max(bucket.Version, version) }
+            : version > bucket.Version ? new RemovalBucket(tag, version, bucket.Version)
+            : bucket with { OthersVersion = Math.Max(bucket.OthersVersion, version) };
     }
 
-    public void RecordReplacement(int database)
+    public void OnReplace(int database)
     {
         if (IsRecorded(database)) _replacedAt[database] = _entry.Value;
     }
@@ -47,25 +51,25 @@ internal sealed class RemovalHistory
     public bool MayHaveExistedAfter(int database, ulong hash, LogIndex index)
     {
         var tag = TagOf(database, hash);
-        var slot = _slots is { } slots ? slots[tag % SlotCount] : default;
-        return (slot.Tag == tag ? slot.Version : slot.OthersVersion) > index.Value;
+        var bucket = _buckets is { } buckets ? buckets[tag % BucketCount] : default;
+        return (bucket.Tag == tag ? bucket.Version : bucket.OthersVersion) > index.Value;
     }
 
     /// <summary>
     /// Encodes the history for a snapshot, as varints: the last replacement of each database, then tag, version and the version of other
-    /// keys for each used slot. The result is empty if nothing was recorded.
+    /// keys for each used bucket. The result is empty if nothing was recorded.
     /// </summary>
-    public ReadOnlyMemory<byte> Encode()
+    public ReadOnlyMemory<byte> Save(Rules rules)
     {
-        if (_slots is null && !_replacedAt.AsSpan().ContainsAnyExcept(0)) return default;
+        if (_buckets is null && !_replacedAt.AsSpan().ContainsAnyExcept(0)) return default;
         var output = new ArrayBufferWriter<byte>();
         foreach (var index in _replacedAt) Write(index);
-        foreach (var slot in _slots ?? [])
+        foreach (var bucket in _buckets ?? [])
         {
-            if (slot.Version == 0) continue;
-            Write(slot.Tag);
-            Write(slot.Version);
-            Write(slot.OthersVersion);
+            if (bucket.Version == 0) continue;
+            Write(bucket.Tag);
+            Write(bucket.Version);
+            Write(bucket.OthersVersion);
         }
 
         return output.WrittenMemory;
@@ -73,11 +77,9 @@ internal sealed class RemovalHistory
         void Write(long number) => output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)number));
     }
 
-    /// <summary>Fills an empty history from the result of <see cref="Encode"/>. Returns false if the bytes are malformed.</summary>
-    /// <param name="bytes">The encoded history.</param>
-    /// <param name="last">The last entry of the snapshot.</param>
-    public bool TryRestore(ReadOnlySpan<byte> bytes, LogIndex last)
+    public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
     {
+        if (!rules.HasRemovalHistory) return false;
         for (var database = 0; database < _replacedAt.Length; database++)
             if (!TryRead(ref bytes, last.Value, out _replacedAt[database])) return false;
 
@@ -85,9 +87,9 @@ internal sealed class RemovalHistory
         {
             if (!TryRead(ref bytes, uint.MaxValue, out var tag) || !TryRead(ref bytes, last.Value, out var version)) return false;
             if (version == 0 || !TryRead(ref bytes, version, out var others)) return false;
-            ref var slot = ref (_slots ??= new RemovalSlot[SlotCount])[tag % SlotCount];
-            if (slot.Version != 0) return false;
-            slot = new RemovalSlot((uint)tag, version, others);
+            ref var bucket = ref (_buckets ??= new RemovalBucket[BucketCount])[tag % BucketCount];
+            if (bucket.Version != 0) return false;
+            bucket = new RemovalBucket((uint)tag, version, others);
         }
 
         return true;
@@ -95,7 +97,7 @@ internal sealed class RemovalHistory
 
     private bool IsRecorded(int database) => _entry != LogIndex.Zero && database < Limits.DatabasesMax;
 
-    /// <summary>The odd factor sends the same key of different databases to different slots.</summary>
+    /// <summary>The odd factor sends the same key of different databases to different buckets.</summary>
     private static uint TagOf(int database, ulong hash) => unchecked((uint)hash + ((uint)database * 0x9E3779B1));
 
     private static bool TryRead(ref ReadOnlySpan<byte> bytes, long max, out long number)
@@ -105,8 +107,8 @@ internal sealed class RemovalHistory
         return isRead;
     }
 
-    /// <param name="Tag">Identifies the removed key that had the highest version in this slot.</param>
+    /// <param name="Tag">Identifies the removed key that had the highest version in this bucket.</param>
     /// <param name="Version">The version of that key when it was removed.</param>
-    /// <param name="OthersVersion">The highest version that any other key of this slot had when it was removed.</param>
-    private readonly record struct RemovalSlot(uint Tag, long Version, long OthersVersion);
+    /// <param name="OthersVersion">The highest version that any other key of this bucket had when it was removed.</param>
+    private readonly record struct RemovalBucket(uint Tag, long Version, long OthersVersion);
 }

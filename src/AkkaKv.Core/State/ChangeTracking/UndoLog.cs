@@ -1,5 +1,3 @@
-using AkkaKv.Core.Sharding;
-
 namespace AkkaKv.Core.State;
 
 /// <summary>
@@ -27,14 +25,6 @@ internal sealed class UndoLog
     /// <summary>The index of the first undo record of the innermost scope.</summary>
     private int _scopeStart;
 
-    /// <summary>The outcomes of the applied commands, including the current one.</summary>
-    public Outcomes Outcomes { get; } = new();
-
-    public RemovalHistory Removals { get; } = new();
-
-    /// <summary>Receives every written key while this server copies slots to another shard; otherwise null.</summary>
-    public WriteTracker? Tracker { get; set; }
-
     /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
 
@@ -46,13 +36,13 @@ internal sealed class UndoLog
 
     /// <summary>Opens a scope.</summary>
     /// <returns>The value to pass to <see cref="End"/>.</returns>
-    public UndoScope Begin()
+    public int Begin()
     {
-        var start = new UndoScope(_scopeStart, Outcomes.Savepoint);
+        var outer = _scopeStart;
         _scopeStart = _records.Count;
         _depth++;
         IsRecording = true;
-        return start;
+        return outer;
     }
 
     /// <summary>
@@ -66,9 +56,6 @@ internal sealed class UndoLog
     /// </summary>
     public void Record(ItemStore store, Item? old, Item? item)
     {
-        var kind = old is null ? WriteKind.Creation : item is null ? WriteKind.Removal : WriteKind.Change;
-        if (store.Number != Databases.ScriptDatabase) RecordWrite(store, item ?? old!, kind);
-        if (item is null) Removals.RecordRemoval(store.Number, old!);
         if (!IsRecording) return;
         var isPreserved = old is not null && MustPreserve(old);
         AllocatedBytes += (item?.MemoryBytes ?? 0) - (old is CollectionItem || !isPreserved ? old?.MemoryBytes ?? 0 : 0);
@@ -85,40 +72,26 @@ internal sealed class UndoLog
         AllocatedBytes += RecordBytes;
     }
 
-    /// <summary>Records that the key of an item changes, in a way that needs no undo record.</summary>
-    public void RecordWrite(ItemStore store, Item item, WriteKind kind = WriteKind.Change)
-    {
-        Outcomes.RecordChange();
-        if (Tracker is not null && store.Number != Databases.ScriptDatabase && !Tracker.Add(store.Number, item, kind)) Tracker = null;
-    }
-
     /// <summary>Records that the contents of a store were replaced.</summary>
     public void Record(ItemStore store, StoreContents previous)
     {
-        Outcomes.RecordChange();
-        Removals.RecordReplacement(store.Number);
-
-        // The tracker cannot tell which keys have come and gone. Its move would fail anyway, and the next one scans again.
-        if (store.Number != Databases.ScriptDatabase) Tracker = null;
         if (!IsRecording) return;
-        _records.Add(new UndoRecord(store, null, null, previous));
+        Record(() => store.Exchange(previous));
         AllocatedBytes += TableContents.EmptyBytes;
     }
 
+    /// <summary>Records a change of something other than an item, inside a scope. It does not count as allocated memory.</summary>
+    public void Record(Action rollBack) => _records.Add(new UndoRecord(null, null, null, rollBack));
+
     /// <summary>Closes the innermost scope.</summary>
-    /// <param name="start">The result of the matching <see cref="Begin"/>.</param>
+    /// <param name="outer">The result of the matching <see cref="Begin"/>.</param>
     /// <param name="rollsBack">True to undo all changes of the scope.</param>
-    public void End(in UndoScope start, bool rollsBack)
+    public void End(int outer, bool rollsBack)
     {
         IsRecording = false;
         for (var i = _records.Count - 1; rollsBack && i >= _scopeStart; i--) _records[i].RollBack();
-        if (rollsBack)
-        {
-            _records.RemoveRange(_scopeStart, _records.Count - _scopeStart);
-            Outcomes.RollBack(start.Outcomes);
-        }
-
-        _scopeStart = start.Outer;
+        if (rollsBack) _records.RemoveRange(_scopeStart, _records.Count - _scopeStart);
+        _scopeStart = outer;
         IsRecording = --_depth > 0;
         if (IsRecording) return;
         AllocatedBytes = 0;
@@ -129,15 +102,13 @@ internal sealed class UndoLog
         _created.TrimExcess();
     }
 
-    /// <summary>The state at the start of a scope: the start of the enclosing scope, and the position in the command outcomes.</summary>
-    public readonly record struct UndoScope(int Outer, Outcomes.OutcomeSavepoint Outcomes);
-
-    private readonly record struct UndoRecord(ItemStore Store, Item? Old, Item? Item, StoreContents? Previous)
+    /// <summary>Either a change of one key, or an action that undoes another change.</summary>
+    private readonly record struct UndoRecord(ItemStore? Store, Item? Old, Item? Item, Action? Undo)
     {
         public void RollBack()
         {
             (Old as CollectionItem)?.Ownership.ReleaseAsPinned();
-            if (Previous is not null) Store.Exchange(Previous);
+            if (Store is null) Undo!();
             else if (Old is not null) Store.Put(Item, Old);
             else Store.Remove(Item!);
         }

@@ -19,7 +19,6 @@ internal sealed class Databases
 
     private readonly ItemStore?[] _stores = new ItemStore?[ScriptDatabase + 1];
     private readonly List<PointInTimeView> _views;
-    private readonly UndoLog _undoLog = new();
     private readonly ClusterId _cluster;
 
     public Databases(ClusterId cluster)
@@ -30,6 +29,7 @@ internal sealed class Databases
     private Databases(ClusterId cluster, List<PointInTimeView> views, TreeWriter writer)
     {
         (_cluster, _views, Writer) = (cluster, views, writer);
+        Observers = new WriteObservers(Outcomes, Removals);
         First = Open(0);
     }
 
@@ -49,9 +49,13 @@ internal sealed class Databases
     /// <summary>True while no key or field expires (rule R26).</summary>
     public bool IsExpiryHeld { get; set; }
 
-    public Outcomes Outcomes => _undoLog.Outcomes;
+    public Outcomes Outcomes { get; } = new();
 
-    public RemovalHistory Removals => _undoLog.Removals;
+    public RemovalHistory Removals { get; } = new();
+
+    public UndoLog UndoLog { get; } = new();
+
+    public WriteObservers Observers { get; }
 
     /// <summary>The number of keys in all databases that clients can select.</summary>
     public long Count => Sum(static store => store.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
@@ -109,9 +113,21 @@ internal sealed class Databases
     public ItemStore Open(int number)
     {
         if (_stores[number] is { } store) return store;
-        store = new ItemStore(number, new KeyTable(_cluster, _views), _undoLog, Notifier, Writer);
+        store = new ItemStore(number, new KeyTable(_cluster, _views), UndoLog, Observers, Notifier, Writer);
         Volatile.Write(ref _stores[number], store);
         return store;
+    }
+
+    /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
+    public Savepoint BeginScope() => new(UndoLog.Begin(), Outcomes.Savepoint, Notifier.Position);
+
+    /// <summary>Closes the innermost scope. A rollback also withdraws its notifications, and makes its commands no-ops.</summary>
+    public void EndScope(in Savepoint start, bool rollsBack)
+    {
+        UndoLog.End(start.Undo, rollsBack);
+        if (!rollsBack) return;
+        Outcomes.RollBack(start.Outcomes);
+        Notifier.RollBack(start.Notifications);
     }
 
     /// <summary>Sets the clock with which key accesses are recorded for eviction.</summary>
@@ -155,7 +171,7 @@ internal sealed class Databases
             else Find(number)?.Clear();
 
             // Below level 6 an empty database counts as replaced only if the area has created it, which a snapshot does not show.
-            if (rules.AnnouncesRestores) Removals.RecordReplacement(number);
+            if (rules.AnnouncesRestores) Removals.OnReplace(number);
         }
 
         NotifyAll();
@@ -207,4 +223,8 @@ internal sealed class Databases
         for (var number = 0; number < _stores.Length; number++) sum += Find(number) is { } store ? metric(store) : 0;
         return sum;
     }
+
+    /// <summary>The positions to which a scope is rolled back.</summary>
+    internal readonly record struct Savepoint(
+        int Undo, Outcomes.OutcomeSavepoint Outcomes, ChangeNotifier.NotificationOffset Notifications);
 }

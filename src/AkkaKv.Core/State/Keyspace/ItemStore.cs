@@ -7,7 +7,8 @@ namespace AkkaKv.Core.State;
 /// <see cref="LookupForWrite"/>, which removes an item that has expired by the entry's timestamp. A command that acts on the absence of a
 /// key thus makes it absent for all readers.
 /// </summary>
-internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, ChangeNotifier notifier, TreeWriter writer)
+internal sealed class ItemStore(
+    int number, KeyTable table, UndoLog undoLog, WriteObservers observers, ChangeNotifier notifier, TreeWriter writer)
 {
     /// <summary>The database number.</summary>
     public int Number => number;
@@ -15,9 +16,6 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     public KeyTable Table { get; } = table;
 
     public ExpiryIndex Expiries { get; private set; } = new();
-
-    /// <summary>The undo log, which all databases share.</summary>
-    public UndoLog UndoLog { get; } = undoLog;
 
     public StoreContents Contents => new(Table.Contents, Expiries);
 
@@ -134,7 +132,7 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     /// <summary>Returns the tree writer, set to the collection of a key.</summary>
     public TreeWriter WriterFor(scoped in WriteTarget target)
     {
-        if (!Table.HasViews && !UndoLog.IsRecording) writer.EndBorrows();
+        if (!Table.HasViews && !undoLog.IsRecording) writer.EndBorrows();
         writer.SetItem(target.Item as CollectionItem, target.Item is { } item && MustPreserve(item));
         return writer;
     }
@@ -153,7 +151,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     public void Remove(Item item)
     {
         Drop(item);
-        UndoLog.Record(this, item, null);
+        observers.OnWrite(number, item, null);
+        undoLog.Record(this, item, null);
     }
 
     /// <summary>Removes an item that no command can see, which therefore does not count as a change.</summary>
@@ -181,7 +180,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
         Table.Put(old, item);
         if (old is IExpiring { HeapIndex: >= 0 } removed) Expiries.Remove(removed);
         if (item is IExpiring { DueAt: < Item.NoExpiry } added) Expiries.Add(added);
-        UndoLog.Record(this, old, item);
+        observers.OnWrite(number, old, item);
+        undoLog.Record(this, old, item);
     }
 
     /// <summary>Relocates the items of one partition, see <see cref="KeyValueState.Relocate"/>.</summary>
@@ -209,7 +209,8 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     {
         var previous = new StoreContents(Table.Exchange(contents.Table), Expiries);
         Expiries = contents.Expiries;
-        UndoLog.Record(this, previous);
+        observers.OnReplace(number);
+        undoLog.Record(this, previous);
     }
 
     /// <summary>Adds a string from a snapshot. Returns false if the key already exists.</summary>
@@ -231,12 +232,12 @@ internal sealed class ItemStore(int number, KeyTable table, UndoLog undoLog, Cha
     }
 
     /// <summary>Returns true if an item must not be modified in place, because a view may read it or a rollback may restore it.</summary>
-    private bool MustPreserve(Item item) => Table.MayBeInView(item) || UndoLog.MustPreserve(item);
+    private bool MustPreserve(Item item) => Table.MayBeInView(item) || undoLog.MustPreserve(item);
 
     private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
     {
         value = default;
-        UndoLog.RecordWrite(this, item);
+        observers.OnWrite(number, item, item);
         return !MustPreserve(item) && item.TryOverwrite(length, version, out value);
     }
 }

@@ -1,6 +1,4 @@
-using AkkaKv.Core.Access;
 using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
 
@@ -24,71 +22,43 @@ internal sealed class PointInTimeView : IDisposable
     private int _databaseIndex;
     private int _nextPartition;
 
-    internal PointInTimeView(
-        ClusterId cluster, LogPosition position, long timestamp, StoreRegistry stores, int level, UserList? users,
-        IReadOnlyList<SessionImage> sessions, long lastSessionId, OutcomesImage? outcomes = null)
-    {
-        Cluster = cluster;
-        Position = position;
-        Timestamp = timestamp;
-        Stores = stores;
-        Level = level;
-        Users = users;
-        Sessions = sessions;
-        LastSessionId = lastSessionId;
-        Outcomes = outcomes;
-    }
-
-    public ClusterId Cluster { get; }
+    public required ClusterId Cluster { get; init; }
 
     /// <summary>The last entry that the view includes.</summary>
-    public LogPosition Position { get; }
+    public required LogPosition Position { get; init; }
 
     /// <summary>The timestamp of the entry at <see cref="Position"/>.</summary>
-    public long Timestamp { get; }
+    public required long Timestamp { get; init; }
 
     /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
-    public long ExpiryTime { get; internal init; }
+    public long ExpiryTime { get; init; }
 
-    /// <inheritdoc cref="Operations.ApplyContext.ScriptTime"/>
-    public long ScriptTime { get; internal init; }
+    public required StoreRegistry Stores { get; init; }
 
-    /// <summary>The staging state; null if staging was never used, or if the view covers a single database.</summary>
-    internal StagingImage? Staging { get; init; }
-
-    internal IReadOnlyList<Upload> Uploads { get; init; } = [];
-
-    public StoreRegistry Stores { get; }
-
-    /// <summary>See <see cref="KeyValueState.Level"/>.</summary>
-    public int Level { get; }
-
-    internal Rules Rules => Rules.At(Level);
-
-    /// <summary>See <see cref="KeyValueState.Users"/>.</summary>
-    public UserList? Users { get; }
-
-    /// <summary>See <see cref="KeyValueState.Settings"/>.</summary>
-    internal ClusterSettings Settings { get; init; } = ClusterSettings.Default;
+    public required Rules Rules { get; init; }
 
     /// <summary>See <see cref="KeyValueState.Shard"/>.</summary>
-    internal ShardState? Shard { get; init; }
+    public required ShardState? Shard { get; init; }
 
     /// <summary>See <see cref="KeyValueState.Checksum"/>. It has no meaning below feature level 3.</summary>
-    public StateChecksum Checksum { get; internal init; }
+    public StateChecksum Checksum { get; init; }
+
+    /// <summary>The small parts of the state. Like the members up to <see cref="Outcomes"/>, it is empty for a single database.</summary>
+    public IReadOnlyList<SavedPart> Parts { get; init; } = [];
+
+    /// <summary>The pieces of an incomplete record in the staging area.</summary>
+    public IReadOnlyList<byte[]> StagedBytes { get; init; } = [];
+
+    public IReadOnlyList<Upload> Uploads { get; init; } = [];
+
+    public IReadOnlyList<SessionImage> Sessions { get; init; } = [];
+
+    public OutcomesImage? Outcomes { get; init; }
+
+    public required long LastSessionId { get; init; }
 
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
-
-    /// <summary>The encoded <see cref="RemovalHistory"/>.</summary>
-    internal ReadOnlyMemory<byte> Removals { get; init; }
-
-    internal IReadOnlyList<SessionImage> Sessions { get; }
-
-    internal long LastSessionId { get; }
-
-    /// <summary>The command outcomes; null if the view covers a single database.</summary>
-    internal OutcomesImage? Outcomes { get; }
 
     internal bool IsClosed => Volatile.Read(ref _databases) is null;
 

@@ -1,9 +1,4 @@
-using System.Text;
-using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Legacy;
-using AkkaKv.Core.Sharding;
-using AkkaKv.Core.Staging;
 
 namespace AkkaKv.Core.State;
 
@@ -17,6 +12,7 @@ namespace AkkaKv.Core.State;
 internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, StateDigest? digest)
 {
     private readonly List<SessionImage> _sessions = [];
+    private readonly SortedSet<SnapshotBlock> _parts = [];
     private KeyValueState? _state;
     private LogPosition _position;
     private long _timestamp;
@@ -55,12 +51,6 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Header: ReadHeader(payload); break;
             case SnapshotBlock.Level: ReadLevel(payload); break;
             case SnapshotBlock.Checksum: ReadChecksum(payload); break;
-            case SnapshotBlock.Removals: ReadRemovals(payload); break;
-            case SnapshotBlock.Users: ReadUsers(payload); break;
-            case SnapshotBlock.Settings: ReadSettings(payload); break;
-            case SnapshotBlock.ScriptTime: ReadScriptTime(payload); break;
-            case SnapshotBlock.Staging: ReadStaging(payload); break;
-            case SnapshotBlock.Shard: ReadShard(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
             case SnapshotBlock.Upload: ReadUpload(payload); break;
             case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
@@ -69,7 +59,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Items: ReadItems(payload); break;
             case SnapshotBlock.Database: ReadDatabase(payload); break;
             case SnapshotBlock.Footer: ReadFooter(payload); break;
-            default: throw Damaged("a block has an unknown kind");
+            default: ReadPart(kind, payload); break;
         }
 
         _blocks++;
@@ -111,45 +101,11 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         State.Restore(new StateChecksum((ulong)payload.TakeInt64()));
     }
 
-    private void ReadRemovals(ReadOnlySpan<byte> payload)
+    private void ReadPart(SnapshotBlock kind, ReadOnlySpan<byte> payload)
     {
-        if (_blocks != 3 || !State.Rules.HasRemovalHistory || !State.Removals.TryRestore(payload, _position.Index))
-            throw Damaged("the removal history is malformed or out of order");
-    }
-
-    private void ReadUsers(ReadOnlySpan<byte> payload)
-    {
-        if (State.Users is not null || _sessions.Count > 0 || _sessionsRestored) throw Damaged("users are out of order");
-        var users = State.Rules.HasStructuredUsers ? UserCodec.Decode(payload) : LegacyUserText.Decode(Encoding.Latin1.GetString(payload));
-        State.Restore(users ?? throw Damaged("the users are malformed"));
-    }
-
-    private void ReadSettings(ReadOnlySpan<byte> payload)
-    {
-        if (State.Settings != ClusterSettings.Default || _sessionsRestored || !State.Rules.HasClusterSettings)
-            throw Damaged("the cluster settings are out of order");
-        State.Restore(ClusterSettings.Parse(Encoding.ASCII.GetString(payload)) ?? throw Damaged("the cluster settings are malformed"));
-    }
-
-    private void ReadScriptTime(ReadOnlySpan<byte> payload)
-    {
-        if (_sessionsRestored || !State.Rules.HasUniqueScriptTime || payload.Length != sizeof(long))
-            throw Damaged("the time of scripts is malformed or out of order");
-        State.ScriptTime = payload.TakeInt64();
-    }
-
-    private void ReadStaging(ReadOnlySpan<byte> payload)
-    {
-        if (_sessionsRestored || !State.Rules.HasStaging) throw Damaged("the staging state is out of order");
-        State.Staging.Restore(StagingImage.Read(payload, State.Rules) ?? throw Damaged("the staging state is malformed"));
-    }
-
-    private void ReadShard(ReadOnlySpan<byte> payload)
-    {
-        if (State.Shard is not null || _sessionsRestored || !State.Rules.HasShards) throw Damaged("the shard state is out of order");
-        var shard = ShardDecoder.DecodeState(payload);
-        if (shard is null || (shard.Incoming is not null && State.Staging.Area is null)) throw Damaged("the shard state is malformed");
-        State.Restore(shard);
+        var part = State.Parts.Find(kind) ?? throw Damaged("a block has an unknown kind");
+        if (!_parts.Add(kind) || _sessions.Count > 0 || _sessionsRestored) throw Damaged($"the block of the {part.Name} is out of order");
+        if (!part.TryLoad(payload, State.Rules, _position.Index)) throw Damaged($"the block of the {part.Name} is malformed");
     }
 
     private void ReadPending(ReadOnlySpan<byte> payload)

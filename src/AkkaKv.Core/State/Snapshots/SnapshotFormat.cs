@@ -12,7 +12,7 @@ namespace AkkaKv.Core.State;
 ///            sessions i32, store registry up to the end                      exactly one, first
 /// Level      feature level i32                                               second, if the level is above 1
 /// Checksum   <see cref="StateChecksum"/> u64                                 third, from level 3 on
-/// Removals   <see cref="RemovalHistory"/>                                    fourth, if it is not empty
+/// Removals   <see cref="RemovalHistory"/>                                    before the sessions, if it is not empty (level 3)
 /// Users      <see cref="Access.UserCodec"/>; below level 6, the lines of ACL LIST
 ///                                                                            before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)

@@ -1,8 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Text;
-using AkkaKv.Core.Access;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -76,9 +73,9 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                 WritePreamble(output);
                 FillHeader();
                 WriteBlock(output, SnapshotBlock.Header);
-                if (view.Level > 1)
+                if (view.Rules.Level > 1)
                 {
-                    PutInt32(view.Level);
+                    PutInt32(view.Rules.Level);
                     WriteBlock(output, SnapshotBlock.Level);
                 }
 
@@ -88,46 +85,16 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                     WriteBlock(output, SnapshotBlock.Checksum);
                 }
 
-                if (!view.Removals.IsEmpty)
+                foreach (var part in view.Parts)
                 {
-                    _block.Write(view.Removals.Span);
-                    WriteBlock(output, SnapshotBlock.Removals);
-                }
-
-                if (view.Users is { } users)
-                {
-                    _block.Write(view.Rules.HasStructuredUsers ? UserCodec.Encode(users) : Encoding.Latin1.GetBytes(users.ToString()));
-                    WriteBlock(output, SnapshotBlock.Users);
-                }
-
-                if (view.Settings.ToString() is { Length: > 0 } settings)
-                {
-                    _block.Write(Encoding.ASCII.GetBytes(settings));
-                    WriteBlock(output, SnapshotBlock.Settings);
-                }
-
-                if (view.ScriptTime != 0)
-                {
-                    PutInt64(view.ScriptTime);
-                    WriteBlock(output, SnapshotBlock.ScriptTime);
-                }
-
-                if (view.Staging is { } staging)
-                {
-                    staging.WriteTo(_block, view.Rules);
-                    WriteBlock(output, SnapshotBlock.Staging);
-                }
-
-                if (view.Shard is { } shard)
-                {
-                    _block.Write(ShardEncoder.Encode(shard));
-                    WriteBlock(output, SnapshotBlock.Shard);
+                    _block.Write(part.Stored.Span);
+                    WriteBlock(output, part.Block);
                 }
 
                 _section = SnapshotSection.Staging;
                 return true;
-            case SnapshotSection.Staging when _pending < view.Staging?.Area?.Pending.Count:
-                PutLast(view.Staging.Area.Pending[_pending++]);
+            case SnapshotSection.Staging when _pending < view.StagedBytes.Count:
+                PutLast(view.StagedBytes[_pending++]);
                 WriteBlock(output, SnapshotBlock.Pending);
                 return true;
             case SnapshotSection.Staging when _upload < view.Uploads.Count:

@@ -1,0 +1,132 @@
+using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>
+/// The work and memory of a running request, and their limits (rules R18, R27). Work is measured in bytes of values and replies produced.
+/// In the log, all replicas agree on every figure. The budget is a field of its <see cref="Execution"/>, and must not be copied.
+/// </summary>
+/// <param name="log">The context of a request in the log; null for a read outside it.</param>
+/// <param name="reply">The replies, whose length counts as work.</param>
+internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
+{
+    private long _charged;
+    private bool _isOutOfMemory;
+
+    // The limits of a read outside the log. Its reply does not count toward its work limit.
+    private long _replyEnd = long.MaxValue;
+    private long _readWorkEnd = long.MaxValue;
+    private LargeCommandLimits? _readLimits;
+    private bool _isInlineRead;
+
+    /// <summary>The work so far.</summary>
+    public readonly long Work => _charged + reply.Length;
+
+    /// <summary>The <see cref="Work"/> at which the current atomic scope, or the script that calls the command, is over budget.</summary>
+    public long WorkEnd { get; set; } = long.MaxValue;
+
+    /// <summary>The work that is left in the current atomic scope.</summary>
+    public readonly long WorkLeft => Math.Max(0, Math.Min(WorkEnd - Work, _replyEnd - reply.Length));
+
+    /// <summary>The work that one atomic scope may do. It is small on an event loop, where other clients wait.</summary>
+    public readonly long AtomicWorkMax => log?.AtomicWorkMax ?? (_isInlineRead ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
+
+    /// <summary>The memory that the command may still allocate, for its result or temporarily.</summary>
+    public readonly long MemoryLeft =>
+        !HasLargeCommands ? long.MaxValue
+        : Large is { } large ? Math.Max(0, large.MemoryLeft - reply.Length)
+        : _readLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
+
+    /// <summary>The memory account of a large command in the log; null for any other command.</summary>
+    public readonly LargeCommandBudget? Large => log?.LargeBudget;
+
+    /// <summary>True if the command runs under <c>max-command-time</c> and <c>max-command-memory</c>.</summary>
+    public readonly bool IsLarge => LargeLimits is not null;
+
+    /// <summary>True if the command was too large for its budget, see <see cref="RefuseAsTooLarge"/>. It has no reply.</summary>
+    public bool IsRefused { get; set; }
+
+    /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
+    public readonly bool IsExceeded => WouldExceed(0);
+
+    /// <summary>The error for a read outside the log that is over its budget.</summary>
+    public readonly string ExceededLimit =>
+        _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd) ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError;
+
+    private readonly bool HasLargeCommands => log is null || log.Rules.HasLargeCommands;
+
+    private readonly LargeCommandLimits? LargeLimits => Large?.Limits ?? _readLimits;
+
+    /// <summary>Sets the limits of a read outside the log, before it begins.</summary>
+    public void LimitRead(in ReadEnvironment inputs)
+    {
+        _readLimits = inputs.LargeLimits;
+        _isInlineRead = inputs.WorkBytesMax < long.MaxValue;
+        _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
+        _readWorkEnd = Math.Min(inputs.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
+    }
+
+    /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
+    public readonly bool WouldExceed(long bytes) =>
+        reply.Length + bytes > _replyEnd || Work + bytes > WorkEnd || _charged > _readWorkEnd || IsRefused
+        || (Large is { } large && large.WouldExceedMemory(reply.Length + bytes));
+
+    /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>
+    public readonly long Scaled(long ordinaryLimit) =>
+        LargeLimits is { } limits ? ordinaryLimit * LargeCommandLimits.ScaleOf(limits.WorkBytes) : ordinaryLimit;
+
+    /// <summary>Charges work in the units of <see cref="Work"/>.</summary>
+    public void ChargeBytes(long bytes) => _charged += bytes;
+
+    /// <summary>Charges for elements that a command reads without producing output. The count must be the same on all replicas.</summary>
+    /// <param name="elements">Collection elements, or units of <see cref="Limits.ElementBytes"/> of a string.</param>
+    public void ChargeElements(long elements) => _charged += elements * Limits.ElementWorkBytes;
+
+    /// <summary>
+    /// Charges for elements that the command is about to read. Returns false if the budget does not allow that; the command must then
+    /// return without a reply of its own.
+    /// </summary>
+    public bool TryChargeElements(long elements)
+    {
+        if (elements > Scaled(Limits.CommandElementsMax))
+        {
+            RefuseAsTooLarge();
+            return false;
+        }
+
+        ChargeElements(elements);
+        return !IsExceeded;
+    }
+
+    /// <summary>
+    /// Checks, without a charge, that the command may visit this many elements and allocate this many bytes. If not, it refuses the command
+    /// and returns false. Below level 3 it admits everything.
+    /// </summary>
+    public bool TryAdmit(long elements, long memoryBytes)
+    {
+        if (!HasLargeCommands) return true;
+        if (memoryBytes > MemoryLeft) RefuseForMemory();
+        else if (elements > Scaled(Limits.CommandElementsMax)) RefuseAsTooLarge();
+        return !IsRefused;
+    }
+
+    /// <summary>
+    /// Ends a command that is too large for its budget. It must have had no effect, and must return without a reply. It is then retried as
+    /// a large command, with the script or transaction that contains it (rule R27).
+    /// </summary>
+    /// <param name="legacyError">The reply below level 3, which has no large commands.</param>
+    public void RefuseAsTooLarge(string legacyError = LegacyErrors.TooMuchWork)
+    {
+        if (HasLargeCommands) IsRefused = true;
+        else reply.Error(legacyError);
+    }
+
+    /// <summary>Like <see cref="RefuseAsTooLarge"/>, for a command that needs more than <see cref="MemoryLeft"/>.</summary>
+    public void RefuseForMemory()
+    {
+        _isOutOfMemory = true;
+        Large?.IsOutOfMemory = true;
+        RefuseAsTooLarge();
+    }
+}

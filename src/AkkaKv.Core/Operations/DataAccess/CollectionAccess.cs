@@ -1,0 +1,89 @@
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations;
+
+/// <summary>Reads and writes collections for a command, with the charges and keyspace events of that.</summary>
+internal static class CollectionAccess
+{
+    /// <summary>
+    /// Gets the collection of a key, or an empty one if the key is absent. For another type, it replies WRONGTYPE and returns false.
+    /// </summary>
+    public static bool TryFind<T>(this scoped in Execution x, scoped ReadOnlySpan<byte> key, out T value)
+        where T : struct, ICollectionValue<T> => TryRead(x, x.Find(key), out value);
+
+    /// <summary>Gets the collection of a key that the command will write, like <see cref="TryFind"/>.</summary>
+    public static bool TryLookupForWrite<T>(this scoped in Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value)
+        where T : struct, ICollectionValue<T>
+    {
+        target = x.LookupForWrite(key);
+        return TryRead(x, target.Item, out value);
+    }
+
+    /// <summary>
+    /// Gets the collection of a key with a writer that changes single elements in place. The old value must not be used afterwards, and
+    /// every change must be stored with <see cref="Write{T}"/>.
+    /// </summary>
+    public static bool TryLookupForWrite<T>(
+        this scoped in Execution x, ReadOnlySpan<byte> key, out WriteTarget target, out T value, out TreeWriter writer)
+        where T : struct, ICollectionValue<T>
+    {
+        target = x.LookupForWrite(key);
+        writer = x.Store.WriterFor(target);
+        return TryRead(x, target.Item, out value);
+    }
+
+    /// <summary>Stores a changed collection and keeps the key's expiry. An empty collection removes the key.</summary>
+    /// <param name="value">
+    /// A value derived from the key's own collection. One that may share a tree with another key needs <see cref="Replace{T}"/>.
+    /// </param>
+    /// <param name="elements">The number of elements that were written or removed; 0 changes nothing.</param>
+    public static void Write<T>(this scoped ref Execution x, scoped in WriteTarget target, T value, long elements)
+        where T : struct, ICollectionValue<T>
+    {
+        if (elements == 0) return;
+        x.Budget.ChargeBytes(elements * Limits.ElementWriteBytes);
+        var item = target.Item as CollectionItem;
+        if (!value.IsEmpty)
+        {
+            x.Store.Write(target, T.Type, value.Elements, value.Index, x.Index, item?.ExpireAt ?? Item.NoExpiry, isChange: true);
+            x.Events?.OnWritten(target, T.Type);
+            return;
+        }
+
+        x.Log.Databases.Writer.SetItem(null);
+        if (item is not null) x.Events?.OnWritten(target, type: null);
+        x.Remove(item);
+    }
+
+    /// <summary>Replaces the value of a key with a collection. An empty collection, or an expiry in the past, removes the key.</summary>
+    public static void Replace<T>(this scoped ref Execution x, scoped in WriteTarget target, T value, long expireAt = Item.NoExpiry)
+        where T : struct, ICollectionValue<T> => x.Replace(target, T.Type, value.Elements, value.Index, value.IsEmpty, expireAt);
+
+    /// <inheritdoc cref="Replace{T}"/>
+    public static void Replace(
+        this scoped ref Execution x, scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, bool isEmpty,
+        long expireAt)
+    {
+        x.Budget.ChargeBytes(elements.Bytes);
+        if (isEmpty || expireAt <= x.ExpiryTime)
+        {
+            x.Remove(target.Item);
+            return;
+        }
+
+        x.Store.Write(target, type, elements, index, x.Index, expireAt, isChange: false);
+        x.Events?.OnOverwritten(target, type);
+        x.Events?.OnWritten(target, type);
+    }
+
+    private static bool TryRead<T>(scoped in Execution x, Item? item, out T value)
+        where T : struct, ICollectionValue<T>
+    {
+        var collection = item as CollectionItem;
+        value = T.Of(collection?.Elements ?? default, collection?.Index, x.ExpiryTime);
+        if (item is null || collection?.Type == T.Type) return true;
+        x.Reply.Error(Errors.WrongType);
+        return false;
+    }
+}

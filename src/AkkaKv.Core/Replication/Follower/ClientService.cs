@@ -1,0 +1,73 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>Holds the writes and reads of this server's clients from their submission to their reply.</summary>
+internal sealed class ClientService(
+    Ready ready, Acceptor acceptor, LeaderView leader, RosterView rosters, PeerContacts contacts, LeaseHolder leases, LogApplier applier,
+    RequestForwarder forwarder, RequestAdmission admission, ReadQueue reads)
+{
+    /// <inheritdoc cref="RequestAdmission"/>
+    public RequestAdmission Admission => admission;
+
+    /// <inheritdoc cref="ReadQueue"/>
+    public ReadQueue Reads => reads;
+
+    /// <summary>True while large commands or uploads of this server's clients wait.</summary>
+    public bool HasLargeCommands => forwarder.LargeCommands.Count > 0;
+
+    /// <summary>The time at which a request or read must be sent again, or times out.</summary>
+    public Instant NextWake => applier.ServiceClock.RealTimeOf(
+        Instant.Min(Instant.Min(forwarder.NextWake(leader.IsServing), reads.NextWake(leader.IsActive)), admission.Deadline));
+
+    private KeyValueState State => applier.State;
+
+    /// <summary>Selects the error of a request that times out. Servers without a leader keep inspecting each other (R29).</summary>
+    private bool IsMajorityReachable => leader.IsServing || rosters.Newest.Quorum.IsMetBy(contacts.Recent);
+
+    private ReplyStatus RefusalWithoutLeader => IsMajorityReachable ? ReplyStatus.TryAgain : ReplyStatus.NoReplicas;
+
+    public void Read(ClientRead read, Instant now) => reads.Add(read, State, leases.IsValid(now), applier.ServiceClock.At(now));
+
+    public void OnReadIndexed(Message.ReadIndexed indexed, Instant now) =>
+        reads.OnReadIndexed(indexed.Id, indexed.Index, State, applier.ServiceClock.At(now));
+
+    /// <summary>Takes the limits from a heartbeat, before the <see cref="LeaderView"/> records it.</summary>
+    public void OnHeartbeat(Message.Heartbeat heartbeat)
+    {
+        if (heartbeat.DiskFull && leader.AreDisksFull != true) forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
+        forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
+    }
+
+    /// <summary>Serves the reads and admits the requests that can proceed.</summary>
+    /// <param name="received">See <see cref="FollowerLog.Received"/>.</param>
+    /// <param name="refusal">The reply to every request while the replica does not serve; otherwise null.</param>
+    /// <param name="isReady">True if the replica is up to date, and will keep serving.</param>
+    public void Advance(LogIndex received, ReplyStatus? refusal, bool isReady, Instant now)
+    {
+        var serviceTime = applier.ServiceClock.At(now);
+        if (leases.IsValid(now)) reads.OnLease(State, serviceTime);
+        reads.OnLogReceived(received, State, serviceTime);
+        if (!applier.IsBusy) admission.Advance(refusal, RefusalWithoutLeader, now);
+        forwarder.StartLargeCommand(applier.Applied, serviceTime);
+        if (isReady && !applier.IsBusy) forwarder.DropAbandonedUpload(State.Uploads, serviceTime);
+    }
+
+    /// <summary>Sends what is due to the leader, if there is one, and fails the requests and reads that have timed out.</summary>
+    public void Send(Instant now)
+    {
+        var serviceTime = applier.ServiceClock.At(now);
+        if (leader.IsServing) forwarder.Send(acceptor.Promised, ready, serviceTime);
+        if (leader.IsActive) reads.SendRequests(acceptor.Promised, ready, serviceTime);
+        forwarder.Expire(IsMajorityReachable, serviceTime);
+        reads.Expire(leader.IsServing ? ReplyStatus.Loading : RefusalWithoutLeader, serviceTime);
+    }
+
+    /// <summary>Fails all requests, because the replica stops serving.</summary>
+    public void FailRequests()
+    {
+        forwarder.FailAll(IsMajorityReachable);
+        admission.RefuseWaiting(RefusalWithoutLeader);
+    }
+}

@@ -1,0 +1,86 @@
+using System.Collections.Immutable;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>Describes a replica for other threads: at every heartbeat interval, and at once after some changes.</summary>
+internal sealed class StatusPublisher(
+    ReplicationSettings settings, IClock clock, ClusterClock time, Acceptor acceptor, LeaderView leader, ReplicaLog log, PersistQueue disk,
+    LogApplier applier, LeaseHolder leases, SnapshotExchange snapshots, DivergenceMonitor divergence, RosterView rosters,
+    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients)
+{
+    private volatile ReplicaStatus? _last;
+    private Instant _dueAt;
+
+    /// <summary>The status that was published last.</summary>
+    public ReplicaStatus Last => _last!;
+
+    /// <summary>Like <see cref="Last"/>, but not ready if it is so old that the process must have been paused.</summary>
+    public ReplicaStatus Current =>
+        Last is var status && status.Ready && status.AsOf + settings.Lease < clock.Now ? status with { Ready = false } : status;
+
+    /// <summary>True if something has changed that other threads must learn without delay.</summary>
+    public bool IsOutdated => !ReferenceEquals(Last.Roster, rosters.Committed) || Last.ProvenMembers != proven.Claimable
+        || Last.IsOutOfMemory != clients.Admission.IsOutOfMemory;
+
+    /// <summary>Publishes the status of a replica that has just been recovered.</summary>
+    public void Start() => _last = Describe(leader.LastAck);
+
+    public bool IsDue(Instant now) => _dueAt <= now;
+
+    public void Publish(Instant now)
+    {
+        guard.Observe(isShard: applier.State.Shard is not null);
+        _last = Describe(now);
+        _dueAt = now + settings.HeartbeatInterval;
+    }
+
+    private ReplicaStatus Describe(Instant now)
+    {
+        var (state, isLeaderActive) = (applier.State, leader.IsActive);
+        var hasLargeCommands = applier.IsBusy || now < applier.BusyUntil + settings.RequestTimeout;
+
+        // The backlog behind a large command does not make a ready server unready.
+        var isCaughtUp = leader.Commit - state.AppliedIndex <= settings.EntriesInFlightOnLongLinkMax
+            || (hasLargeCommands && _last?.Ready == true);
+        var role = isLeaderActive && acceptor.Promised.Leader == settings.Self ? ReplicaRole.Leader : ReplicaRole.Follower;
+        return new ReplicaStatus
+        {
+            AsOf = now,
+            Id = settings.Self,
+            Role = isLeaderActive ? role : ReplicaRole.Searching,
+            Mode = acceptor.Mode,
+            ClusterId = acceptor.Cluster,
+            Epoch = acceptor.Promised,
+            EpochSince = _last is { } before && before.Epoch == acceptor.Promised ? before.EpochSince : time.Now,
+            Leader = isLeaderActive ? acceptor.Promised.Leader : null,
+            Commit = state.AppliedIndex,
+            Last = log.Last,
+            Snapshot = snapshots.Latest,
+            LeaseValid = leases.IsValid(now),
+            Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
+                && acceptor.Mode == StoreMode.Voter && isCaughtUp && !guard.HasYielded,
+            HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
+            WaitsForEviction = clients.Admission.WaitsForEviction,
+            Divergence = divergence.Repair.Divergence,
+            DivergedPeers = divergence.DivergedPeers,
+            IsChecksumDisputed = divergence.IsDisputed,
+            Roster = rosters.Committed,
+            ProvenMembers = proven.Claimable,
+            Stage = guard.Stage,
+            OperatorReason = guard.Reason,
+            Room = disk.Room,
+            DiskWait = disk.Wait,
+            IsLeaderStandby = isLeaderActive && leader.IsStandby,
+            RefusesGrowth = clients.Admission.RefusesGrowth,
+            PendingRequests = clients.Admission.Count,
+            ParkedReads = clients.Reads.Count,
+            Memory = memory.Measure(state, now) with { Max = memory.LimitAt(state, now).Max },
+            IsOutOfMemory = clients.Admission.IsOutOfMemory,
+            MemoryPeak = memory.Peak,
+            EvictionPolicy = memory.LimitAt(state, now).Policy,
+            ConfiguredMemoryLimit = memory.ConfiguredAt(now),
+            Primary = isLeaderActive ? leader.Primary : null,
+            Peers = isLeaderActive ? leader.Peers : ImmutableArray<PeerStatus>.Empty,
+        };
+    }
+}

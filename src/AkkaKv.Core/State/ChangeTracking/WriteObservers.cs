@@ -1,0 +1,41 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Sees every write to the databases while an entry is applied, on the thread that applies it. A rollback arrives as the opposite writes.
+/// </summary>
+internal interface IWriteObserver
+{
+    /// <summary>Called when a key is written. If the items are the same, its value is about to change, perhaps in place.</summary>
+    /// <param name="database">The key's database, which may be <see cref="Databases.ScriptDatabase"/>.</param>
+    /// <param name="old">The previous item; null if the key is created.</param>
+    /// <param name="item">The new item; null if the key is removed.</param>
+    void OnWrite(int database, Item? old, Item? item);
+
+    /// <summary>Called when all keys of a database are flushed, swapped or restored.</summary>
+    void OnReplace(int database);
+}
+
+/// <summary>The observers of one set of <see cref="Databases"/>. An observer may remove itself while it is called.</summary>
+internal sealed class WriteObservers(params IWriteObserver[] observers)
+{
+    private IWriteObserver[] _observers = observers;
+
+    public void Add(IWriteObserver observer) => _observers = [.. _observers, observer];
+
+    public void Remove(IWriteObserver observer) => _observers = Array.FindAll(_observers, other => other != observer);
+
+    public T? Find<T>()
+        where T : class, IWriteObserver => (T?)Array.Find(_observers, static observer => observer is T);
+
+    /// <inheritdoc cref="IWriteObserver.OnWrite"/>
+    public void OnWrite(int database, Item? old, Item? item)
+    {
+        foreach (var observer in _observers) observer.OnWrite(database, old, item);
+    }
+
+    /// <inheritdoc cref="IWriteObserver.OnReplace"/>
+    public void OnReplace(int database)
+    {
+        foreach (var observer in _observers) observer.OnReplace(database);
+    }
+}

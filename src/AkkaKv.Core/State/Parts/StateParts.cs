@@ -1,0 +1,55 @@
+using AkkaKv.Core.Staging;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>The registry of all <see cref="IStatePart"/>s of one state.</summary>
+internal sealed class StateParts
+{
+    /// <summary>In the order of their blocks in a snapshot.</summary>
+    private readonly IStatePart[] _all;
+
+    public StateParts(Databases databases)
+    {
+        Users = new UsersPart(databases.UndoLog);
+        Settings = new SettingsPart(databases.UndoLog);
+        Staging = new StagingState(databases);
+        Shard = new ShardPart(Staging);
+        _all = [databases.Removals, Users, Settings, ScriptClock, Staging, Shard];
+    }
+
+    public UsersPart Users { get; }
+
+    public SettingsPart Settings { get; }
+
+    public ScriptClock ScriptClock { get; } = new();
+
+    public StagingState Staging { get; }
+
+    public ShardPart Shard { get; }
+
+    /// <summary>Returns the part that a kind of block holds; null if there is none.</summary>
+    public IStatePart? Find(SnapshotBlock block) => Array.Find(_all, part => part.Block == block);
+
+    /// <summary>Returns copies of the parts that differ from those of a new state.</summary>
+    public List<SavedPart> Save(Rules rules)
+    {
+        var saved = new List<SavedPart>();
+        foreach (var part in _all)
+        {
+            var stored = part.Save(rules);
+            if (stored.IsEmpty) continue;
+            var digested = rules.Level == FeatureLevel.Current ? stored : part.Save(Rules.Current);
+            saved.Add(new SavedPart(part.Block, part.Name, stored, digested));
+        }
+
+        return saved;
+    }
+
+    /// <summary>Makes the changes of a request visible to other threads, before the request is answered.</summary>
+    public void Publish()
+    {
+        Users.Publish();
+        Settings.Publish();
+        Shard.Publish();
+    }
+}
