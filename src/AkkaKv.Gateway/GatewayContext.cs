@@ -31,7 +31,7 @@ internal sealed class GatewayContext
 
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
-    private bool _hasCaughtUp;
+    private volatile bool _hasCaughtUp;
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
@@ -69,11 +69,20 @@ internal sealed class GatewayContext
 
     public ClientRegistry Clients { get; } = new();
 
-    /// <summary>True once the replica has been up to date; see <see cref="CatchUpGate"/>.</summary>
+    /// <summary>
+    /// True once the replica has applied what the cluster had committed when it started; see <see cref="CatchUpGate"/>. Being ready is
+    /// not enough, because it tolerates a backlog.
+    /// </summary>
     public bool HasCaughtUp
     {
-        get => Volatile.Read(ref _hasCaughtUp);
-        set => Volatile.Write(ref _hasCaughtUp, value);
+        get
+        {
+            if (!_hasCaughtUp && View.Status.Ready && View.State.AppliedIndex >= View.State.ReplayedUpTo)
+                _hasCaughtUp = true;
+            return _hasCaughtUp;
+        }
+
+        set => _hasCaughtUp = value;
     }
 
     public RequestBudget RequestBudget { get; }

@@ -18,6 +18,11 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>False if <see cref="User"/> was looked up before the store had the users of a deployment. It is set first.</summary>
     private bool _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
 
+    /// <summary>
+    /// True if <see cref="User"/> was looked up before the server had caught up, perhaps among outdated users. It is set first.
+    /// </summary>
+    public bool IsProvisional { get; private set; } = !gateway.HasCaughtUp;
+
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; } = gateway.ImplicitUser;
 
@@ -49,25 +54,30 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>Marks the user as stale if the users have changed, or a change is in the log.</summary>
     public void InvalidateIfChanged()
     {
-        if (!IsCurrent || gateway.View.State.AreUsersChanging)
+        if ((IsProvisional && gateway.HasCaughtUp) || !IsCurrent || gateway.View.State.AreUsersChanging)
             _users = null;
     }
 
     /// <summary>
-    /// Looks up the user's current permissions. Returns false if the user has been deleted, or if the store has joined a deployment in
-    /// which the client's login would have failed.
+    /// Looks up the user's current permissions. Returns false if the user has been deleted, or if the client's login would have failed
+    /// had the server been up to date, or a shard of the deployment that it has joined since.
     /// </summary>
     public bool TryRefresh()
     {
-        var wasOfDeployment = _isOfDeployment;
+        var (wasOfDeployment, wasProvisional) = (_isOfDeployment, IsProvisional);
+        IsProvisional = !gateway.HasCaughtUp;
         _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
         _users = gateway.Users;
         if (_isPermanent || User is not { } user)
             return true;
         User = _users.Find(user.Name);
         var hasReceivedUsers = !wasOfDeployment && gateway.View.State.Shard is { IsFounder: false };
-        if (hasReceivedUsers && User is { } current && !AcceptsLoginsOf(current, user))
+        if ((hasReceivedUsers || wasProvisional) && User is { } current && !ReferenceEquals(current, user)
+            && !AcceptsLoginsOf(current, user))
+        {
             User = null;
+        }
+
         return User is not null;
     }
 

@@ -7,7 +7,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>
-/// Holds back a client's commands until the server has caught up for the first time. Before that, its feature level and cluster settings
+/// Holds back a client's commands until the server has caught up for the first time. Before that, its feature level, users and settings
 /// may be arbitrarily old, and a command would be validated and encoded under them. Used by the thread that owns the
 /// <see cref="CommandProcessor"/>.
 /// </summary>
@@ -20,15 +20,7 @@ internal sealed class CatchUpGate(GatewayContext gateway)
     public string? Error { get; private set; }
 
     /// <summary>Returns true if the command must wait until the replica can serve a read.</summary>
-    public bool Holds(CommandSpec command, RequestArguments arguments)
-    {
-        if (gateway.HasCaughtUp || !DependsOnState(command, arguments))
-            return false;
-        if (!gateway.View.Status.Ready)
-            return true;
-        gateway.HasCaughtUp = true;
-        return false;
-    }
+    public bool Holds(CommandSpec command, RequestArguments arguments) => !gateway.HasCaughtUp && DependsOnState(command, arguments);
 
     /// <summary>Records the outcome of the read.</summary>
     public void OnRead(ReplyStatus status)
@@ -46,6 +38,6 @@ internal sealed class CatchUpGate(GatewayContext gateway)
     {
         Operation => true,
         LocalCommand { Compose: not null } => command.Name != "config|set" || ConfigCommands.SetsReplicatedState(arguments),
-        _ => command == CommandTable.Watch,
+        _ => command == CommandTable.Watch || command.Name == "acl|save",
     };
 }

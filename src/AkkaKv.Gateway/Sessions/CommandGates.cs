@@ -19,6 +19,9 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     private readonly CatchUpGate _catchUp = new(context.Gateway);
     private ReplyHold? _hold;
 
+    /// <summary>True if the current command needs a server that has caught up, and this one has not.</summary>
+    private bool _isTooEarly;
+
     /// <summary>Notes that input has arrived. It may have been sent after any change of users or keys that this server knows.</summary>
     public void OnReceived()
     {
@@ -33,9 +36,8 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     /// <inheritdoc cref="CatchUpGate.OnRead"/>
     public void OnCaughtUp(ReplyStatus status) => _catchUp.OnRead(status);
 
-    /// <summary>Returns the error for a command that has waited in vain for the server to catch up; otherwise null.</summary>
-    public string? FindCatchUpError(CommandSpec command, RequestArguments arguments) =>
-        _catchUp.Error is { } error && _catchUp.Holds(command, arguments) ? error : null;
+    /// <summary>The error for a current command that has waited in vain for the server to catch up; otherwise null.</summary>
+    public string? CatchUpError => _isTooEarly ? _catchUp.Error : null;
 
     /// <summary>Returns the step that must precede a command, whatever its route; null if there is none.</summary>
     public ProcessorStep? Delay(CommandSpec command, RequestArguments arguments)
@@ -50,6 +52,11 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
                 return ProcessorStep.Send;
         }
 
+        // This order ensures that a command which passes the gate runs for a user whose login has been checked again.
+        _isTooEarly = _client.User is not null && _catchUp.Holds(command, arguments);
+        if (_client.Authentication.IsProvisional)
+            _client.Authentication.InvalidateIfChanged();
+
         // A change of users that is in the log may already be in effect on other servers, so the client waits for it to be applied.
         if (_client.Authentication.IsStale)
         {
@@ -58,7 +65,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
             return waits.Synchronize(Continuation.AfterUserSync);
         }
 
-        if (_client.User is not null && _catchUp.Holds(command, arguments) && _catchUp.Error is null)
+        if (_isTooEarly && _catchUp.Error is null)
             return waits.Synchronize(Continuation.AfterCatchUp);
 
         if (_gateway.Clients.CurrentPause is { } pause && !waits.IsDraining && !_client.IsSentinel

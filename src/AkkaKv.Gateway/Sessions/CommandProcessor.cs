@@ -244,7 +244,7 @@ internal sealed class CommandProcessor : IDisposable
     {
         var logsDenial = _writes.IsEmpty || Client.IsInTransaction;
         var shard = _gateway.View.State.Shard;
-        var error = Gates.FindCatchUpError(command, arguments)
+        var error = Gates.CatchUpError
             ?? CommandValidator.Validate(_context, command, arguments, shard, Requests.IsInline, logsDenial);
         Recorder.BeginCommand(command);
         if (error is not null)

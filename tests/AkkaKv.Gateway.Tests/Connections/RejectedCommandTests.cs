@@ -73,6 +73,38 @@ public sealed class RejectedCommandTests
         Assert.Equal("OK", client.Do("SET", "k", "v"));
     }
 
+    /// <summary>The administrator's commands stand for the entries that a restarting server has yet to apply.</summary>
+    [Theory]
+    [InlineData(">secret", false)]
+    [InlineData("off", false)]
+    [InlineData("-flushall", true)]
+    public void Login_at_a_restarting_server_is_checked_again_under_the_users_of_the_log(string rule, bool stays)
+    {
+        using var fixture = new GatewayFixture();
+        fixture.Replica.IsReady = false;
+        var early = fixture.Connect();
+        Assert.Equal("PONG", early.Do("PING"));
+
+        fixture.Replica.IsReady = true;
+        var admin = fixture.Connect();
+        Assert.Equal("OK", admin.Do("ACL", "SETUSER", "default", rule));
+        Assert.Equal("OK", admin.Do("SET", "k", "v"));
+
+        early.SendInline("GET k", "QUIT");
+        Assert.Equal(stays ? "$1\r\nv\r\n+OK\r\n" : "", early.ReadToEnd());
+    }
+
+    [Fact]
+    public void Client_that_connected_early_may_set_a_password_once_the_server_has_caught_up()
+    {
+        using var fixture = new GatewayFixture();
+        fixture.Replica.IsReady = false;
+        var client = fixture.Connect();
+
+        Assert.Equal("OK", client.Do("CONFIG", "SET", "requirepass", "secret"));
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+    }
+
     /// <summary>Clients do not retry a protocol error.</summary>
     [Fact]
     public void Request_beyond_the_limits_of_an_old_level_gets_LOADING_until_the_server_has_caught_up()
