@@ -46,7 +46,8 @@ internal static class KnownDifferences
         ("errors about subcommands in scripts", d => d.Step.Via is Via.Script or Via.Resp3Script && d.Expected.IsError && d.Actual.IsError
             && d.Step.Arguments[0] is "OBJECT" or "XGROUP" or "XINFO" && d.Expected.Text.EndsWith("from script", StringComparison.Ordinal)),
         ("OBJECT ENCODING is an approximation", d => d.Step.Name == "OBJECT ENCODING" && d.Expected.Type == '$' && d.Actual.Type == '$'),
-        ("OBJECT FREQ and IDLETIME do not run in the log", d => Rejects(d, "ERR every server counts")),
+        ("OBJECT FREQ and IDLETIME do not run in the log",
+            d => Rejects(d, "ERR OBJECT FREQ is not allowed") || Rejects(d, "ERR OBJECT IDLETIME is not allowed")),
         ("SORT orders ties by their bytes", d => d.Step.Name is "SORT" or "SORT_RO" && Succeeds(d) && (d.Step.Has("ALPHA")
             ? d.Step.Has("BY") || IsBinary($"{d.Expected}{d.Actual}")
             : d.Step.Has("BY") && d.Step.Arguments[1] == "set1" && d.Step.ValuesOf("BY").Any(pattern => !pattern.Contains('*')))),
