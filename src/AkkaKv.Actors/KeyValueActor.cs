@@ -37,7 +37,7 @@ internal sealed class KeyValueActor : ReplicationShell
     public KeyValueActor(ReplicaOptions options)
         : base(options, Part.Replica)
     {
-        _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Peers.Roster.Slots, options.Clock);
+        _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Peers.Roster.Ordinals, options.Clock);
         _rosters = new RosterFollower(options, Peers, Log);
     }
 
@@ -283,7 +283,7 @@ internal sealed class KeyValueActor : ReplicationShell
             if (ready.Persist.Count > 0)
                 _writer!.Enqueue(CollectionsMarshal.AsSpan(ready.Persist));
             if (_rosters.TryFollow(ready.Notices))
-                _schedule.Members = Options.Peers.Roster.Slots;
+                _schedule.Members = Options.Peers.Roster.Ordinals;
             if (ready.Notices.FindLast(static notice => notice is Notice.OriginChanged) is Notice.OriginChanged changed)
                 Options.Store.Origins.Write(changed.Origin, Log);
             if (ready.Notices.FindLast(static notice => notice is Notice.ProofChanged) is Notice.ProofChanged proof)

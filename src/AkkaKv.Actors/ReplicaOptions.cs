@@ -7,7 +7,7 @@ namespace AkkaKv.Actors;
 /// <summary>The configuration and dependencies of one server's replica and leader actors.</summary>
 internal sealed record ReplicaOptions
 {
-    /// <summary>The protocol settings, including this server's slot.</summary>
+    /// <summary>The protocol settings, including this server's ordinal.</summary>
     public required ReplicationSettings Replication { get; init; }
 
     /// <summary>The addresses of all servers, which the replica keeps up to date.</summary>

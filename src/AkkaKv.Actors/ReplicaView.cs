@@ -10,7 +10,7 @@ namespace AkkaKv.Actors;
 /// Thread-safe access to a server's replica. Delegates to the running replica. While there is none, it serves no reads and reports that it
 /// is not ready.
 /// </summary>
-/// <param name="self">This server's slot.</param>
+/// <param name="self">This server's ordinal.</param>
 public sealed class ReplicaView(ReplicaId self) : IReplicaView
 {
     private readonly NoReplica _noReplica = new(self);

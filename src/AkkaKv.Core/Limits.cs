@@ -6,7 +6,7 @@ namespace AkkaKv.Core;
 /// </summary>
 internal static class Limits
 {
-    /// <summary>The number of slots: one for each bit of a <c>ReplicaSet</c>.</summary>
+    /// <summary>The number of ordinals: one for each bit of a <c>ReplicaSet</c>.</summary>
     public const int ReplicasMax = 32;
 
     /// <summary>The number of databases that a client can select.</summary>

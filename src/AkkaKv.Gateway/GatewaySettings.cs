@@ -36,7 +36,7 @@ internal sealed record GatewaySettings
     /// <summary>The connections to other shards; null for a gateway that cannot be part of a deployment.</summary>
     public IShardLinks? ShardLinks { get; init; }
 
-    /// <summary>Returns the current servers of the cluster, in slot order. Called from any thread.</summary>
+    /// <summary>Returns the current servers of the cluster, in ordinal order. Called from any thread.</summary>
     public Func<ImmutableArray<ServerListing>> Servers { get; init; } = static () => [];
 
     /// <summary>The settings that a joining server compares with its own.</summary>

@@ -13,7 +13,7 @@ namespace AkkaKv.Gateway;
 internal sealed record ServerListing(
     int Id, string ClientEndpoint, string AnnouncedHost, int AnnouncedClientPort, int AnnouncedSentinelPort)
 {
-    public ReplicaId Slot { get; init; }
+    public ReplicaId Ordinal { get; init; }
 
     /// <summary>False for a learner, a read replica and a server that is leaving.</summary>
     public bool IsVoter { get; init; } = true;

@@ -11,7 +11,7 @@ internal static class ClusterActors
     public static MembershipSetup MembershipOf(KeyValueStore store) => new()
     {
         Peers = store.Peers,
-        Self = store.Options.Self.Slot,
+        Self = store.Options.Self.Ordinal,
         DownAfter = store.Options.DownAfter,
         ReadStatus = () => store.View.HasReplica ? store.View.Status : null,
     };
@@ -31,9 +31,9 @@ internal static class ClusterActors
     /// <summary>Completes when a promotion or demotion has made the cluster roles of an actor system wrong for this server.</summary>
     public static async Task WhenRoleIsOutdatedAsync(KeyValueStore store, ActorSystem system, CancellationToken cancellation)
     {
-        var (self, isCandidate) = (store.Options.Self.Slot, SingletonPlacement.InOwnCluster.IsCandidate(system));
+        var (self, isCandidate) = (store.Options.Self.Ordinal, SingletonPlacement.InOwnCluster.IsCandidate(system));
         var servers = store.Servers;
-        while (servers.MayLead(self) == isCandidate || !(servers.Roster.Slots - servers.Roster.Leaving).Contains(self))
+        while (servers.MayLead(self) == isCandidate || !(servers.Roster.Ordinals - servers.Roster.Leaving).Contains(self))
             servers = await servers.Next.WaitAsync(cancellation).ConfigureAwait(false);
     }
 

@@ -68,7 +68,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         Certificate = options.Tls.Open();
         if (options.UsesPeerTls)
             PeerCertificate = new PeerCertificate(Certificate!, Peers);
-        View = new ReplicaView(options.Self.Slot);
+        View = new ReplicaView(options.Self.Ordinal);
         View.Changes.Add(_watches);
         Startup = new StartupGate(View, options.StartupTimeout);
         _client = new LocalClient(Startup, options, View);
@@ -89,7 +89,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     internal ServerList Servers => _servers;
 
     /// <summary>False for a read replica, which must not host the leader singleton.</summary>
-    internal bool MayLead => _servers.MayLead(Options.Self.Slot);
+    internal bool MayLead => _servers.MayLead(Options.Self.Ordinal);
 
     /// <summary>Where the servers reach each other.</summary>
     internal PeerAddresses Peers { get; }
@@ -149,12 +149,12 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         PortGuard.InspectData();
         if (_opening is not null) return;
         var files = LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
-        StartingRoster.AssignEmptyStore(files, Options.Self.Slot);
+        StartingRoster.AssignEmptyStore(files, Options.Self.Ordinal);
         _opening = StoreLoader.Begin(
             files,
             new StoreOptions
             {
-                Server = Options.Self.Slot,
+                Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),

@@ -16,7 +16,7 @@ internal class EventLoop : IDisposable
     private List<LoopMember> _nextSlices = [];
     private List<LoopMember> _currentSlices = [];
     private (LoopMember? Member, uint Generation)[] _members = [];
-    private readonly Stack<int> _freeSlots = new();
+    private readonly Stack<int> _freeIndexes = new();
     private int _load;
 
     /// <summary>A lock-free stack of the members that have pending signals, newest first.</summary>
@@ -96,16 +96,16 @@ internal class EventLoop : IDisposable
     /// <summary>Starts polling a member's socket.</summary>
     public void Register(LoopMember member, Socket socket, int interest)
     {
-        if (_freeSlots.Count == 0)
-            AddSlots();
+        if (_freeIndexes.Count == 0)
+            AddIndexes();
 
-        // The generation prevents events fetched for a previous member from reaching the member that reuses its slot.
-        var slot = _freeSlots.Peek();
-        var generation = _members[slot].Generation + 1;
-        member.Key = ((ulong)generation << 32) | (uint)slot;
+        // The generation prevents events fetched for a previous member from reaching the member that reuses its index.
+        var index = _freeIndexes.Peek();
+        var generation = _members[index].Generation + 1;
+        member.Key = ((ulong)generation << 32) | (uint)index;
         _poller.Add(socket, member.Key, interest);
-        _members[slot] = (member, generation);
-        _freeSlots.Pop();
+        _members[index] = (member, generation);
+        _freeIndexes.Pop();
     }
 
     /// <summary>Changes the events that are polled for a member's socket.</summary>
@@ -114,10 +114,10 @@ internal class EventLoop : IDisposable
     /// <summary>Stops polling a member's socket. The member must close the socket itself.</summary>
     public void Unregister(LoopMember member, Socket socket)
     {
-        var slot = (int)(uint)member.Key;
+        var index = (int)(uint)member.Key;
         _poller.Remove(socket);
-        _members[slot].Member = null;
-        _freeSlots.Push(slot);
+        _members[index].Member = null;
+        _freeIndexes.Push(index);
     }
 
     /// <summary>Removes a finished member from <see cref="Load"/>.</summary>
@@ -158,12 +158,12 @@ internal class EventLoop : IDisposable
     {
     }
 
-    private void AddSlots()
+    private void AddIndexes()
     {
         var oldLength = _members.Length;
         Array.Resize(ref _members, Math.Max(64, oldLength * 2));
-        for (var slot = _members.Length - 1; slot >= oldLength; slot--)
-            _freeSlots.Push(slot);
+        for (var index = _members.Length - 1; index >= oldLength; index--)
+            _freeIndexes.Push(index);
     }
 
     /// <summary>Wakes the thread if it may be blocked. One wake-up covers all posts until the thread waits again.</summary>

@@ -10,7 +10,7 @@ internal abstract class LoopMember(EventLoop loop)
 
     public EventLoop Loop { get; } = loop;
 
-    /// <summary>The poller key: generation and slot. Managed by the loop.</summary>
+    /// <summary>The poller key: generation and index. Managed by the loop.</summary>
     internal ulong Key { get; set; }
 
     /// <summary>The next member in the loop's list of posted members. Managed by the loop.</summary>

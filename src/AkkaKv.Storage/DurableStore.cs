@@ -274,8 +274,8 @@ internal sealed class DurableStore : IDisposable
         if (identity.Server != options.Server)
         {
             throw new StoreRefusedException(
-                $"the data in {files.Root} belongs to another server: it has position {identity.Server.Slot + 1} in id order, "
-                + $"but this server has position {options.Server.Slot + 1}");
+                $"the data in {files.Root} belongs to another server: it has position {identity.Server.Ordinal + 1} in id order, "
+                + $"but this server has position {options.Server.Ordinal + 1}");
         }
 
         return new DurableStore(directoryLock, files, options, identity, preload);

@@ -3,7 +3,8 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// A store that has never held data or voted. Its slot is only the one that its server assumed at its first start, so it may take another.
+/// A store that has never held data or voted. Its ordinal is only the one that its server assumed at its first start, so it may take
+/// another.
 /// </summary>
 internal static class EmptyStore
 {
@@ -15,13 +16,13 @@ internal static class EmptyStore
         return store is not null;
     }
 
-    /// <summary>Gives a stopped server's store to another slot if it is empty. Otherwise it does nothing.</summary>
+    /// <summary>Gives a stopped server's store to another ordinal if it is empty. Otherwise it does nothing.</summary>
     /// <exception cref="StoreRefusedException">Another process uses the directory.</exception>
-    public static void Assign(IFileSystem files, StoreIdentity identity, ReplicaId slot)
+    public static void Assign(IFileSystem files, StoreIdentity identity, ReplicaId ordinal)
     {
-        if (identity.Server == slot) return;
+        if (identity.Server == ordinal) return;
         using var store = TryOpen(files, identity);
-        if (store is not null) (store.Identity with { Server = slot }).Write(files);
+        if (store is not null) (store.Identity with { Server = ordinal }).Write(files);
     }
 
     /// <summary>The identity file may lag behind the log, so only the log shows that a store is empty.</summary>

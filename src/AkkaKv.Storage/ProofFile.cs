@@ -10,7 +10,7 @@ namespace AkkaKv.Storage;
 /// <summary>
 /// The text file <c>proven</c>, which holds the <see cref="ProvenMembers"/>. It exists once the cluster's servers have changed.
 /// <code>
-/// SLOT ID ADDRESS     (one line for each member)
+/// ORDINAL ID ADDRESS     (one line for each member)
 /// </code>
 /// </summary>
 internal static class ProofFile
@@ -21,7 +21,7 @@ internal static class ProofFile
     /// <exception cref="StorageFailureException">A disk operation failed. The previous file is intact.</exception>
     public static void Write(IFileSystem files, ImmutableArray<RosterMember> members) => files.Replace(
         FileNames.Proof,
-        Encoding.UTF8.GetBytes(string.Concat(members.Select(static member => $"{member.Slot.Slot} {member.Id} {member.Address}\n"))));
+        Encoding.UTF8.GetBytes(string.Concat(members.Select(static member => $"{member.Ordinal.Ordinal} {member.Id} {member.Address}\n"))));
 
     /// <summary>Returns the stored members; null if the file is missing or damaged.</summary>
     public static ImmutableArray<RosterMember>? Read(IFileSystem files)
@@ -43,8 +43,8 @@ internal static class ProofFile
 
     private static RosterMember? Parse(string line) =>
         line.Split(' ', 3) is [var first, var second, var address]
-        && byte.TryParse(first, CultureInfo.InvariantCulture, out var slot)
+        && byte.TryParse(first, CultureInfo.InvariantCulture, out var ordinal)
         && int.TryParse(second, CultureInfo.InvariantCulture, out var id)
-            ? new RosterMember(new ReplicaId(slot), id, address)
+            ? new RosterMember(new ReplicaId(ordinal), id, address)
             : null;
 }

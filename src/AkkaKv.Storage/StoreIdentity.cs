@@ -52,7 +52,7 @@ internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterI
     }
 
     private string Format() => WithChecksum(string.Create(
-        CultureInfo.InvariantCulture, $"{FormatLine}\nserver {Server.Slot}\nstore {StoreId}\ncluster {ClusterId}\n"));
+        CultureInfo.InvariantCulture, $"{FormatLine}\nserver {Server.Ordinal}\nstore {StoreId}\ncluster {ClusterId}\n"));
 
     private static string WithChecksum(string text) => $"{text}checksum {Crc32C.Compute(Encoding.ASCII.GetBytes(text)):x8}\n";
 
@@ -62,11 +62,11 @@ internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterI
     private static StoreIdentity? Parse(string[] lines) =>
         lines is [_, var server, var store, var cluster, ..]
         && server.StartsWith("server ", StringComparison.Ordinal)
-        && byte.TryParse(server.AsSpan(7), NumberStyles.None, CultureInfo.InvariantCulture, out var slot)
+        && byte.TryParse(server.AsSpan(7), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
         && store.StartsWith("store ", StringComparison.Ordinal)
         && Guid.TryParseExact(store.AsSpan(6), "N", out var storeId)
         && cluster.StartsWith("cluster ", StringComparison.Ordinal)
         && Guid.TryParseExact(cluster.AsSpan(8), "N", out var clusterId)
-            ? new StoreIdentity(new ReplicaId(slot), new StoreId(storeId), new ClusterId(clusterId))
+            ? new StoreIdentity(new ReplicaId(ordinal), new StoreId(storeId), new ClusterId(clusterId))
             : null;
 }

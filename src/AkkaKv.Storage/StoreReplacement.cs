@@ -85,11 +85,11 @@ internal static class StoreReplacement
     private static void Write(ReplacementFiles replacement, PointInTimeView view)
     {
         var roster = view.Stores.Roster!;
-        var slot = roster.Members.Single().Slot;
+        var ordinal = roster.Members.Single().Ordinal;
         var options = new StoreOptions
         {
-            Server = slot,
-            NewStoreId = view.Stores[slot],
+            Server = ordinal,
+            NewStoreId = view.Stores[ordinal],
             SegmentBytes = SegmentBytes,
             PrepareInBackground = false,
         };

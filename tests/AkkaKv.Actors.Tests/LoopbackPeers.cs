@@ -8,5 +8,6 @@ internal static class LoopbackPeers
     public static PeerAddresses Of(int count, Func<int, int>? clusterPort = null, Func<int, int>? streamPort = null) => new(
         Roster.Configured(count),
         member => new PeerAddress(
-            member.Slot, member.Id, "127.0.0.1", clusterPort?.Invoke(member.Slot.Slot) ?? 1, streamPort?.Invoke(member.Slot.Slot) ?? 1));
+            member.Ordinal, member.Id, "127.0.0.1", clusterPort?.Invoke(member.Ordinal.Ordinal) ?? 1,
+            streamPort?.Invoke(member.Ordinal.Ordinal) ?? 1));
 }

@@ -46,7 +46,7 @@ public sealed class MaintainedDataTests : IDisposable
         var roster = RosterFile.Read(LocalFiles.In(Extract(release).DataDirectory));
 
         Assert.NotNull(roster);
-        Assert.Equal(["1 Voter", "3 ReadReplica"], roster.Members.Select(member => $"{member.Id} {roster.RoleOf(member.Slot)}"));
+        Assert.Equal(["1 Voter", "3 ReadReplica"], roster.Members.Select(member => $"{member.Id} {roster.RoleOf(member.Ordinal)}"));
     }
 
     /// <summary>The roster has the ports of the recording, which may be taken. Only <c>recover</c> moves a stopped server.</summary>

@@ -45,5 +45,5 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
     ];
 
     private static bool HasMember(KeyValueState state, RosterRole role) =>
-        state.Stores.Roster is { } roster && roster.Members.Any(member => roster.RoleOf(member.Slot) == role);
+        state.Stores.Roster is { } roster && roster.Members.Any(member => roster.RoleOf(member.Ordinal) == role);
 }

@@ -45,7 +45,7 @@ internal sealed class GatewayFixture : IDisposable
     public static ImmutableArray<ServerListing> Listings(int count) =>
     [
         .. Enumerable.Range(1, count)
-            .Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379) { Slot = new ReplicaId((byte)(id - 1)) }),
+            .Select(id => new ServerListing(id, $"127.0.0.1:700{id}", $"kv{id}", 6379, 26379) { Ordinal = new ReplicaId((byte)(id - 1)) }),
     ];
 
     /// <summary>Whether all clients use TLS. These tests are built twice, with and without it.</summary>

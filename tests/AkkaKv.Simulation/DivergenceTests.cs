@@ -209,13 +209,13 @@ public sealed class DivergenceTests
         driver.RunUntil(() => StatusOf(driver, victim).Divergence != Divergence.None, "the divergence is detected", millisecondsMax: 200);
     }
 
-    private static void Write(ScenarioDriver driver, int slot)
+    private static void Write(ScenarioDriver driver, int ordinal)
     {
-        var write = driver.Put(slot);
+        var write = driver.Put(ordinal);
         driver.RunUntil(() => write.HasResult, "the write is committed");
     }
 
-    private static ReplicaStatus StatusOf(ScenarioDriver driver, int slot) => driver.Servers[slot].Replica!.Status;
+    private static ReplicaStatus StatusOf(ScenarioDriver driver, int ordinal) => driver.Servers[ordinal].Replica!.Status;
 
     private sealed class SingleVoteRules : ProtocolRules
     {

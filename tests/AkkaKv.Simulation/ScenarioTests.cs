@@ -39,7 +39,7 @@ public sealed class ScenarioTests
         ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
         ["an empty server bootstraps without listening"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
         ["an empty server bootstraps despite a claim"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
-        ["matching slots hide a claim"] = (BootstrapScenarios.ReachedWithMatchingSlots, GuardedPlan, "R15: an empty"),
+        ["matching ordinals hide a claim"] = (BootstrapScenarios.ReachedWithMatchingOrdinals, GuardedPlan, "R15: an empty"),
         ["bootstrap = off is ignored"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
         ["the permission of init lingers"] = (BootstrapScenarios.UnreachableWithBootstrapOff, ChangingPlan(1), "R15: an empty"),
         ["a second store never yields"] = (BootstrapScenarios.ClaimedAfterTheBootstrap, ChangingPlan(1), "R15: a second"),
@@ -179,7 +179,7 @@ public sealed class ScenarioTests
     [Theory]
     [InlineData("an empty server bootstraps without listening")]
     [InlineData("an empty server bootstraps despite a claim")]
-    [InlineData("matching slots hide a claim")]
+    [InlineData("matching ordinals hide a claim")]
     [InlineData("bootstrap = off is ignored")]
     [InlineData("the permission of init lingers")]
     [InlineData("a second store never yields")]
@@ -196,8 +196,8 @@ public sealed class ScenarioTests
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 
     [Fact]
-    public void Second_store_with_matching_slots_yields() =>
-        AssertCaught("matching slots hide a claim", BootstrapScenarios.ClaimedLateWithMatchingSlots, GuardedPlan, "R15: a second");
+    public void Second_store_with_matching_ordinals_yields() =>
+        AssertCaught("matching ordinals hide a claim", BootstrapScenarios.ClaimedLateWithMatchingOrdinals, GuardedPlan, "R15: a second");
 
     [Fact]
     public void Cluster_of_the_same_servers_only_delays_a_bootstrap_and_stops_no_store() => Run(

@@ -15,12 +15,12 @@ public sealed class SlowServerTests
         [TimingFlaw.ToleratesNoLateness] = (static rules => BusyMachine(rules, Light, 30_000), "all servers hold leases"),
         [TimingFlaw.IgnoresMajorityTime] = (SharedDisk, "all servers hold leases"),
         [TimingFlaw.IgnoresEntrySize] = (LargeEntries, "all servers hold leases"),
-        [TimingFlaw.ReadmitsLateReplicas] = (static rules => SlowDisk(rules, Light, slot: 2, 15), "the sick server is readmitted"),
+        [TimingFlaw.ReadmitsLateReplicas] = (static rules => SlowDisk(rules, Light, ordinal: 2, 15), "the sick server is readmitted"),
         [TimingFlaw.ReadmitsDistantReplicas] = (DistantFollowerInIdleCluster, "the distant follower is readmitted"),
         [TimingFlaw.ForgetsLatenessOnReadmission] = (SlowDiskInIdleCluster, "writes take"),
         [TimingFlaw.ThrottlesForAnyReplica] = (FollowerThatDoesNotGain, "writes take"),
         [TimingFlaw.NeverThrottles] = (FollowerThatDoesNotGain, "writes are not throttled"),
-        [TimingFlaw.IgnoresRoundTrip] = (static rules => LongLinks(rules, roundTrip: 100, slot: 0), "a write takes"),
+        [TimingFlaw.IgnoresRoundTrip] = (static rules => LongLinks(rules, roundTrip: 100, ordinal: 0), "a write takes"),
         [TimingFlaw.AlwaysWidensWindow] = (static rules => BatchesOnFastNetwork(rules, syncMilliseconds: 20), "an entry has"),
     };
 
@@ -44,13 +44,13 @@ public sealed class SlowServerTests
     [InlineData(false, 300)]
     [InlineData(true, 30)]
     public void Follower_with_a_slow_disk_delays_no_write_after_a_second(bool isLoadHeavy, double syncMilliseconds) =>
-        SlowDisk(ProtocolRules.Default, isLoadHeavy ? Heavy : Light, slot: 2, syncMilliseconds);
+        SlowDisk(ProtocolRules.Default, isLoadHeavy ? Heavy : Light, ordinal: 2, syncMilliseconds);
 
     [Theory]
     [InlineData(15)]
     [InlineData(100)]
     public void Leader_with_a_slow_disk_delays_no_write_of_a_follower_after_a_second(double syncMilliseconds) =>
-        SlowDisk(ProtocolRules.Default, Light with { Slot = 1 }, slot: 0, syncMilliseconds);
+        SlowDisk(ProtocolRules.Default, Light with { Ordinal = 1 }, ordinal: 0, syncMilliseconds);
 
     [Theory]
     [InlineData(false, 80)]
@@ -70,8 +70,8 @@ public sealed class SlowServerTests
     [Theory]
     [InlineData(30, 0)]
     [InlineData(100, 1)]
-    public void Concurrent_writes_on_long_links_do_not_wait_for_each_other(double roundTrip, int slot) =>
-        LongLinks(ProtocolRules.Default, roundTrip, slot);
+    public void Concurrent_writes_on_long_links_do_not_wait_for_each_other(double roundTrip, int ordinal) =>
+        LongLinks(ProtocolRules.Default, roundTrip, ordinal);
 
     [Fact]
     public void Fast_network_and_fast_disks_get_large_batches() => BatchesOnFastNetwork(ProtocolRules.Default, syncMilliseconds: 1);

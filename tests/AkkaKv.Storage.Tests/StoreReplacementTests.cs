@@ -88,16 +88,16 @@ public sealed class StoreReplacementTests
 
     private static void Replace(SimulatedFileSystem disk)
     {
-        var (slot, voters) = (Records.Options.Server, ReplicaSet.Empty.With(Records.Options.Server));
+        var (ordinal, voters) = (Records.Options.Server, ReplicaSet.Empty.With(Records.Options.Server));
         var roster = new Roster
         {
             Version = 1,
-            Members = [new RosterMember(slot, 2, "address")],
+            Members = [new RosterMember(ordinal, 2, "address")],
             Quorum = new Quorum(voters, voters),
             TargetVoters = voters,
-            LastSlot = slot,
+            LastOrdinal = ordinal,
         };
-        var stores = StoreRegistry.Empty.With(slot, new StoreId(NewCluster.Value)).With(roster);
+        var stores = StoreRegistry.Empty.With(ordinal, new StoreId(NewCluster.Value)).With(roster);
         StoreReplacement.Run(disk, () => new KeyValueState(Records.Cluster).OpenViewForNewCluster(NewCluster, NewPosition, stores), Folder);
     }
 

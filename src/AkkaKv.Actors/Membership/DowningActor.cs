@@ -34,10 +34,10 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
 
     /// <summary>Returns whether a majority is working and none of its servers hears a member.</summary>
     /// <param name="status">The status of this server's replica.</param>
-    /// <param name="slot">The member's slot; negative if it is a former server, or a node of an application without a store.</param>
-    public static bool IsSilent(ReplicaStatus? status, int slot) =>
+    /// <param name="ordinal">The member's ordinal; negative if it is a former server, or a node of an application without a store.</param>
+    public static bool IsSilent(ReplicaStatus? status, int ordinal) =>
         status is { Ready: true }
-        && (slot < 0 || status.Peers.Any(peer => peer.Id.Slot == slot && peer.Condition == PeerCondition.Unreachable));
+        && (ordinal < 0 || status.Peers.Any(peer => peer.Id.Ordinal == ordinal && peer.Condition == PeerCondition.Unreachable));
 
     /// <inheritdoc/>
     protected override void PreStart() =>
@@ -56,7 +56,7 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
         // Polls are counted instead of reading a clock, so that a pause of this server does not count against the member.
         var address = poll.Member.Address;
         var server = FindServer(address);
-        var silentFor = IsSilent(_setup.ReadStatus(), server?.Slot.Slot ?? -1) ? poll.SilentFor + PollInterval : TimeSpan.Zero;
+        var silentFor = IsSilent(_setup.ReadStatus(), server?.Ordinal.Ordinal ?? -1) ? poll.SilentFor + PollInterval : TimeSpan.Zero;
         if (silentFor < _setup.DownAfter)
         {
             Schedule(poll with { SilentFor = silentFor });
@@ -70,7 +70,8 @@ internal sealed class DowningActor : ReceiveActor, IWithTimers
 
     /// <summary>A replacement may have the address of the server that is leaving.</summary>
     private PeerAddress? FindServer(Address address) => _setup.Peers.Members
-        .Where(server => server.In(Context.System.Name).Equals(address)).MinBy(server => _setup.Peers.Roster.Leaving.Contains(server.Slot));
+        .Where(server => server.In(Context.System.Name).Equals(address))
+        .MinBy(server => _setup.Peers.Roster.Leaving.Contains(server.Ordinal));
 
     private sealed record Poll(UniqueAddress Member, TimeSpan SilentFor);
 }

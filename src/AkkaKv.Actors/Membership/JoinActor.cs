@@ -39,7 +39,7 @@ internal sealed class JoinActor(MembershipSetup setup) : UntypedActor, IWithTime
         var isInitialized = status.Mode == StoreMode.Voter;
         if (status.Roster is { IsLogged: true } roster && !(isInitialized && roster.Voters.Contains(status.Id)))
             return false;
-        var turn = status.Roster?.Voters.CountBefore(status.Id) ?? status.Id.Slot;
+        var turn = status.Roster?.Voters.CountBefore(status.Id) ?? status.Id.Ordinal;
         return status.Leader == status.Id || waited >= (TurnInterval * turn) + (isInitialized ? LeaderTimeout : TimeSpan.Zero);
     }
 

@@ -86,7 +86,7 @@ internal sealed class PresenceActor : ReceiveActor, IWithTimers
 
     private void OnPresence(Presence presence)
     {
-        if (Own is not { } own || _setup.Peers.Members.FirstOrDefault(server => server.Slot == presence.From) is not { } sender)
+        if (Own is not { } own || _setup.Peers.Members.FirstOrDefault(server => server.Ordinal == presence.From) is not { } sender)
             return;
 
         if (own.Outranks(presence))

@@ -20,8 +20,8 @@ internal sealed class SplitDetector(int servers)
     /// <returns>True if this server is in the wrong cluster.</returns>
     public bool Confirms(ReplicaId by, Instant now)
     {
-        var first = _reports[by.Slot] is { } before && now - before.Last <= ReportGapMax ? before.First : now;
-        _reports[by.Slot] = (first, now);
+        var first = _reports[by.Ordinal] is { } before && now - before.Last <= ReportGapMax ? before.First : now;
+        _reports[by.Ordinal] = (first, now);
         return now - first >= GossipDelayMax;
     }
 }

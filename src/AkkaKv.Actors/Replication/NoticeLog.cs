@@ -8,7 +8,7 @@ namespace AkkaKv.Actors;
 
 /// <summary>
 /// Writes all log lines about replication. They name servers by their id and epochs by their round, because operators do not see
-/// slots or nonces.
+/// ordinals or nonces.
 /// </summary>
 internal static class NoticeLog
 {
@@ -24,7 +24,7 @@ internal static class NoticeLog
     /// <param name="running">See <see cref="ReplicaOptions.OwnAddress"/>.</param>
     public static void WriteRoster(ILoggingAdapter log, ReplicaId self, Roster before, Roster now, string? running)
     {
-        var roles = now.Members.GroupBy(member => now.RoleOf(member.Slot), static member => member.Id).OrderBy(static role => role.Key)
+        var roles = now.Members.GroupBy(member => now.RoleOf(member.Ordinal), static member => member.Id).OrderBy(static role => role.Key)
             .Select(static role => $"{Describe(role.Key)} {string.Join(", ", role.Order())}");
         log.Info("The servers have changed (roster {0}{1}): {2}", now.Version, now.IsJoint ? ", joint" : "", string.Join("; ", roles));
         if (now.Find(self) is { } own && own.Address != before.Find(self)?.Address && own.Address != running)

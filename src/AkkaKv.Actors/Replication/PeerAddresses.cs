@@ -7,7 +7,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Actors;
 
 /// <summary>Where the other servers reach a server.</summary>
-internal sealed record PeerAddress(ReplicaId Slot, int Id, string Host, int ClusterPort, int StreamPort)
+internal sealed record PeerAddress(ReplicaId Ordinal, int Id, string Host, int ClusterPort, int StreamPort)
 {
     /// <summary>The port at which a server that has lost its data can join this one.</summary>
     public int ClientPort { get; init; }
@@ -31,11 +31,11 @@ internal sealed class PeerAddresses(Roster roster, Func<RosterMember, PeerAddres
     /// <summary>The newest roster, which may be uncommitted.</summary>
     public Roster Roster => _current.Roster;
 
-    /// <summary>The members that have a valid address, in slot order.</summary>
+    /// <summary>The members that have a valid address, sorted by ordinal.</summary>
     public ImmutableArray<PeerAddress> Members => _current.Members;
 
-    /// <summary>Returns the address of the member or former member in a slot, or null. Any slot may be passed.</summary>
-    public PeerAddress? this[ReplicaId slot] => _current.BySlot.GetValueOrDefault(slot);
+    /// <summary>Returns the address of the member or former member with an ordinal, or null. Any ordinal may be passed.</summary>
+    public PeerAddress? this[ReplicaId ordinal] => _current.ByOrdinal.GetValueOrDefault(ordinal);
 
     public void Update(Roster newest) => _current = new Parsed(newest, parse);
 
@@ -45,13 +45,13 @@ internal sealed class PeerAddresses(Roster roster, Func<RosterMember, PeerAddres
         {
             Roster = roster;
             Members = [.. roster.Members.Select(parse).OfType<PeerAddress>()];
-            BySlot = Members.Concat(roster.Former.Select(parse).OfType<PeerAddress>()).ToDictionary(static peer => peer.Slot);
+            ByOrdinal = Members.Concat(roster.Former.Select(parse).OfType<PeerAddress>()).ToDictionary(static peer => peer.Ordinal);
         }
 
         public Roster Roster { get; }
 
         public ImmutableArray<PeerAddress> Members { get; }
 
-        public Dictionary<ReplicaId, PeerAddress> BySlot { get; }
+        public Dictionary<ReplicaId, PeerAddress> ByOrdinal { get; }
     }
 }

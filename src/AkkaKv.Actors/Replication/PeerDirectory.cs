@@ -29,7 +29,7 @@ internal sealed class PeerDirectory : IDisposable
     private readonly IncomingStreams _incoming;
     private readonly MailboxRunQueue _runQueue;
 
-    // Indexed by slot.
+    // Indexed by ordinal.
     private readonly (PeerAddress Address, OutgoingStream Stream)?[] _outgoing = new (PeerAddress, OutgoingStream)?[Limits.ReplicasMax];
     private readonly IActorRef[] _replicas = [.. Enumerable.Repeat(ActorRefs.Nobody, Limits.ReplicasMax)];
     private readonly IActorRef[] _leaders = [.. Enumerable.Repeat(ActorRefs.Nobody, Limits.ReplicasMax)];
@@ -47,7 +47,8 @@ internal sealed class PeerDirectory : IDisposable
         // The actor system's own logger counts as Akka.NET's, whose warnings the server program filters out.
         (_system, _log, _runQueue) = (system, Logging.GetLogger(system, typeof(PeerDirectory)), runQueue);
         (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
-        _claims = new StreamClaims(() => options.View.Status, _addresses, claim => _replicas[_self.Slot].Tell(claim, ActorRefs.NoSender));
+        _claims =
+            new StreamClaims(() => options.View.Status, _addresses, claim => _replicas[_self.Ordinal].Tell(claim, ActorRefs.NoSender));
         _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, _log)
         {
             BindHost = options.BindHost,
@@ -61,7 +62,8 @@ internal sealed class PeerDirectory : IDisposable
     /// Returns a server's replica or leader. Returns <see cref="ActorRefs.Nobody"/> for a server without a known address, and for a local
     /// actor that is not running.
     /// </summary>
-    public IActorRef this[ReplicaId server, Part part] => server.Slot < Limits.ReplicasMax ? RefsOf(part)[server.Slot] : ActorRefs.Nobody;
+    public IActorRef this[ReplicaId server, Part part] =>
+        server.Ordinal < Limits.ReplicasMax ? RefsOf(part)[server.Ordinal] : ActorRefs.Nobody;
 
     /// <summary>
     /// Replaces the streams of the servers whose address has changed. A stream connects only when it has a message, so a former member is
@@ -69,24 +71,24 @@ internal sealed class PeerDirectory : IDisposable
     /// </summary>
     public void FollowAddresses()
     {
-        for (var slot = 0; slot < Limits.ReplicasMax; slot++)
+        for (var ordinal = 0; ordinal < Limits.ReplicasMax; ordinal++)
         {
-            var server = new ReplicaId((byte)slot);
+            var server = new ReplicaId((byte)ordinal);
             var address = _addresses[server];
-            if (server == _self || address == _outgoing[slot]?.Address)
+            if (server == _self || address == _outgoing[ordinal]?.Address)
                 continue;
 
             _incoming.Close(server);
-            _outgoing[slot]?.Stream.Retire();
-            _outgoing[slot] = null;
-            _replicas[slot] = _leaders[slot] = ActorRefs.Nobody;
+            _outgoing[ordinal]?.Stream.Retire();
+            _outgoing[ordinal] = null;
+            _replicas[ordinal] = _leaders[ordinal] = ActorRefs.Nobody;
             if (address is not null)
                 Add(address);
         }
     }
 
     /// <summary>Registers a local actor, or <see cref="ActorRefs.Nobody"/> when it stops.</summary>
-    public void SetLocal(Part part, IActorRef actor) => RefsOf(part)[_self.Slot] = actor;
+    public void SetLocal(Part part, IActorRef actor) => RefsOf(part)[_self.Ordinal] = actor;
 
     /// <summary>Handles the messages that relay broadcasts between gateways, which bypass the replication protocol.</summary>
     /// <returns>False for any other message.</returns>
@@ -115,22 +117,22 @@ internal sealed class PeerDirectory : IDisposable
 
     private void Add(PeerAddress address)
     {
-        var (slot, provider) = (address.Slot.Slot, ((ExtendedActorSystem)_system).Provider);
-        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Slot, address.Stream, _certificate, _log)
+        var (ordinal, provider) = (address.Ordinal.Ordinal, ((ExtendedActorSystem)_system).Provider);
+        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Ordinal, address.Stream, _certificate, _log)
         {
             Claims = _claims,
         };
         var user = new RootActorPath(address.In(_system.Name)) / "user";
-        _outgoing[slot] = (address, stream);
-        _replicas[slot] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, _runQueue, Part.Replica);
-        _leaders[slot] = new RemotePeerRef(user / ActorPaths.LeaderActorName, provider, stream, _runQueue, Part.Leader);
+        _outgoing[ordinal] = (address, stream);
+        _replicas[ordinal] = new RemotePeerRef(user / ActorPaths.ReplicaName, provider, stream, _runQueue, Part.Replica);
+        _leaders[ordinal] = new RemotePeerRef(user / ActorPaths.LeaderActorName, provider, stream, _runQueue, Part.Leader);
     }
 
     private void SendBroadcast(Broadcast broadcast)
     {
         foreach (var member in _addresses.Members)
         {
-            if (_outgoing[member.Slot.Slot]?.Stream is not { } stream)
+            if (_outgoing[member.Ordinal.Ordinal]?.Stream is not { } stream)
                 continue;
             stream.AddBroadcast(broadcast.Bytes);
             _runQueue.FlushAfterRun(stream);

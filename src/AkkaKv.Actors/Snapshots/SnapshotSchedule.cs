@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// <remarks>
 /// All servers write the same log, so their snapshots are staggered to avoid slowing all of them at once. Server s of n takes its first
 /// snapshot after (s + 1)/n of the interval. A restart preserves the offset. After installing a peer's snapshot, a server offsets itself by
-/// its distance in slot order from that peer. A requested snapshot is an extra one and does not shift the schedule. Staggering never
+/// its distance by ordinal from that peer. A requested snapshot is an extra one and does not shift the schedule. Staggering never
 /// delays a snapshot.
 /// <para>
 /// A snapshot also frees disk space by making log segments obsolete. It is due sooner when space is low, and after every change when the
@@ -20,7 +20,7 @@ namespace AkkaKv.Actors;
 /// </para>
 /// </remarks>
 /// <param name="bytesMin">The setting <c>snapshot-after</c>.</param>
-/// <param name="self">This server's slot.</param>
+/// <param name="self">This server's ordinal.</param>
 /// <param name="members">The initial value of <see cref="Members"/>.</param>
 /// <param name="clock">This machine's clock.</param>
 internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet members, IClock clock)
@@ -56,7 +56,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private Instant _startedAt;
     private Instant _backoffUntil = clock.Now;
 
-    /// <summary>The slots of the current servers.</summary>
+    /// <summary>The ordinals of the current servers.</summary>
     public ReplicaSet Members { get; set; } = members;
 
     public bool IsDue => !_running && (IsUrgent || (IsWanted && _backoffUntil <= clock.Now));

@@ -38,7 +38,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     private Socket? _socket;
 
     /// <param name="loop">The event loop that owns the sockets.</param>
-    /// <param name="self">This server's slot.</param>
+    /// <param name="self">This server's ordinal.</param>
     /// <param name="addresses">The servers that may connect, and this server's own address.</param>
     /// <param name="deliver">
     /// Receives each message with its sender and recipient. Throwing a <see cref="SerializationException"/> closes the stream.
@@ -99,9 +99,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     public void Warn(ReplicaId server, string problem)
     {
         var now = EventLoop.Clock;
-        if (_addresses[server] is not { } address || now < _nextWarningAt[server.Slot])
+        if (_addresses[server] is not { } address || now < _nextWarningAt[server.Ordinal])
             return;
-        _nextWarningAt[server.Slot] = now + WarningIntervalMilliseconds;
+        _nextWarningAt[server.Ordinal] = now + WarningIntervalMilliseconds;
         Log.Warning("{0}:{1} {2}; closing its stream", address.Host, address.StreamPort, problem);
     }
 
@@ -117,7 +117,9 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
 
     public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
 
-    /// <summary>Refuses a greeting whose sender has another roster: its slots or its certificate are not those of a known peer.</summary>
+    /// <summary>
+    /// Refuses a greeting whose sender has another roster: its ordinals or its certificate are not those of a known peer.
+    /// </summary>
     /// <returns>True if it has done so. The sender may then follow up with a claim.</returns>
     public bool TryRefuse(StreamFormat.Greeting greeting, PolledConnection connection)
     {
@@ -150,7 +152,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     /// <returns>True if the sender has the same stream version.</returns>
     public bool Accept(IncomingStream stream, StreamFormat.Greeting greeting, PolledConnection connection)
     {
-        var slot = greeting.From.Slot;
+        var ordinal = greeting.From.Ordinal;
 
         // Reply even to a peer that is about to be rejected, so that it can log the reason.
         Span<byte> reply = stackalloc byte[StreamFormat.GreetingBytes];
@@ -164,18 +166,18 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         }
 
         _pendingHandshakes.Remove(stream);
-        _peers[slot]?.Dispose();
-        _peers[slot] = stream;
+        _peers[ordinal]?.Dispose();
+        _peers[ordinal] = stream;
         return true;
     }
 
     /// <summary>Closes a server's stream, so that its next one is checked against its current address.</summary>
-    public void Close(ReplicaId server) => _peers[server.Slot]?.Dispose();
+    public void Close(ReplicaId server) => _peers[server.Ordinal]?.Dispose();
 
     public void Remove(IncomingStream stream)
     {
-        if (stream.Peer is { } peer && _peers[peer.Slot] == stream)
-            _peers[peer.Slot] = null;
+        if (stream.Peer is { } peer && _peers[peer.Ordinal] == stream)
+            _peers[peer.Ordinal] = null;
         else
             _pendingHandshakes.Remove(stream);
     }

@@ -11,8 +11,8 @@ namespace AkkaKv.Actors;
 /// protocol retransmits, so nothing accumulates for a server that may never return.
 /// </summary>
 /// <param name="loop">The event loop that owns the socket. All methods must be called on its thread.</param>
-/// <param name="self">This server's slot.</param>
-/// <param name="peer">The peer's slot.</param>
+/// <param name="self">This server's ordinal.</param>
+/// <param name="peer">The peer's ordinal.</param>
 /// <param name="endpoint">The peer's stream endpoint.</param>
 /// <param name="certificate">The certificate for mutual TLS; null for plain TCP.</param>
 /// <param name="log">Receives the problems that an operator must fix.</param>

@@ -7,8 +7,8 @@ namespace AkkaKv.Actors;
 /// <summary>
 /// The wire format of a stream from one server to another, little-endian:
 /// <code>
-/// greeting  "AkkaKv" | version u8 | sender's slot u8 | receiver's slot u8
-/// refusal   a greeting whose slots are not those of the first one | the sender's cluster, 16 bytes (since 0.3.0)
+/// greeting  "AkkaKv" | version u8 | sender's ordinal u8 | receiver's ordinal u8
+/// refusal   a greeting whose ordinals are not those of the first one | the sender's cluster, 16 bytes (since 0.3.0)
 /// frame     length u24 | flags u8 | length bytes of a message (PeerMessageCodec)
 /// flags     bits 0-1: recipient (Part); bit 6: the message continues; bit 7: continuation of a message
 /// receipt   one byte of any value, sent back for every 256 KiB read
@@ -45,7 +45,7 @@ internal static class StreamFormat
     private const byte HasMoreFlag = 0x40;
     private const byte ContinuationFlag = 0x80;
 
-    /// <summary>The receiver in the reply to a greeting from a slot that has no member.</summary>
+    /// <summary>The receiver in the reply to a greeting from an ordinal that has no member.</summary>
     public static ReplicaId NoMember => new(byte.MaxValue);
 
     private static ReadOnlySpan<byte> Magic => "AkkaKv"u8;
@@ -54,8 +54,8 @@ internal static class StreamFormat
     {
         Magic.CopyTo(destination);
         destination[6] = Version;
-        destination[7] = from.Slot;
-        destination[8] = to.Slot;
+        destination[7] = from.Ordinal;
+        destination[8] = to.Ordinal;
     }
 
     /// <summary>Parses a greeting. Returns null as soon as the bytes cannot be one, and version 0 if more bytes are needed.</summary>

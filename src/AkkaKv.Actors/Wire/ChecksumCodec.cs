@@ -9,7 +9,7 @@ namespace AkkaKv.Actors;
 /// <summary>
 /// The fields at the end of heartbeats and their acknowledgements that compare checksums (rule R25). Older builds skip them and send none.
 /// <code>
-/// round   present u8 | probe index, sample, disputed u8, same build u8, list of slots u8
+/// round   present u8 | probe index, sample, disputed u8, same build u8, list of ordinals u8
 /// report  present u8 | sample, divergence u8, build u64, copy u8
 /// sample  present u8 | index, checksum u64
 /// </code>
@@ -23,7 +23,7 @@ internal static class ChecksumCodec
             return writer;
         Write(writer.Index(round.Probe), round.Agreed).Bool(round.IsDisputed).Bool(round.IsSameBuild).Int32(round.Diverged.Length);
         foreach (var replica in round.Diverged)
-            writer.Byte(replica.Slot);
+            writer.Byte(replica.Ordinal);
         return writer;
     }
 

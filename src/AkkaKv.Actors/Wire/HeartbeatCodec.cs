@@ -20,7 +20,7 @@ internal static class HeartbeatCodec
         writer.UInt64(m.Sequence).Index(m.Commit).UInt64(m.Grant.Sequence).Int64(m.Grant.Incarnation)
             .Guid(m.Cluster.Value).UInt64(m.Configuration).Bool(m.DiskFull).Int64(m.Time).Int32(m.Peers.Length);
         foreach (var peer in m.Peers)
-            writer.Byte(peer.Id.Slot).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
+            writer.Byte(peer.Id.Ordinal).Index(peer.Match).Bool(peer.LeaseGranted).Bool(peer.Reachable);
         ChecksumCodec.Write(writer.Int64(m.CommandMemoryBytesMax), m.Checksums).Bool(m.IsStalled).Bool(m.IsStandby)
             .Byte(m.HasQuorum switch { null => 0, false => 1, true => 2 });
         foreach (var peer in m.Peers)
@@ -80,7 +80,7 @@ internal static class HeartbeatCodec
     }
 
     private static WireWriter WritePrimary(WireWriter writer, PrimaryChoice? primary) =>
-        primary is { } choice ? writer.Bool(true).Int64(choice.Generation).Byte(choice.Server.Slot) : writer.Bool(false);
+        primary is { } choice ? writer.Bool(true).Int64(choice.Generation).Byte(choice.Server.Ordinal) : writer.Bool(false);
 
     private static PrimaryChoice? ReadPrimary(ref WireReader reader) =>
         reader.IsAtEnd || !reader.Bool() ? null : new PrimaryChoice(reader.Int64(), reader.Replica());

@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// Encodes and decodes the messages between servers. Little-endian, with fields in the order of the records in
 /// <see cref="Message"/>:
 /// <code>
-/// kind u8 | sender's part u8 | epoch (round u64, slot u8, nonce u64) | fields of the message
+/// kind u8 | sender's part u8 | epoch (round u64, ordinal u8, nonce u64) | fields of the message
 /// index i64; position = epoch, index; duration i64 in ticks of 100 ns; ids 16 bytes big-endian; block = length i32, bytes;
 /// list = count i32, items; entries as EntryCodec writes them
 /// </code>
@@ -221,15 +221,15 @@ internal static class PeerMessageCodec
         Message.KeysRead m => writer.Block(m.Hints),
         Message.Revoke m => writer.Int64(m.Revocation),
         Message.StandDown => writer,
-        Message.Fetch m => writer.Byte(m.For.Slot).Index(m.After).Index(m.UpTo).Int32(m.BytesMax),
+        Message.Fetch m => writer.Byte(m.For.Ordinal).Index(m.After).Index(m.UpTo).Int32(m.BytesMax),
         Message.ReadIndexed m => writer.Int64(m.Id).Index(m.Index),
         Message.Acknowledged m => writer.Index(m.Match).Index(m.Received).Int64(m.Incarnation),
         Message.Diverged m => writer.Index(m.Previous).Index(m.Hint),
         Message.HeartbeatAcknowledged m => HeartbeatCodec.Write(writer, m),
         Message.Revoked m => writer.Int64(m.Revocation),
         Message.Leave m => writer.Int64(m.Incarnation),
-        Message.Fetched m => WriteEntries(writer.Byte(m.For.Slot).Position(m.Previous), m.Entries),
-        Message.FetchMissed m => writer.Byte(m.For.Slot).Index(m.After),
+        Message.Fetched m => WriteEntries(writer.Byte(m.For.Ordinal).Position(m.Previous), m.Entries),
+        Message.FetchMissed m => writer.Byte(m.For.Ordinal).Index(m.After),
         Message.Forward m => writer.Block(m.Requests).Bool(m.SkipDeduplication),
         Message.ReadIndex m => writer.Int64(m.Id),
         Message.RequestCommit or Message.DeclineLease => writer,
@@ -264,7 +264,7 @@ internal static class PeerMessageCodec
 
     private static WireWriter WriteSnapshot(WireWriter writer, Message message) => message switch
     {
-        Message.SendSnapshot m => writer.Byte(m.To.Slot).Int64(m.Transfer).Guid(m.Seed.Value),
+        Message.SendSnapshot m => writer.Byte(m.To.Ordinal).Int64(m.Transfer).Guid(m.Seed.Value),
         Message.SnapshotChunk m => writer.Int64(m.Transfer).Position(m.Position).Int64(m.Length).Int64(m.Offset)
             .Guid(m.Seed.Value).Guid(m.Cluster.Value).Block(m.Bytes),
         Message.SnapshotAcknowledged m => writer.Int64(m.Transfer).Int64(m.Offset).Bool(m.Done),

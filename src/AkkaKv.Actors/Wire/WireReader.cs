@@ -48,8 +48,8 @@ internal ref struct WireReader(ReadOnlyMemory<byte> bytes)
 
     public ReplicaId Replica()
     {
-        var slot = Byte();
-        return slot < Limits.ReplicasMax ? new ReplicaId(slot) : throw new SerializationException($"Invalid slot {slot}.");
+        var ordinal = Byte();
+        return ordinal < Limits.ReplicasMax ? new ReplicaId(ordinal) : throw new SerializationException($"Invalid ordinal {ordinal}.");
     }
 
     public ReadOnlyMemory<byte> Block()

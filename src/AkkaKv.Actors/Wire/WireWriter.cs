@@ -50,7 +50,7 @@ internal sealed class WireWriter(int bytesExpected)
         return this;
     }
 
-    public WireWriter Epoch(Epoch value) => UInt64(value.Round).Byte(value.Slot).UInt64(value.Nonce);
+    public WireWriter Epoch(Epoch value) => UInt64(value.Round).Byte(value.Ordinal).UInt64(value.Nonce);
 
     public WireWriter Index(LogIndex value) => Int64(value.Value);
 

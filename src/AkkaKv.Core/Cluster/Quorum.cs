@@ -15,15 +15,15 @@ internal readonly record struct Quorum(ReplicaSet Old, ReplicaSet New)
     public bool IsMetBy(ReplicaSet replicas) => (replicas & Old).Count >= Size(Old.Count) && (replicas & New).Count >= Size(New.Count);
 
     /// <summary>Returns the highest value that a quorum has reached.</summary>
-    /// <param name="bySlot">The value of each slot.</param>
-    public long Reached(ReadOnlySpan<long> bySlot) =>
-        Old == New ? Reached(Old, bySlot) : Math.Min(Reached(Old, bySlot), Reached(New, bySlot));
+    /// <param name="byOrdinal">The value of each ordinal.</param>
+    public long Reached(ReadOnlySpan<long> byOrdinal) =>
+        Old == New ? Reached(Old, byOrdinal) : Math.Min(Reached(Old, byOrdinal), Reached(New, byOrdinal));
 
-    private static long Reached(ReplicaSet voters, ReadOnlySpan<long> bySlot)
+    private static long Reached(ReplicaSet voters, ReadOnlySpan<long> byOrdinal)
     {
         Span<long> ascending = stackalloc long[voters.Count];
         var count = 0;
-        foreach (var voter in voters) ascending[count++] = bySlot[voter.Slot];
+        foreach (var voter in voters) ascending[count++] = byOrdinal[voter.Ordinal];
         ascending.Sort();
 
         // Exactly a majority of the sorted values is at this position or above it.

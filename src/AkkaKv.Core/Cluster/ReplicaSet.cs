@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>A set of replicas, with one bit for each slot.</summary>
+/// <summary>A set of replicas, with one bit for each ordinal.</summary>
 internal readonly record struct ReplicaSet(uint Bits)
 {
     public static ReplicaSet Empty => default;
@@ -19,23 +19,23 @@ internal readonly record struct ReplicaSet(uint Bits)
 
     public static ReplicaSet operator -(ReplicaSet left, ReplicaSet right) => new(left.Bits & ~right.Bits);
 
-    public ReplicaSet With(ReplicaId replica) => new(Bits | (1u << replica.Slot));
+    public ReplicaSet With(ReplicaId replica) => new(Bits | (1u << replica.Ordinal));
 
-    public ReplicaSet Without(ReplicaId replica) => new(Bits & ~(1u << replica.Slot));
+    public ReplicaSet Without(ReplicaId replica) => new(Bits & ~(1u << replica.Ordinal));
 
-    public bool Contains(ReplicaId replica) => (Bits & (1u << replica.Slot)) != 0;
+    public bool Contains(ReplicaId replica) => (Bits & (1u << replica.Ordinal)) != 0;
 
     public bool Contains(ReplicaSet subset) => (subset - this).IsEmpty;
 
-    /// <summary>Returns the number of replicas in the set whose slot is lower.</summary>
-    public int CountBefore(ReplicaId replica) => BitOperations.PopCount(Bits & ((1u << replica.Slot) - 1));
+    /// <summary>Returns the number of replicas in the set whose ordinal is lower.</summary>
+    public int CountBefore(ReplicaId replica) => BitOperations.PopCount(Bits & ((1u << replica.Ordinal) - 1));
 
-    /// <summary>Enumerates the replicas in slot order, without allocating.</summary>
+    /// <summary>Enumerates the replicas, sorted by ordinal, without allocating.</summary>
     public Enumerator GetEnumerator() => new(Bits);
 
     public override string ToString() => $"{{{string.Join(' ', Enumerable.Range(0, Limits.ReplicasMax).Where(IsSet))}}}";
 
-    private bool IsSet(int slot) => Contains(new ReplicaId((byte)slot));
+    private bool IsSet(int ordinal) => Contains(new ReplicaId((byte)ordinal));
 
     public struct Enumerator(uint rest)
     {

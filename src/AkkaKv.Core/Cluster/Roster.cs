@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>A server in a <see cref="Roster"/>.</summary>
-/// <param name="Slot">The server's slot, which it keeps for as long as it is a member.</param>
+/// <param name="Ordinal">The server's ordinal, which it keeps for as long as it is a member.</param>
 /// <param name="Id">The id that operators use, 1 to 255.</param>
 /// <param name="Address">Where the server can be reached. The core only stores it.</param>
-internal sealed record RosterMember(ReplicaId Slot, int Id, string Address);
+internal sealed record RosterMember(ReplicaId Ordinal, int Id, string Address);
 
 /// <summary>
 /// The servers of a cluster, and which of them vote (M1 to M10). Each epoch has exactly one roster, which its barrier carries. A change
@@ -21,7 +21,7 @@ internal sealed record Roster
     /// <summary>Counts the changes; 0 for the configured list of servers, which is not in the log.</summary>
     public long Version { get; init; }
 
-    /// <summary>The members, in slot order.</summary>
+    /// <summary>The members, sorted by ordinal.</summary>
     public required ImmutableArray<RosterMember> Members { get; init; }
 
     /// <summary>The voters. Its two sets differ only in a joint roster.</summary>
@@ -36,8 +36,8 @@ internal sealed record Roster
     /// <summary>The servers that were removed last, oldest first. They are retained so that they can be notified (M10).</summary>
     public ImmutableArray<RosterMember> Former { get; init; } = [];
 
-    /// <summary>The slot that was assigned last. Slots are assigned in rotation, so that one is reused as late as possible.</summary>
-    public required ReplicaId LastSlot { get; init; }
+    /// <summary>The ordinal that was assigned last. Ordinals are assigned in rotation, so that one is reused as late as possible.</summary>
+    public required ReplicaId LastOrdinal { get; init; }
 
     /// <summary>Whether this roster comes from the log, and not from the configuration.</summary>
     public bool IsLogged => Version > 0;
@@ -49,7 +49,7 @@ internal sealed record Roster
 
     public ReplicaSet Voters => Quorum.Voters;
 
-    public ReplicaSet Slots => ReplicaSet.Of(Members.Select(static member => member.Slot));
+    public ReplicaSet Ordinals => ReplicaSet.Of(Members.Select(static member => member.Ordinal));
 
     /// <summary>The members that are leaving and no longer vote. They shut down, and are then dropped.</summary>
     public ReplicaSet Dismissed => Leaving - Voters;
@@ -58,25 +58,25 @@ internal sealed record Roster
     public static Roster Configured(IEnumerable<(int Id, string Address)> servers)
     {
         ImmutableArray<RosterMember> members =
-            [.. servers.Select(static (server, slot) => new RosterMember(new ReplicaId((byte)slot), server.Id, server.Address))];
-        var all = ReplicaSet.Of(members.Select(static member => member.Slot));
-        return new Roster { Members = members, Quorum = new Quorum(all, all), TargetVoters = all, LastSlot = members[^1].Slot };
+            [.. servers.Select(static (server, ordinal) => new RosterMember(new ReplicaId((byte)ordinal), server.Id, server.Address))];
+        var all = ReplicaSet.Of(members.Select(static member => member.Ordinal));
+        return new Roster { Members = members, Quorum = new Quorum(all, all), TargetVoters = all, LastOrdinal = members[^1].Ordinal };
     }
 
-    public RosterMember? Find(ReplicaId slot) => Members.FirstOrDefault(member => member.Slot == slot);
+    public RosterMember? Find(ReplicaId ordinal) => Members.FirstOrDefault(member => member.Ordinal == ordinal);
 
-    /// <summary>Returns the id of the member or former member in a slot; 0 if there is none.</summary>
-    public int IdOf(ReplicaId slot) => (Find(slot) ?? Former.FirstOrDefault(former => former.Slot == slot))?.Id ?? 0;
+    /// <summary>Returns the id of the member or former member with an ordinal; 0 if there is none.</summary>
+    public int IdOf(ReplicaId ordinal) => (Find(ordinal) ?? Former.FirstOrDefault(former => former.Ordinal == ordinal))?.Id ?? 0;
 
-    /// <summary>Returns the role of the member in a slot.</summary>
-    public RosterRole RoleOf(ReplicaId slot) =>
-        Leaving.Contains(slot) ? RosterRole.Leaving
-        : Voters.Contains(slot) ? RosterRole.Voter
-        : TargetVoters.Contains(slot) ? RosterRole.Learner
+    /// <summary>Returns the role of the member with an ordinal.</summary>
+    public RosterRole RoleOf(ReplicaId ordinal) =>
+        Leaving.Contains(ordinal) ? RosterRole.Leaving
+        : Voters.Contains(ordinal) ? RosterRole.Voter
+        : TargetVoters.Contains(ordinal) ? RosterRole.Learner
         : RosterRole.ReadReplica;
 
     /// <summary>Returns true if a server has no place in the cluster any more, and must shut down (M10).</summary>
-    public bool Excludes(RosterMember server) => Find(server.Slot)?.Id != server.Id || Dismissed.Contains(server.Slot);
+    public bool Excludes(RosterMember server) => Find(server.Ordinal)?.Id != server.Id || Dismissed.Contains(server.Ordinal);
 
     /// <summary>Returns true if a server with this id is known to have been a member, and none is now.</summary>
     public bool HasRemoved(int id) =>
@@ -92,11 +92,11 @@ internal sealed record Roster
     public Roster DropDismissed() => this with
     {
         Version = Version + 1,
-        Members = Members.RemoveAll(member => Dismissed.Contains(member.Slot)),
+        Members = Members.RemoveAll(member => Dismissed.Contains(member.Ordinal)),
         Leaving = Leaving - Dismissed,
-        Former = [.. Former.Concat(Members.Where(member => Dismissed.Contains(member.Slot))).TakeLast(FormerMembersMax)],
+        Former = [.. Former.Concat(Members.Where(member => Dismissed.Contains(member.Ordinal))).TakeLast(FormerMembersMax)],
     };
 
     public override string ToString() =>
-        $"v{Version} members {Slots} old {Quorum.Old} new {Quorum.New} target {TargetVoters} leaving {Leaving}";
+        $"v{Version} members {Ordinals} old {Quorum.Old} new {Quorum.New} target {TargetVoters} leaving {Leaving}";
 }

@@ -6,8 +6,8 @@ namespace AkkaKv.Core.Replication;
 /// <summary>
 /// The encoding of a roster in barriers, snapshots and messages, little-endian:
 /// <code>
-/// format u8 (1) | version i64 | old, new and target voters, leaving: u32 each | last slot u8 | members | former members
-/// members = count u8, then for each: slot u8 | id u8 | address (length in 7-bit groups, UTF-8)
+/// format u8 (1) | version i64 | old, new and target voters, leaving: u32 each | last ordinal u8 | members | former members
+/// members = count u8, then for each: ordinal u8 | id u8 | address (length in 7-bit groups, UTF-8)
 /// </code>
 /// </summary>
 internal static class RosterCodec
@@ -22,7 +22,7 @@ internal static class RosterCodec
         writer.Write(roster.Version);
         foreach (var set in (ReadOnlySpan<ReplicaSet>)[roster.Quorum.Old, roster.Quorum.New, roster.TargetVoters, roster.Leaving])
             writer.Write(set.Bits);
-        writer.Write(roster.LastSlot.Slot);
+        writer.Write(roster.LastOrdinal.Ordinal);
         Write(writer, roster.Members);
         Write(writer, roster.Former);
         return bytes.ToArray();
@@ -41,7 +41,7 @@ internal static class RosterCodec
                 Quorum = new Quorum(new ReplicaSet(reader.ReadUInt32()), new ReplicaSet(reader.ReadUInt32())),
                 TargetVoters = new ReplicaSet(reader.ReadUInt32()),
                 Leaving = new ReplicaSet(reader.ReadUInt32()),
-                LastSlot = new ReplicaId(reader.ReadByte()),
+                LastOrdinal = new ReplicaId(reader.ReadByte()),
                 Members = ReadMembers(reader),
                 Former = ReadMembers(reader),
             };
@@ -58,7 +58,7 @@ internal static class RosterCodec
         writer.Write((byte)members.Length);
         foreach (var member in members)
         {
-            writer.Write(member.Slot.Slot);
+            writer.Write(member.Ordinal.Ordinal);
             writer.Write((byte)member.Id);
             writer.Write(member.Address);
         }
@@ -72,10 +72,10 @@ internal static class RosterCodec
 
     private static bool IsWellFormed(Roster roster)
     {
-        var slots = roster.Members.Concat(roster.Former).Select(static member => member.Slot).ToList();
-        return roster.IsLogged && slots.Append(roster.LastSlot).All(static slot => slot.Slot < Limits.ReplicasMax)
-            && ReplicaSet.Of(slots).Count == slots.Count
+        var ordinals = roster.Members.Concat(roster.Former).Select(static member => member.Ordinal).ToList();
+        return roster.IsLogged && ordinals.Append(roster.LastOrdinal).All(static ordinal => ordinal.Ordinal < Limits.ReplicasMax)
+            && ReplicaSet.Of(ordinals).Count == ordinals.Count
             && !roster.Quorum.Old.IsEmpty && !roster.Quorum.New.IsEmpty && !roster.TargetVoters.IsEmpty
-            && roster.Slots.Contains(roster.Voters | roster.TargetVoters | roster.Leaving);
+            && roster.Ordinals.Contains(roster.Voters | roster.TargetVoters | roster.Leaving);
     }
 }

@@ -6,7 +6,7 @@ namespace AkkaKv.Core;
 /// </summary>
 public readonly record struct StoreId(Guid Value)
 {
-    /// <summary>The value for a slot that never had a store.</summary>
+    /// <summary>The value for an ordinal that never had a store.</summary>
     public static StoreId None => default;
 
     public override string ToString() => Value.ToString("N");

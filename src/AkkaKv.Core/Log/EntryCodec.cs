@@ -8,7 +8,7 @@ namespace AkkaKv.Core;
 /// <code>
 /// offset bytes field
 ///      0     8 epoch round, unsigned
-///      8     1 epoch slot
+///      8     1 epoch ordinal
 ///      9     8 epoch nonce, unsigned
 ///     17     8 index, 1 or more
 ///     25     8 timestamp, Unix ms
@@ -27,7 +27,7 @@ internal static class EntryCodec
     public static int WriteHeader(Entry entry, Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, entry.Epoch.Round);
-        destination[8] = entry.Epoch.Slot;
+        destination[8] = entry.Epoch.Ordinal;
         BinaryPrimitives.WriteUInt64LittleEndian(destination[9..], entry.Epoch.Nonce);
         BinaryPrimitives.WriteInt64LittleEndian(destination[17..], entry.Index.Value);
         BinaryPrimitives.WriteInt64LittleEndian(destination[25..], entry.Timestamp);

@@ -41,7 +41,7 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Notifies a store that was restored from an old copy that another store has replaced it (rule R12, hazard H33).</summary>
     /// <param name="Epoch">The sender's epoch.</param>
     /// <param name="Store">The store that promised.</param>
-    /// <param name="Known">The store of this slot according to a committed barrier.</param>
+    /// <param name="Known">The store of this ordinal according to a committed barrier.</param>
     public sealed record Replaced(Epoch Epoch, StoreId Store, StoreId Known) : Message(Epoch);
 
     // Leader to replica: replication.
@@ -149,7 +149,7 @@ internal abstract record Message(Epoch Epoch)
     /// <param name="Last">The epoch and index of the last entry.</param>
     /// <param name="LastTimestamp">The timestamp of the last entry, which is a lower bound for the next one.</param>
     /// <param name="SinceAck">The time since the replica last acknowledged any heartbeat, or since it started.</param>
-    /// <param name="Stores">The store of each slot according to the newest barrier in the log.</param>
+    /// <param name="Stores">The store of each ordinal according to the newest barrier in the log.</param>
     /// <param name="Clocks">The replica's current clocks (rule R14).</param>
     /// <param name="Levels">The replica's feature levels (rule R22).</param>
     public sealed record Promised(
@@ -261,7 +261,9 @@ internal abstract record Message(Epoch Epoch)
 
     // Replica to replica.
 
-    /// <summary>Tells whichever server has a silent member's address and slot that this cluster lists it (R15). It has no epoch.</summary>
+    /// <summary>
+    /// Tells whichever server has a silent member's address and ordinal that this cluster lists it (R15). It has no epoch.
+    /// </summary>
     /// <param name="Epoch">Not used.</param>
     /// <param name="Claimant">See <see cref="Claim.Claimant"/>.</param>
     /// <param name="Cluster">The sender's cluster.</param>

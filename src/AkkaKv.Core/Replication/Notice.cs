@@ -57,7 +57,7 @@ internal abstract record Notice
     /// <summary>The leader starts a new epoch so that an uninitialized store can be seeded (rule R12).</summary>
     public sealed record RejoinStarted(ReplicaId Replica, StoreId Store) : Notice;
 
-    /// <summary>A promise came from a store other than the one recorded for its slot (hazard H33).</summary>
+    /// <summary>A promise came from a store other than the one recorded for its ordinal (hazard H33).</summary>
     public sealed record StoreRejected(ReplicaId Replica, StoreId Store, StoreId Known) : Notice;
 
     /// <summary>A replica delayed writes, and its lease is suspended (rule R10).</summary>

@@ -94,7 +94,7 @@ internal class ProtocolRules
     /// <summary>R15: any claim keeps an empty server from bootstrapping, because waiting loses nothing.</summary>
     public virtual bool PreventsBootstrap(Claim? claim) => claim is not null;
 
-    /// <summary>R15: a member of an existing cluster claims a server also if their slots happen to match.</summary>
+    /// <summary>R15: a member of an existing cluster claims a server also if their ordinals happen to match.</summary>
     public virtual bool HeedsAcceptedStreams => true;
 
     /// <summary>R15: a restart does not prove an address that may be a typing error.</summary>
@@ -186,8 +186,8 @@ internal class ProtocolRules
     /// <summary>M6: a leader knows all valid leases only if no other leader has written since its previous epoch.</summary>
     public virtual bool KnowsOldLeases(Epoch bestLog, Epoch previous) => bestLog == previous;
 
-    /// <summary>M8: a barrier names the stores of voters only, so that a slot's next member does not inherit one.</summary>
-    public virtual bool RecordsStore(Roster roster, ReplicaId slot) => roster.Voters.Contains(slot);
+    /// <summary>M8: a barrier names the stores of voters only, so that an ordinal's next member does not inherit one.</summary>
+    public virtual bool RecordsStore(Roster roster, ReplicaId ordinal) => roster.Voters.Contains(ordinal);
 
     /// <summary>M9: a server that knows a logged roster knows that the cluster exists.</summary>
     public virtual bool MayBootstrap(Roster roster) => !roster.IsLogged;

@@ -216,10 +216,10 @@ internal sealed class Replica : IReplicaView
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
     private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeEntry;
 
-    /// <summary>Processes a message. Messages from unknown slots are ignored. A store that has yielded ignores all (R15).</summary>
+    /// <summary>Processes a message. Messages from unknown ordinals are ignored. A store that has yielded ignores all (R15).</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= Limits.ReplicasMax || HasStopped || _guard.HasYielded) return;
+        if (from.Ordinal >= Limits.ReplicasMax || HasStopped || _guard.HasYielded) return;
         if (message is not (Message.ClaimMember or Message.KeysRead)) _contacts.OnHeard(from);
         switch (message)
         {

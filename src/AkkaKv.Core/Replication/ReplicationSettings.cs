@@ -172,8 +172,8 @@ internal sealed record ReplicationSettings
     /// <summary>The size of a chunk of an upload (rule R28). A command is uploaded if it is more than a quarter longer than that.</summary>
     internal int UploadChunkBytes { get; init; } = Limits.EntryBytesTarget;
 
-    /// <summary>The number of slots to assign from. Only simulations lower it, so that slots are reused.</summary>
-    internal int Slots { get; init; } = Limits.ReplicasMax;
+    /// <summary>The number of ordinals to assign from. Only simulations lower it, so that ordinals are reused.</summary>
+    internal int Ordinals { get; init; } = Limits.ReplicasMax;
 
     /// <summary>The work limit of one entry. It is part of the replicated state machine.</summary>
     internal EntryBudget Budget { get; init; } = EntryBudget.Default;
@@ -206,7 +206,7 @@ internal sealed record ReplicationSettings
     public ulong ConfigurationOf(Roster roster) => roster.IsLogged ? SharedSettings ?? Configuration : Configuration;
 
     /// <summary>Returns the hash of the settings that all servers must agree on (rule R17).</summary>
-    /// <param name="servers">The configured servers in slot order, as <c>host:port</c>.</param>
+    /// <param name="servers">The configured servers, sorted by ordinal, as <c>host:port</c>.</param>
     /// <param name="lease">D, from which W follows.</param>
     /// <param name="countReceived">Option R.</param>
     /// <param name="formatVersion">The version of the wire and log formats.</param>

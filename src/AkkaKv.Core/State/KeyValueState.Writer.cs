@@ -74,7 +74,7 @@ public sealed partial class KeyValueState
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
-    /// <summary>The store id of each replica slot.</summary>
+    /// <summary>The store id of each replica ordinal.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
     /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
@@ -388,7 +388,7 @@ public sealed partial class KeyValueState
     private void ApplyBarrier(Entry entry)
     {
         Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var stores));
-        if (stores.Roster is { } roster) _sessions.CloseAllExcept(roster.Slots);
+        if (stores.Roster is { } roster) _sessions.CloseAllExcept(roster.Ordinals);
         Stores = stores;
     }
 

@@ -37,19 +37,19 @@ internal sealed class StateDigest
     public void AddMetadata(PointInTimeView view)
     {
         var (epoch, index) = view.Position;
-        Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Slot, (long)epoch.Nonce, view.Timestamp);
+        Add("position", view.Cluster.Value.ToByteArray(), index.Value, (long)epoch.Round, epoch.Ordinal, (long)epoch.Nonce, view.Timestamp);
         Add("feature level", [], view.Rules.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
         Add("servers", view.Stores.Encode());
         Add("command outcomes", Encode(view.Outcomes ?? OutcomesImage.After(view.Position)));
         foreach (var part in view.Parts) Add(part.Name, part.Digested.Span);
         foreach (var bytes in view.StagedBytes) AddStagedBytes(bytes);
-        foreach (var (slot, session, id, buffer, received, deadline) in view.Uploads)
-            AddUpload(slot, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));
+        foreach (var (ordinal, session, id, buffer, received, deadline) in view.Uploads)
+            AddUpload(ordinal, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));
 
         Add("sessions", [], view.LastSessionId);
         foreach (var session in view.Sessions)
         {
-            Add("sessions", [], session.Id, session.Slot.Slot, session.Incarnation, session.Low);
+            Add("sessions", [], session.Id, session.Ordinal.Ordinal, session.Incarnation, session.Low);
             foreach (var (sequence, results) in session.Results) Add("sessions", results.Span, sequence);
         }
     }
@@ -57,8 +57,8 @@ internal sealed class StateDigest
     /// <summary>Adds the next part of an incomplete staged record.</summary>
     public void AddStagedBytes(ReadOnlySpan<byte> bytes) => Add("incomplete staged record", bytes);
 
-    public void AddUpload(ReplicaId slot, long session, long id, long deadline, int length, ReadOnlySpan<byte> received) =>
-        Add("uploads", received, slot.Slot, session, id, deadline, length);
+    public void AddUpload(ReplicaId ordinal, long session, long id, long deadline, int length, ReadOnlySpan<byte> received) =>
+        Add("uploads", received, ordinal.Ordinal, session, id, deadline, length);
 
     public void AddItems(int database, ReadOnlySpan<Item> items)
     {

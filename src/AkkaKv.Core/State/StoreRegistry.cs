@@ -4,17 +4,17 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The store id of each replica slot according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of a
-/// barrier entry, and is immutable. Encoding: count u8, then slot u8 and store id (16 bytes, big-endian) for each slot in ascending order;
-/// then the roster, if the servers have ever changed.
+/// The store id of each replica ordinal according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of
+/// a barrier entry, and is immutable. Encoding: count u8, then ordinal u8 and store id (16 bytes, big-endian) for each ordinal in ascending
+/// order; then the roster, if the servers have ever changed.
 /// </summary>
 public sealed class StoreRegistry
 {
     private const int ItemBytes = 1 + 16;
 
-    private readonly ImmutableArray<StoreId> _bySlot;
+    private readonly ImmutableArray<StoreId> _byOrdinal;
 
-    private StoreRegistry(ImmutableArray<StoreId> bySlot, Roster? roster) => (_bySlot, Roster) = (bySlot, roster);
+    private StoreRegistry(ImmutableArray<StoreId> byOrdinal, Roster? roster) => (_byOrdinal, Roster) = (byOrdinal, roster);
 
     /// <summary>The registry without any store.</summary>
     public static StoreRegistry Empty { get; } = new([.. new StoreId[Limits.ReplicasMax]], roster: null);
@@ -22,26 +22,26 @@ public sealed class StoreRegistry
     /// <summary>The roster; null while the cluster has the servers with which it was configured.</summary>
     internal Roster? Roster { get; }
 
-    /// <summary>Returns the store of a slot; <see cref="StoreId.None"/> if none is registered.</summary>
-    public StoreId this[ReplicaId replica] => replica.Slot < _bySlot.Length ? _bySlot[replica.Slot] : StoreId.None;
+    /// <summary>Returns the store of an ordinal; <see cref="StoreId.None"/> if none is registered.</summary>
+    public StoreId this[ReplicaId replica] => replica.Ordinal < _byOrdinal.Length ? _byOrdinal[replica.Ordinal] : StoreId.None;
 
-    /// <summary>Returns a copy with the store of one slot replaced.</summary>
-    public StoreRegistry With(ReplicaId replica, StoreId store) => new(_bySlot.SetItem(replica.Slot, store), Roster);
+    /// <summary>Returns a copy with the store of one ordinal replaced.</summary>
+    public StoreRegistry With(ReplicaId replica, StoreId store) => new(_byOrdinal.SetItem(replica.Ordinal, store), Roster);
 
     /// <summary>Returns a copy with another roster.</summary>
-    internal StoreRegistry With(Roster roster) => new(_bySlot, roster);
+    internal StoreRegistry With(Roster roster) => new(_byOrdinal, roster);
 
     public byte[] Encode()
     {
-        var known = _bySlot.Count(static store => store != StoreId.None);
+        var known = _byOrdinal.Count(static store => store != StoreId.None);
         var bytes = new byte[1 + (known * ItemBytes)];
         bytes[0] = (byte)known;
         var rest = bytes.AsSpan(1);
-        for (var slot = 0; slot < _bySlot.Length; slot++)
+        for (var ordinal = 0; ordinal < _byOrdinal.Length; ordinal++)
         {
-            if (_bySlot[slot] == StoreId.None) continue;
-            rest[0] = (byte)slot;
-            _bySlot[slot].Value.TryWriteBytes(rest[1..], bigEndian: true, out _);
+            if (_byOrdinal[ordinal] == StoreId.None) continue;
+            rest[0] = (byte)ordinal;
+            _byOrdinal[ordinal].Value.TryWriteBytes(rest[1..], bigEndian: true, out _);
             rest = rest[ItemBytes..];
         }
 
@@ -60,11 +60,11 @@ public sealed class StoreRegistry
         var previous = -1;
         for (var rest = bytes[1..end]; !rest.IsEmpty; rest = rest[ItemBytes..])
         {
-            int slot = rest[0];
+            int ordinal = rest[0];
             var store = new StoreId(new Guid(rest[1..ItemBytes], bigEndian: true));
-            if (slot <= previous || slot >= stores.Length || store == StoreId.None) return false;
-            stores[slot] = store;
-            previous = slot;
+            if (ordinal <= previous || ordinal >= stores.Length || store == StoreId.None) return false;
+            stores[ordinal] = store;
+            previous = ordinal;
         }
 
         registry = new StoreRegistry([.. stores], roster);

@@ -46,10 +46,10 @@ internal sealed class ListingObserver
 
     private static ShardListing? Describe(ClusterId cluster, ImmutableArray<ServerListing> servers, SentinelView view)
     {
-        if (!servers.Any(server => server.Slot == view.Primary))
+        if (!servers.Any(server => server.Ordinal == view.Primary))
             return null;
-        var listed = servers.OrderBy(server => server.Slot != view.Primary)
-            .Select(server => server.ToShardServer(view.Down.Contains(server.Slot)));
+        var listed = servers.OrderBy(server => server.Ordinal != view.Primary)
+            .Select(server => server.ToShardServer(view.Down.Contains(server.Ordinal)));
         return new ShardListing(cluster, [.. listed]);
     }
 }

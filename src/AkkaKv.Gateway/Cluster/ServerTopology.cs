@@ -36,5 +36,5 @@ internal sealed class ServerTopology(GatewaySettings settings, IReplicaView view
     public string? LeaderEndpoint => Find(view.Status.Leader)?.ClientEndpoint;
 
     /// <summary>Returns the server of a replica; null if it is not among the current servers.</summary>
-    public ServerListing? Find(ReplicaId? replica) => Servers.FirstOrDefault(server => server.Slot == replica);
+    public ServerListing? Find(ReplicaId? replica) => Servers.FirstOrDefault(server => server.Ordinal == replica);
 }

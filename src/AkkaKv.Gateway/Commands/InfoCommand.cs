@@ -195,7 +195,7 @@ internal static class InfoCommand
     {
         var status = gateway.View.Status;
         var servers = gateway.Topology.Servers;
-        int IdOf(ReplicaId slot) => servers.FirstOrDefault(server => server.Slot == slot)?.Id ?? status.Roster?.IdOf(slot) ?? 0;
+        int IdOf(ReplicaId ordinal) => servers.FirstOrDefault(server => server.Ordinal == ordinal)?.Id ?? status.Roster?.IdOf(ordinal) ?? 0;
 
         Field(text, "server", IdOf(status.Id));
         Field(text, "cluster_id", status.ClusterId == ClusterId.None ? "" : status.ClusterId.ToString());
@@ -223,7 +223,7 @@ internal static class InfoCommand
         Field(text, "leader_standby", status.IsLeaderStandby ? 1 : 0);
         Field(text, "roster_version", status.Roster?.Version ?? 0);
         foreach (var member in status.Roster?.Members ?? [])
-            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{member.Id}_role"), status.RoleOf(member.Slot).ToName());
+            Field(text, string.Create(CultureInfo.InvariantCulture, $"member{member.Id}_role"), status.RoleOf(member.Ordinal).ToName());
         Field(text, "epoch", status.Epoch.ToString());
         Field(text, "commit_index", status.Commit.Value);
         Field(text, "last_log_index", status.Last.Index.Value);

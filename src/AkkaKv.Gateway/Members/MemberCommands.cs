@@ -81,13 +81,13 @@ internal static class MemberCommands
         replies.Map(3 + settings.Length);
         replies.Field("cluster", status.ClusterId.ToString());
         replies.Field("roster", roster.IsLogged ? Convert.ToBase64String(RosterCodec.Encode(roster)) : "");
-        replies.Field("running", string.Join(',', RunningSlots(status).Select(roster.IdOf)));
+        replies.Field("running", string.Join(',', RunningOrdinals(status).Select(roster.IdOf)));
         foreach (var (name, value) in settings)
             replies.Field(name, value);
     }
 
     /// <summary>This server, and the members with data that the leader knows to be up.</summary>
-    private static IEnumerable<ReplicaId> RunningSlots(ReplicaStatus status) => status.Peers
+    private static IEnumerable<ReplicaId> RunningOrdinals(ReplicaStatus status) => status.Peers
         .Where(static peer => peer.Condition is not (PeerCondition.Unreachable or PeerCondition.Uninitialized))
         .Select(static peer => peer.Id).Union([status.Id]);
 

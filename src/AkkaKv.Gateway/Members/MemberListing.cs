@@ -68,10 +68,10 @@ internal sealed record MemberListing(string Cluster, long Version, ImmutableArra
     {
         var members = roster.Members.OrderBy(static member => member.Id).Select(member =>
         {
-            var slot = member.Slot;
+            var ordinal = member.Ordinal;
             var listed = new ListedMember(
-                member.Id, member.Address, roster.RoleOf(slot), roster.Voters.Contains(slot), roster.TargetVoters.Contains(slot));
-            return status.Peers.Where(peer => peer.Id == slot)
+                member.Id, member.Address, roster.RoleOf(ordinal), roster.Voters.Contains(ordinal), roster.TargetVoters.Contains(ordinal));
+            return status.Peers.Where(peer => peer.Id == ordinal)
                 .Select(peer => listed with { Condition = peer.Condition, Lag = status.LagOf(peer) }).FirstOrDefault(listed);
         });
         return new(status.ClusterId.ToString(), roster.Version, [.. members])

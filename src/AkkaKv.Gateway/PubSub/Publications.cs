@@ -22,7 +22,7 @@ internal enum PublicationKind : byte
     /// <summary>Asks every server for a <see cref="Receipt"/>; see <see cref="Receipts"/>.</summary>
     RequestReceipt,
 
-    /// <summary>The server whose slot is the channel has received everything up to the request, whose content it returns.</summary>
+    /// <summary>The server whose ordinal is the channel has received everything up to the request, whose content it returns.</summary>
     Receipt,
 
     /// <summary>A client has asked the sender's sentinel for the primary.</summary>

@@ -31,7 +31,7 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     private readonly Lock _lock = new();
     private readonly WaitingConnections _waiting = new();
 
-    /// <summary>By slot: the position of the last receipt, and the time of the first request since then.</summary>
+    /// <summary>By ordinal: the position of the last receipt, and the time of the first request since then.</summary>
     private readonly (long Position, long? AskedAt)[] _peers = new (long, long?)[Limits.ReplicasMax];
     private (long Position, long At) _request;
     private long _arrived;
@@ -68,19 +68,19 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     public void OnRequest(ReadOnlySpan<byte> request)
     {
         if (request.Length == RequestBytes)
-            publications.TryAdd(PublicationKind.Receipt, [view.Status.Id.Slot], request);
+            publications.TryAdd(PublicationKind.Receipt, [view.Status.Id.Ordinal], request);
     }
 
     public void OnReceipt(ReadOnlySpan<byte> sender, ReadOnlySpan<byte> request)
     {
-        if (sender is not [< Limits.ReplicasMax and var slot] || request.Length != RequestBytes
+        if (sender is not [< Limits.ReplicasMax and var ordinal] || request.Length != RequestBytes
             || BinaryPrimitives.ReadInt64LittleEndian(request) != _run)
         {
             return;
         }
 
         lock (_lock)
-            _peers[slot] = (BinaryPrimitives.ReadInt64LittleEndian(request[sizeof(long)..]), null);
+            _peers[ordinal] = (BinaryPrimitives.ReadInt64LittleEndian(request[sizeof(long)..]), null);
         _waiting.WakeAll();
     }
 
@@ -94,7 +94,7 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
         var arrived = end;
         foreach (var peer in status.Peers)
         {
-            ref var known = ref _peers[peer.Id.Slot];
+            ref var known = ref _peers[peer.Id.Ordinal];
             if (!peer.Reachable || peer.Id == status.Id)
             {
                 known.AskedAt = null;

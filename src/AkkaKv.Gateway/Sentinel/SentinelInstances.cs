@@ -37,10 +37,10 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
 
     private int Quorum => (_servers.Count(static server => server.IsVoter) / 2) + 1;
 
-    private IEnumerable<(ServerListing Server, bool IsDown)> All => _servers.Select(server => (server, view.Down.Contains(server.Slot)));
+    private IEnumerable<(ServerListing Server, bool IsDown)> All => _servers.Select(server => (server, view.Down.Contains(server.Ordinal)));
 
     private IEnumerable<(ServerListing Server, bool IsDown)> OtherSentinels =>
-        All.Where(other => other.Server.Slot != view.Self && other.Server.AnnouncedSentinelPort != 0);
+        All.Where(other => other.Server.Ordinal != view.Self && other.Server.AnnouncedSentinelPort != 0);
 
     /// <summary>Returns the <c>host:port</c> by which Sentinel names a data server.</summary>
     public static string NameOf(ServerListing server) => FormatAddress(server.AnnouncedHost, server.AnnouncedClientPort);
@@ -59,7 +59,7 @@ internal sealed class SentinelInstances(GatewaySettings settings, SentinelView v
     public IEnumerable<(string Name, string Value)[]> DescribeSentinels() =>
         OtherSentinels.Select(static other => DescribeSentinel(other.Server, other.IsDown));
 
-    private ServerListing? Find(ReplicaId? slot) => _servers.FirstOrDefault(server => server.Slot == slot);
+    private ServerListing? Find(ReplicaId? ordinal) => _servers.FirstOrDefault(server => server.Ordinal == ordinal);
 
     /// <summary>The name is an address, not an ID as in Redis, because go-redis 5 connects to it.</summary>
     private static (string Name, string Value)[] DescribeSentinel(ServerListing server, bool isDown) => Describe(

@@ -45,12 +45,12 @@ internal sealed class SentinelPolicy(ReplicaId self)
         if (!status.Ready || status.Primary == PrimaryChoice.Pending)
             return null;
         if (status.Primary is { Server: var chosen })
-            return servers.Any(server => server.Slot == chosen) ? chosen : null;
+            return servers.Any(server => server.Ordinal == chosen) ? chosen : null;
 
         var serving = ServingOf(status, servers);
-        var candidates = serving.FindAll(slot => servers.Any(server => server.Slot == slot && server.IsVoter));
+        var candidates = serving.FindAll(ordinal => servers.Any(server => server.Ordinal == ordinal && server.IsVoter));
         if (candidates.Count == 0)
-            candidates = serving.FindAll(slot => status.Roster?.Voters.Contains(slot) == true); // All voters are being replaced.
+            candidates = serving.FindAll(ordinal => status.Roster?.Voters.Contains(ordinal) == true); // All voters are being replaced.
         if (candidates.Count == 0)
             return null;
         return status.Leader is { } leader && candidates.Contains(leader) ? leader : candidates.Min();
@@ -68,7 +68,7 @@ internal sealed class SentinelPolicy(ReplicaId self)
         var serving = ServingOf(status, servers);
         foreach (var server in serving)
             _servingAt[server] = now;
-        var down = servers.Select(static server => server.Slot).Where(server => server != primary)
+        var down = servers.Select(static server => server.Ordinal).Where(server => server != primary)
             .Where(server => !_servingAt.TryGetValue(server, out var servingAt) || now - servingAt >= DownAfterMilliseconds);
         var (before, last, generation) = (View, _last, status.Primary?.Generation ?? 0);
         View = new SentinelView(self, primary, [.. down], status.Epoch.Round) { HasRoles = status.Primary is not null };
@@ -91,8 +91,8 @@ internal sealed class SentinelPolicy(ReplicaId self)
     private static List<ReplicaId> ServingOf(ReplicaStatus status, ImmutableArray<ServerListing> servers) =>
     [
         .. status.Peers.Where(static peer => peer.IsServing).Select(static peer => peer.Id)
-            .Where(slot => servers.Any(server => server.Slot == slot))
-            .Where(slot => !status.DivergedPeers.Contains(slot) && status.Roster?.Dismissed.Contains(slot) != true),
+            .Where(ordinal => servers.Any(server => server.Ordinal == ordinal))
+            .Where(ordinal => !status.DivergedPeers.Contains(ordinal) && status.Roster?.Dismissed.Contains(ordinal) != true),
     ];
 
     private SentinelEvent.Demoted? ObserveDemotion(bool isPrimary, bool mayHaveBeenPrimary, long now)

@@ -26,7 +26,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
     /// <summary>The demotion whose clients have not been moved yet.</summary>
     private SentinelEvent.Demoted? _demotion;
 
-    /// <summary>The last listing of each slot. An event may name a server that has just left the cluster.</summary>
+    /// <summary>The last listing of each ordinal. An event may name a server that has just left the cluster.</summary>
     private readonly Dictionary<ReplicaId, ServerListing> _listings = [];
 
     /// <summary>The endpoint that the Sentinel port is bound to; null if there is none.</summary>
@@ -55,7 +55,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
         {
             var servers = gateway.Topology.Servers;
             foreach (var server in servers)
-                _listings[server.Slot] = server;
+                _listings[server.Ordinal] = server;
             foreach (var change in _policy.Observe(gateway.Topology.RoutingStatus, servers, EventLoop.Clock))
                 Deliver(change);
             if (_policy.View.Primary is not null)

@@ -23,7 +23,7 @@ internal static class AkkaConfigFactory
         application.WithFallback(options.AkkaConfig).WithFallback(Extract(LoadEmbedded("akka.conf"), ReplicationThread.Dispatcher)),
         mayLead ? [SingletonPlacement.InApplicationCluster.Role] : []);
 
-    /// <summary>Returns the Akka.NET addresses of all servers, in slot order.</summary>
+    /// <summary>Returns the Akka.NET addresses of all servers, sorted by ordinal.</summary>
     /// <param name="options">The options that list the servers.</param>
     /// <param name="system">The name of the actor system, which is the same on every server.</param>
     public static ImmutableArray<Address> AddressesOf(KeyValueStoreOptions options, string system) =>

@@ -33,7 +33,7 @@ public sealed record KeyValueStoreOptions
         }
 
         init => _servers =
-            [.. value.OrderBy(server => server.Id).Select((server, slot) => server with { Slot = new ReplicaId((byte)slot) })];
+            [.. value.OrderBy(server => server.Id).Select((server, ordinal) => server with { Ordinal = new ReplicaId((byte)ordinal) })];
     }
 
     /// <summary>The id of this server in <see cref="Servers"/>.</summary>
@@ -314,7 +314,7 @@ public sealed record KeyValueStoreOptions
     /// <summary>The settings of this server's replication core.</summary>
     internal ReplicationSettings Replication => new()
     {
-        Self = Self.Slot,
+        Self = Self.Ordinal,
         Roster = Roster,
         SharedSettings = ReplicationSettings.HashConfiguration([], Lease, CountReceived, WireFormat.Version),
         Configuration = ConfigurationHash,

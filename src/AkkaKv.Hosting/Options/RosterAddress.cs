@@ -33,17 +33,20 @@ internal static class RosterAddress
 
     /// <summary>Returns a member's endpoint. If its address is invalid, the host is empty and all ports are 0.</summary>
     public static ServerEndpoint ToEndpoint(this RosterMember member) =>
-        (Parse(member.Id, member.Address, out _) ?? new ServerEndpoint(member.Id, "", 0, 0) { StreamPort = 0 }) with { Slot = member.Slot };
+        (Parse(member.Id, member.Address, out _) ?? new ServerEndpoint(member.Id, "", 0, 0) { StreamPort = 0 }) with
+        {
+            Ordinal = member.Ordinal,
+        };
 
     /// <summary>Returns where the other servers reach a member; null if its address is invalid.</summary>
     public static PeerAddress? ToPeer(RosterMember member) => Parse(member.Id, member.Address, out _) is { } server
-        ? new PeerAddress(member.Slot, member.Id, server.Host, server.ClusterPort, server.StreamPort) { ClientPort = server.ClientPort }
+        ? new PeerAddress(member.Ordinal, member.Id, server.Host, server.ClusterPort, server.StreamPort) { ClientPort = server.ClientPort }
         : null;
 
-    /// <summary>Returns a listed member's endpoint, which has no slot.</summary>
+    /// <summary>Returns a listed member's endpoint, which has no ordinal.</summary>
     public static ServerEndpoint ToEndpoint(this ListedMember member) => new RosterMember(default, member.Id, member.Address).ToEndpoint();
 
-    /// <summary>Parses an address. The result has no slot.</summary>
+    /// <summary>Parses an address. The result has no ordinal.</summary>
     /// <param name="id">The server's id.</param>
     /// <param name="address">The result of <see cref="Format"/>. Optional keys may be absent.</param>
     /// <param name="problem">Why the result is null.</param>

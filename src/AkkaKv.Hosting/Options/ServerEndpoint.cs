@@ -1,6 +1,9 @@
 using System.ComponentModel;
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Gateway;
 
@@ -49,9 +52,13 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
 
     /// <summary>
     /// The number by which the replication protocol identifies the server: its zero-based position when the configured servers are sorted
-    /// by id, or the slot that it was given when it was added.
+    /// by id, or the ordinal that it was given when it was added.
     /// </summary>
-    public ReplicaId Slot { get; internal init; }
+    public ReplicaId Ordinal { get; internal init; }
+
+    /// <summary>The former name of <see cref="Ordinal"/>.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public ReplicaId Slot => Ordinal;
 
     /// <summary>See <see cref="KeyValueStoreOptions.BindHost"/>; null to bind <see cref="Host"/>. It is not part of the roster.</summary>
     internal string? BindHost { get; init; }
@@ -64,7 +71,7 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         Id, FormatAddress(ClientPort), AnnounceHost is null || IsWildcard(AnnounceHost) ? Host : AnnounceHost,
         AnnounceClientPort == 0 ? ClientPort : AnnounceClientPort, AnnounceSentinelPort == 0 ? SentinelPort : AnnounceSentinelPort)
     {
-        Slot = Slot,
+        Ordinal = Ordinal,
         PeerHost = Host,
         StreamPort = StreamPort,
     };
@@ -144,5 +151,18 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         if (AnnounceSentinelPort != 0 && SentinelPort == 0)
             throw ConfigurationProblemException.ForKey($"{key}.announce-sentinel-port", "requires sentinel-port");
         return this;
+    }
+
+    /// <summary>Keeps the text of <see cref="ToString"/> as released. The compiler's version would add <see cref="Ordinal"/>.</summary>
+    [SuppressMessage("Style", "IDE0051", Justification = "The record's generated ToString calls it.")]
+    private bool PrintMembers(StringBuilder builder)
+    {
+        var culture = CultureInfo.CurrentCulture;
+        builder.Append(culture, $"Id = {Id}, Host = {Host}, ClusterPort = {ClusterPort}, ClientPort = {ClientPort}, ")
+            .Append(culture, $"StreamPort = {StreamPort}, HttpPort = {HttpPort}, HttpHost = {HttpHost}, SentinelPort = {SentinelPort}, ")
+            .Append(culture, $"AnnounceHost = {AnnounceHost}, AnnounceClientPort = {AnnounceClientPort}, ")
+            .Append(culture, $"AnnounceSentinelPort = {AnnounceSentinelPort}, Slot = {Ordinal}, Ports = {Ports}, ")
+            .Append(culture, $"HttpAddress = {HttpAddress}, HttpPlace = {HttpAddress}");
+        return true;
     }
 }

@@ -15,7 +15,7 @@ internal static class AddressPublisher
     public static async Task RunAsync(KeyValueStore store, ILoggingAdapter log, Task stopped)
     {
         var self = store.Options.Self;
-        if (store.Options.StoredRoster?.Find(self.Slot) is not { } listed) return;
+        if (store.Options.StoredRoster?.Find(self.Ordinal) is not { } listed) return;
         if (RosterAddress.Differences(self, listed.ToEndpoint()) is not [_, ..] keys) return;
         var added = RosterAddress.Describe(self, keys);
         log.Info("This server uses {0} from its configuration, and tells the cluster once it is ready and no change is in progress", added);

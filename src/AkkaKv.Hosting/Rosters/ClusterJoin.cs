@@ -90,7 +90,7 @@ internal sealed class ClusterJoin
 
     /// <summary>
     /// Looks for the cluster while the server runs unjoined. Completes when the server must be restarted with a roster, which may give it
-    /// another slot and address. It never completes if the cluster has the configured servers.
+    /// another ordinal and address. It never completes if the cluster has the configured servers.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The server cannot join; the message names the cause.</exception>
     public async Task WaitForRosterAsync(KeyValueStore store, CancellationToken cancellation)
@@ -126,7 +126,7 @@ internal sealed class ClusterJoin
 
         // One of the configured servers needs no roster to be refilled.
         if (admitting.Roster is not { } roster) return JoinResult.Joined;
-        new ClusterPortGuard(StartingRoster.Apply(Options, roster, slot: null)).Enforce();
+        new ClusterPortGuard(StartingRoster.Apply(Options, roster, ordinal: null)).Enforce();
         if (hasJoined) StoreUnlessDiskIsFull(roster);
         else Store(roster);
         Report($"Joining cluster {admitting.Cluster} as server {Options.ServerId}");
@@ -199,7 +199,7 @@ internal sealed class ClusterJoin
             : null;
 
     private bool Lists(Roster roster) =>
-        roster.Members.Any(member => member.Id == Options.ServerId && !roster.Leaving.Contains(member.Slot));
+        roster.Members.Any(member => member.Id == Options.ServerId && !roster.Leaving.Contains(member.Ordinal));
 
     private async Task<FetchedRoster> FetchAsync(DnsEndPoint server, CancellationToken cancellation)
     {

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 
 /// <summary>
 /// Decides with which roster a server starts. Once the cluster's servers have changed, that is the one in its data directory, and
-/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's slot, unless the store is empty.
+/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's ordinal, unless the store is empty.
 /// </summary>
 internal static class StartingRoster
 {
@@ -20,20 +20,20 @@ internal static class StartingRoster
     public static KeyValueStoreOptions Apply(KeyValueStoreOptions options)
     {
         options = options with { StoredRoster = null, UnusablePorts = options.UnusablePorts.Clear() };
-        return Read(options) is var (roster, slot)
-            ? OwnPortProbe.Apply(Apply(options, roster, slot))
+        return Read(options) is var (roster, ordinal)
+            ? OwnPortProbe.Apply(Apply(options, roster, ordinal))
             : options with { ServerId = options.Self.Id };
     }
 
     /// <summary>Returns the options with a roster.</summary>
     /// <param name="options">The options of one server.</param>
     /// <param name="roster">A committed roster.</param>
-    /// <param name="slot">The slot of the server's store; null if there is no store yet.</param>
+    /// <param name="ordinal">The ordinal of the server's store; null if there is no store yet.</param>
     /// <exception cref="ConfigurationProblemException">The server cannot start with that roster.</exception>
-    public static KeyValueStoreOptions Apply(KeyValueStoreOptions options, Roster roster, ReplicaId? slot) =>
-        FindProblem(roster, slot, options) is { } problem
+    public static KeyValueStoreOptions Apply(KeyValueStoreOptions options, Roster roster, ReplicaId? ordinal) =>
+        FindProblem(roster, ordinal, options) is { } problem
             ? throw new ConfigurationProblemException(problem)
-            : options with { StoredRoster = roster, IsJoining = IsJoining(roster, options.ServerId, hasStore: slot is not null) };
+            : options with { StoredRoster = roster, IsJoining = IsJoining(roster, options.ServerId, hasStore: ordinal is not null) };
 
     /// <summary>Returns false if a directory is known to have no roster, without reading any file.</summary>
     public static bool MayExistIn(string directory) =>
@@ -57,12 +57,14 @@ internal static class StartingRoster
         }
     }
 
-    /// <summary>Gives an empty store the slot with which its server starts now. Recovery reports any other store of another slot.</summary>
-    public static void AssignEmptyStore(IFileSystem files, ReplicaId slot)
+    /// <summary>
+    /// Gives an empty store the ordinal with which its server starts now. Recovery reports any other store of another ordinal.
+    /// </summary>
+    public static void AssignEmptyStore(IFileSystem files, ReplicaId ordinal)
     {
         try
         {
-            if (ReadIdentity(files) is { } identity) EmptyStore.Assign(files, identity, slot);
+            if (ReadIdentity(files) is { } identity) EmptyStore.Assign(files, identity, ordinal);
         }
         catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
         {
@@ -75,48 +77,49 @@ internal static class StartingRoster
 
     /// <summary>A read replica is never a learner, so only its empty directory shows that it is new.</summary>
     private static bool IsJoining(Roster roster, int id, bool hasStore) => FindRemaining(roster, id) is { } member
-        && roster.RoleOf(member.Slot) is var role && (role == RosterRole.Learner || (role == RosterRole.ReadReplica && !hasStore));
+        && roster.RoleOf(member.Ordinal) is var role && (role == RosterRole.Learner || (role == RosterRole.ReadReplica && !hasStore));
 
-    private static string? FindProblem(Roster roster, ReplicaId? slot, KeyValueStoreOptions options)
+    private static string? FindProblem(Roster roster, ReplicaId? ordinal, KeyValueStoreOptions options)
     {
         var (id, directory) = (options.ServerId, options.DataDirectory);
         var member = FindRemaining(roster, id);
-        if (member is not null && (slot ?? member.Slot) == member.Slot)
+        if (member is not null && (ordinal ?? member.Ordinal) == member.Ordinal)
         {
             return RosterAddress.Parse(id, member.Address, out var problem) is null
                 ? $"The cluster has an invalid address for server {id} ({problem}). Change it, then start this server with --join"
                 : null;
         }
 
-        if (slot is null)
+        if (ordinal is null)
         {
             return $"Server {id} {(roster.HasRemoved(id) ? "was removed from" : "is not a member of")} the cluster that {directory} "
                 + "knows, and has no data there. Add it with `akkakv member add`, and start it with --join";
         }
 
-        return roster.IdOf(slot.Value) is > 0 and var owner && owner != id
+        return roster.IdOf(ordinal.Value) is > 0 and var owner && owner != id
             ? $"The data in {directory} belongs to server {owner}, not to server {id}"
             : $"Server {id} was removed from the cluster, so the data in {directory} cannot be used any more. To bring the server back, "
                 + "add it again, and start it with --join and an empty data directory";
     }
 
-    private static (Roster Roster, ReplicaId? Slot)? Read(KeyValueStoreOptions options)
+    private static (Roster Roster, ReplicaId? Ordinal)? Read(KeyValueStoreOptions options)
     {
         if (!Directory.Exists(options.DataDirectory)) return null;
         try
         {
             var files = LocalFiles.In(options.DataDirectory, EventLoop.IsPortable);
             var identity = ReadIdentity(files);
-            var slot = identity?.Server;
-            var isConfigured = options.Servers.Any(server => server.Id == options.ServerId && server.Slot == slot);
+            var ordinal = identity?.Server;
+            var isConfigured = options.Servers.Any(server => server.Id == options.ServerId && server.Ordinal == ordinal);
             var roster = RosterFile.Read(files);
 
             // A configured server without the file starts as configured, and its replica finds any roster in the log.
-            if (roster is null && slot is { } owner && (RosterFile.ExistsIn(options.DataDirectory) || !isConfigured))
+            if (roster is null && ordinal is { } owner && (RosterFile.ExistsIn(options.DataDirectory) || !isConfigured))
                 roster = Rebuild(files, owner);
             if (roster is null) return null;
-            var mayBeNew = FindRemaining(roster, options.ServerId)?.Slot != slot || IsJoining(roster, options.ServerId, hasStore: false);
-            return (roster, mayBeNew && identity is not null && EmptyStore.IsIn(files, identity) ? null : slot);
+            var mayBeNew = FindRemaining(roster, options.ServerId)?.Ordinal != ordinal
+                || IsJoining(roster, options.ServerId, hasStore: false);
+            return (roster, mayBeNew && identity is not null && EmptyStore.IsIn(files, identity) ? null : ordinal);
         }
         catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
         {
@@ -127,13 +130,13 @@ internal static class StartingRoster
     }
 
     /// <summary>Restores a lost roster file from the snapshot and the log. Returns null if they have no committed roster.</summary>
-    private static Roster? Rebuild(IFileSystem files, ReplicaId slot)
+    private static Roster? Rebuild(IFileSystem files, ReplicaId ordinal)
     {
         Roster? roster = null;
         try
         {
             using var store = StoppedStore.Open(files);
-            roster = ReadCommitted(store, slot);
+            roster = ReadCommitted(store, ordinal);
             if (roster is not null) RosterFile.Write(files, roster);
         }
         catch (Exception e) when (e is DamagedDataException or SnapshotDamagedException or StorageFailureException { IsDiskFull: true })
@@ -148,7 +151,7 @@ internal static class StartingRoster
     /// A roster in the log is committed if a later one follows it (M3), or if it has added this server, whose store is filled only
     /// afterwards (M8).
     /// </summary>
-    private static Roster? ReadCommitted(StoppedStore store, ReplicaId slot)
+    private static Roster? ReadCommitted(StoppedStore store, ReplicaId ordinal)
     {
         using var snapshot = store.OpenSnapshot();
         var committed = snapshot?.ReadState(includeItems: false).Stores.Roster;
@@ -162,7 +165,7 @@ internal static class StartingRoster
             }
         }
 
-        var hasAdded = committed is null ? newest?.Voters.Contains(slot) == false : committed.Find(slot) is null;
+        var hasAdded = committed is null ? newest?.Voters.Contains(ordinal) == false : committed.Find(ordinal) is null;
         return hasAdded ? newest : committed;
     }
 }

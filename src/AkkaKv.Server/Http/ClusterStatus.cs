@@ -55,7 +55,7 @@ internal sealed class ClusterStatus(KeyValueStore store, RecentEvents events) : 
             {
                 ["id"] = server.Id,
                 ["problem"] = e is HttpRequestException ? e.Message : "request timed out",
-                ["isThere"] = store.View.Status.Peers.Any(peer => peer.Id == server.Slot && peer.Reachable),
+                ["isThere"] = store.View.Status.Peers.Any(peer => peer.Id == server.Ordinal && peer.Reachable),
             };
         }
 

@@ -71,7 +71,7 @@ internal readonly record struct SegmentHeader(
     public static void WriteEpoch(Epoch epoch, Span<byte> destination)
     {
         BinaryPrimitives.WriteUInt64LittleEndian(destination, epoch.Round);
-        destination[8] = epoch.Slot;
+        destination[8] = epoch.Ordinal;
         BinaryPrimitives.WriteUInt64LittleEndian(destination[9..], epoch.Nonce);
     }
 

@@ -27,7 +27,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     {
         _addresses = [.. FreePorts.Take(count).Select(port => new Address("akka.tcp", SystemName, "127.0.0.1", port))];
         _streams = [.. FreePorts.Take(count).Select(port => new DnsEndPoint("127.0.0.1", port))];
-        All = [.. Enumerable.Range(0, count).Select(slot => new Server(this, new ReplicaId((byte)slot)))];
+        All = [.. Enumerable.Range(0, count).Select(ordinal => new Server(this, new ReplicaId((byte)ordinal)))];
     }
 
     /// <summary>The Akka.NET configuration that ships with the server.</summary>
@@ -57,7 +57,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             {
                 var statuses = All.Where(server => server.IsRunning).Select(server => server.View.Status).ToList();
                 var named = statuses[0].Leader;
-                leader = named is { } slot ? All[slot.Slot] : null;
+                leader = named is { } ordinal ? All[ordinal.Ordinal] : null;
                 return leader is { IsRunning: true }
                     && statuses.All(status => status is { Ready: true, IsLeaderStandby: false } && status.Leader == named);
             },
@@ -94,7 +94,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
 
         public PeerDirectory Peers => ReplicationThread.Of(System).Peers(_options!);
 
-        public Address Address => servers._addresses[id.Slot];
+        public Address Address => servers._addresses[id.Ordinal];
 
         public void Start()
         {
@@ -179,7 +179,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 RequestTimeout = TimeSpan.FromSeconds(30),
             },
             Peers = LoopbackPeers.Of(
-                servers._addresses.Length, slot => servers._addresses[slot].Port!.Value, slot => servers._streams[slot].Port),
+                servers._addresses.Length, ordinal => servers._addresses[ordinal].Port!.Value, ordinal => servers._streams[ordinal].Port),
             Store = Open(owner, wrap),
             SnapshotAfter = 64 * 1024,
             Clock = new BootClock(),
@@ -190,7 +190,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
         private StoreLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
         {
             var store = StoreLoader.Begin(
-                wrap(new OsFileSystem(servers._folder.At($"{id.Slot}"))),
+                wrap(new OsFileSystem(servers._folder.At($"{id.Ordinal}"))),
                 new StoreOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
             _stores.Add(store);
             return store;

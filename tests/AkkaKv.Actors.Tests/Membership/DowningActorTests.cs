@@ -9,18 +9,18 @@ public sealed class DowningActorTests
     [Fact]
     public void Only_a_server_that_no_server_hears_is_silent() => Assert.Equal(
         [PeerCondition.Unreachable],
-        Enum.GetValues<PeerCondition>().Where(condition => DowningActor.IsSilent(Ready(PeerCondition.Healthy, condition), slot: 1)));
+        Enum.GetValues<PeerCondition>().Where(condition => DowningActor.IsSilent(Ready(PeerCondition.Healthy, condition), ordinal: 1)));
 
     [Theory]
     [InlineData(0)]
     [InlineData(-1)]
-    public void Only_a_ready_replica_finds_a_member_silent(int slot)
+    public void Only_a_ready_replica_finds_a_member_silent(int ordinal)
     {
         var status = Ready(PeerCondition.Unreachable);
 
-        Assert.True(DowningActor.IsSilent(status, slot));
-        Assert.False(DowningActor.IsSilent(status with { Ready = false }, slot));
-        Assert.False(DowningActor.IsSilent(null, slot));
+        Assert.True(DowningActor.IsSilent(status, ordinal));
+        Assert.False(DowningActor.IsSilent(status with { Ready = false }, ordinal));
+        Assert.False(DowningActor.IsSilent(null, ordinal));
     }
 
     [Fact]

@@ -18,9 +18,9 @@ public sealed class JoinActorTests
     [InlineData(0, StoreMode.Voter, null, 59, false)]
     [InlineData(0, StoreMode.Voter, null, 60, true)]
     [InlineData(2, StoreMode.Voter, null, 69, false)]
-    public void Leader_is_the_first_seed_and_others_wait_their_turn(byte slot, StoreMode mode, int? leader, int seconds, bool isFirst)
+    public void Leader_is_the_first_seed_and_others_wait_their_turn(byte ordinal, StoreMode mode, int? leader, int seconds, bool isFirst)
     {
-        var status = StatusOf(slot) with { Mode = mode, Leader = leader is { } known ? new ReplicaId((byte)known) : null };
+        var status = StatusOf(ordinal) with { Mode = mode, Leader = leader is { } known ? new ReplicaId((byte)known) : null };
 
         Assert.Equal(isFirst, JoinActor.ShouldBeFirstSeed(status, TimeSpan.FromSeconds(seconds)));
     }
@@ -29,10 +29,10 @@ public sealed class JoinActorTests
     [InlineData(1, StoreMode.Voter, true)]
     [InlineData(1, StoreMode.Blank, false)]
     [InlineData(0, StoreMode.Voter, false)]
-    public void Only_an_initialized_voter_starts_a_cluster_whose_servers_have_changed(byte slot, StoreMode mode, bool isFirst)
+    public void Only_an_initialized_voter_starts_a_cluster_whose_servers_have_changed(byte ordinal, StoreMode mode, bool isFirst)
     {
         var demotion = new MembershipChange(0, [new(1, "", IsVoter: false), new(2, "", IsVoter: true)]);
-        var status = StatusOf(slot) with { Mode = mode, Roster = demotion.Begin(Roster.Configured(2)).EnterJoint().LeaveJoint() };
+        var status = StatusOf(ordinal) with { Mode = mode, Roster = demotion.Begin(Roster.Configured(2)).EnterJoint().LeaveJoint() };
 
         Assert.Equal(isFirst, JoinActor.ShouldBeFirstSeed(status, TimeSpan.FromMinutes(1)));
     }

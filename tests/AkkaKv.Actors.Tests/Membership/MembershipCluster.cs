@@ -9,23 +9,24 @@ namespace AkkaKv.Actors.Tests.Membership;
 internal sealed class MembershipCluster() : BareCluster(3)
 {
     /// <summary>Returns the status of an initialized replica that knows no leader.</summary>
-    public static ReplicaStatus StatusOf(byte slot) => new ReplicaView(new ReplicaId(slot)).Status with { Mode = StoreMode.Voter };
+    public static ReplicaStatus StatusOf(byte ordinal) => new ReplicaView(new ReplicaId(ordinal)).Status with { Mode = StoreMode.Voter };
 
     /// <summary>Returns the status of a ready replica whose leader reports the given conditions.</summary>
     public static ReplicaStatus Ready(params PeerCondition[] peers) => StatusOf(0) with
     {
         Ready = true,
-        Peers = [.. peers.Select((condition, slot) => default(PeerStatus) with { Id = new ReplicaId((byte)slot), Condition = condition })],
+        Peers = [.. peers.Select((condition, ordinal) =>
+            default(PeerStatus) with { Id = new ReplicaId((byte)ordinal), Condition = condition })],
     };
 
     public static MembershipSetup SetupOf(ActorSystem system) => system.Settings.Setup.Get<MembershipSetup>().Value;
 
     /// <summary>Starts an actor system that has not joined a cluster.</summary>
-    public ActorSystem Start(byte slot, Func<ReplicaStatus?>? readStatus = null, string hocon = "") =>
-        Create(slot, hocon, new MembershipSetup
+    public ActorSystem Start(byte ordinal, Func<ReplicaStatus?>? readStatus = null, string hocon = "") =>
+        Create(ordinal, hocon, new MembershipSetup
         {
             Peers = LoopbackPeers.Of(Addresses.Length, server => Addresses[server].Port!.Value),
-            Self = new ReplicaId(slot),
+            Self = new ReplicaId(ordinal),
             DownAfter = TimeSpan.FromSeconds(1),
             ReadStatus = readStatus ?? (() => null),
         });

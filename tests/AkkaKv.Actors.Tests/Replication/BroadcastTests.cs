@@ -14,7 +14,7 @@ public sealed class BroadcastTests
         var received = servers.All.Select(_ => new ConcurrentQueue<byte>()).ToArray();
         foreach (var server in servers.All)
         {
-            var gateway = server.System.ActorOf(Props.Create(() => new Gateway(received[server.Id.Slot])));
+            var gateway = server.System.ActorOf(Props.Create(() => new Gateway(received[server.Id.Ordinal])));
             server.KeyValue.Tell(new SubscribeToBroadcasts(), gateway);
         }
 
@@ -31,10 +31,10 @@ public sealed class BroadcastTests
 
         await Wait.UntilAsync(
             () => received.All(bytes => bytes.Count(value => value % 80 == 79) == 2), "the last broadcast arrives");
-        for (var slot = 0; slot < 3; slot++)
+        for (var ordinal = 0; ordinal < 3; ordinal++)
         {
-            var numbers = received[slot].Where(value => value % 80 > 0).ToLookup(value => value / 80, value => value % 80);
-            Assert.DoesNotContain(slot, numbers.Select(from => from.Key));
+            var numbers = received[ordinal].Where(value => value % 80 > 0).ToLookup(value => value / 80, value => value % 80);
+            Assert.DoesNotContain(ordinal, numbers.Select(from => from.Key));
             Assert.All(numbers, from => Assert.Equal(Enumerable.Range(1, 79), from));
         }
     }
@@ -42,7 +42,7 @@ public sealed class BroadcastTests
     private static void BroadcastFromAll(InProcessCluster servers, byte number)
     {
         foreach (var server in servers.All)
-            server.KeyValue.Tell(new Broadcast(new[] { (byte)((server.Id.Slot * 80) + number) }, static () => { }), ActorRefs.NoSender);
+            server.KeyValue.Tell(new Broadcast(new[] { (byte)((server.Id.Ordinal * 80) + number) }, static () => { }), ActorRefs.NoSender);
     }
 
     private sealed class Gateway : ReceiveActor

@@ -66,7 +66,7 @@ internal sealed class SingletonInterceptor : MinimalActorRef
         var matches = new LogIndex[_replicaCount];
         await _probe.FishForMessageAsync<PeerMessage>(peer =>
         {
-            matches[peer.From.Slot] = AcknowledgedIndex(peer.Message) ?? matches[peer.From.Slot];
+            matches[peer.From.Ordinal] = AcknowledgedIndex(peer.Message) ?? matches[peer.From.Ordinal];
             return matches.All(match => match > _initialLastIndex && match == matches[0]);
         });
     }

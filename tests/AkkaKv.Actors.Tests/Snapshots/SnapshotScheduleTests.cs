@@ -250,26 +250,26 @@ public sealed class SnapshotScheduleTests
     {
         const int cycle = 105; // In entries; divisible by every cluster size.
         var schedules = Enumerable.Range(0, servers)
-            .Select(slot => new SnapshotSchedule(
-                cycle * EntryBytes, new ReplicaId((byte)slot), Roster.Configured(servers).Slots, new SettableClock()))
+            .Select(ordinal => new SnapshotSchedule(
+                cycle * EntryBytes, new ReplicaId((byte)ordinal), Roster.Configured(servers).Ordinals, new SettableClock()))
             .ToArray();
         var turns = schedules.Select(_ => new List<int>()).ToArray();
 
         for (var logged = 1; logged <= 4 * cycle; logged++)
         {
-            for (var slot = 0; slot < servers; slot++)
+            for (var ordinal = 0; ordinal < servers; ordinal++)
             {
-                Log(schedules[slot], 1);
-                if (!schedules[slot].IsDue) continue;
-                Take(schedules[slot], length: 10 * EntryBytes);
-                turns[slot].Add(logged);
+                Log(schedules[ordinal], 1);
+                if (!schedules[ordinal].IsDue) continue;
+                Take(schedules[ordinal], length: 10 * EntryBytes);
+                turns[ordinal].Add(logged);
             }
         }
 
-        for (var slot = 0; slot < servers; slot++)
+        for (var ordinal = 0; ordinal < servers; ordinal++)
         {
-            var first = (slot + 1) * cycle / servers;
-            Assert.Equal([first, first + cycle, first + (2 * cycle), first + (3 * cycle)], turns[slot]);
+            var first = (ordinal + 1) * cycle / servers;
+            Assert.Equal([first, first + cycle, first + (2 * cycle), first + (3 * cycle)], turns[ordinal]);
         }
     }
 
@@ -287,7 +287,7 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void Restart_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Slots, new SettableClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(0), Roster.Configured(3).Ordinals, new SettableClock());
         schedule.OnRecovered(new LogIndex(10), snapshotLength: 10 * EntryBytes, 8 * EntryBytes);
 
         // The snapshot is larger than the setting, so its size is the interval.
@@ -297,20 +297,20 @@ public sealed class SnapshotScheduleTests
     [Fact]
     public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
-        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Slots, new SettableClock());
+        var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Ordinals, new SettableClock());
         schedule.OnRecovered(LogIndex.Zero, snapshotLength: null, 5 * EntryBytes);
 
         AssertDueAfter(1, schedule);
     }
 
     [Theory]
-    [InlineData(0, 1, 6)] // The slot after the sender's.
+    [InlineData(0, 1, 6)] // The ordinal after the sender's.
     [InlineData(0, 2, 12)]
     [InlineData(2, 0, 6)]
     [InlineData(1, 0, 12)]
     public void Installed_snapshot_staggers_the_schedule_relative_to_the_sender(byte sender, byte receiver, int entries)
     {
-        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), Roster.Configured(3).Slots, new SettableClock());
+        var schedule = new SnapshotSchedule(EntryBytes, new ReplicaId(receiver), Roster.Configured(3).Ordinals, new SettableClock());
         schedule.OnInstalled(length: 18 * EntryBytes, new ReplicaId(sender));
 
         AssertDueAfter(entries, schedule);
@@ -330,7 +330,7 @@ public sealed class SnapshotScheduleTests
     }
 
     private static SnapshotSchedule ForSingleServer(long bytesMin, SettableClock? clock = null) =>
-        new(bytesMin, new ReplicaId(0), Roster.Configured(1).Slots, clock ?? new SettableClock());
+        new(bytesMin, new ReplicaId(0), Roster.Configured(1).Ordinals, clock ?? new SettableClock());
 
     private void AssertDueAfter(int entries, SnapshotSchedule schedule)
     {

@@ -32,7 +32,7 @@ public sealed class ClaimTests
     }
 
     [Fact]
-    public void Member_with_matching_slots_and_the_certificate_of_its_new_host_claims_the_server()
+    public void Member_with_matching_ordinals_and_the_certificate_of_its_new_host_claims_the_server()
     {
         using var folder = new CertificateFolder();
         var endpoints = StreamServer.CreateEndpoints(3);
@@ -102,14 +102,14 @@ public sealed class ClaimTests
             Assert.Equal(OperationStatus.InvalidData, ClaimFormat.Read(ClaimFormat.Encode(ClaimKind.Member, Old, true, (host, 1)), out _)));
     }
 
-    private StreamClaims ClaimsOf(byte slot, ClusterId cluster, bool isProven = false)
+    private StreamClaims ClaimsOf(byte ordinal, ClusterId cluster, bool isProven = false)
     {
-        var status = new ReplicaView(new ReplicaId(slot)).Status with
+        var status = new ReplicaView(new ReplicaId(ordinal)).Status with
         {
             Mode = cluster == ClusterId.None ? StoreMode.Blank : StoreMode.Voter,
             Stage = cluster == ClusterId.None ? StoreStage.Empty : StoreStage.Initialized,
             ClusterId = cluster,
-            ProvenMembers = isProven ? Roster.Configured(3).Slots : ReplicaSet.Empty,
+            ProvenMembers = isProven ? Roster.Configured(3).Ordinals : ReplicaSet.Empty,
         };
         return new StreamClaims(() => status, LoopbackPeers.Of(3), _received.Enqueue);
     }

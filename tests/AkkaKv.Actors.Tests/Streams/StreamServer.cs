@@ -21,16 +21,16 @@ internal sealed class StreamServer : IDisposable
     private volatile int _worked;
     private volatile int _lastPing;
 
-    /// <param name="slot">The index of its own endpoint, at which it starts listening.</param>
+    /// <param name="ordinal">The index of its own endpoint, at which it starts listening.</param>
     /// <param name="endpoints">See <see cref="CreateEndpoints"/>.</param>
     /// <param name="certificate">The certificate for mutual TLS, or null.</param>
     /// <param name="links">Takes over the connections from other shards, or null.</param>
     /// <param name="claims">Makes and receives claims, or null.</param>
     public StreamServer(
-        int slot, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null, IncomingLinks? links = null,
+        int ordinal, ImmutableArray<DnsEndPoint> endpoints, PeerCertificate? certificate = null, IncomingLinks? links = null,
         StreamClaims? claims = null)
     {
-        Id = new ReplicaId((byte)slot);
+        Id = new ReplicaId((byte)ordinal);
         _loop = new StreamLoop(this);
         _turns = new MailboxRunQueue(_loop, Log);
         _outgoing =
@@ -81,7 +81,7 @@ internal sealed class StreamServer : IDisposable
     public void AwaitConnection(StreamServer other)
     {
         _pings++;
-        PingUntil(other.Id.Slot, () => other._lastPing == -_pings);
+        PingUntil(other.Id.Ordinal, () => other._lastPing == -_pings);
     }
 
     /// <summary>Pings another server repeatedly until a condition holds.</summary>

@@ -48,7 +48,7 @@ public sealed class LargeValueCopyTests
     public void Logged_reply_is_not_copied_and_survives_writes_and_snapshots(string command, string before)
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
-        var session = _log.OpenSession(slot: 1, incarnation: 1);
+        var session = _log.OpenSession(ordinal: 1, incarnation: 1);
         var request = _log.RequestBytes(session, 1, 1, writer =>
         {
             if (command == "EXEC") writer.Transaction([], "SET other v", "GET k");

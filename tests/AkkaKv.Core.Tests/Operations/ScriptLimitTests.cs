@@ -45,7 +45,7 @@ public sealed class ScriptLimitTests
         reader.Append(TestStore.Encode(_log.State));
 
         var restored = new TestLog(reader.Complete());
-        restored.Session = restored.OpenSession(slot: 0, incarnation: 2);
+        restored.Session = restored.OpenSession(ordinal: 0, incarnation: 2);
         Assert.Equal("\"long\"", restored.Do("SCRIPT", "LIMIT"));
     }
 

@@ -39,7 +39,7 @@ public sealed class WatchConditionTests
     }
 
     [Fact]
-    public void No_removal_is_missed_when_there_are_more_keys_than_slots()
+    public void No_removal_is_missed_when_there_are_more_keys_than_buckets()
     {
         var keys = Enumerable.Range(0, 10_000).Select(static i => $"k{i}").ToArray();
         var watchedAt = _log.State.AppliedIndex;
@@ -98,7 +98,7 @@ public sealed class WatchConditionTests
     private WatchCondition Watch(string key) => WatchCondition.Of(_log.State.Peek(Bytes(key)), _log.State.AppliedIndex, Rules.V3);
 
     private static string Exec(TestLog log, string key, WatchCondition condition) =>
-        log.Request(log.OpenSession(slot: 1, incarnation: 1), 1, 1, writer => Write(writer, key, condition)).Results;
+        log.Request(log.OpenSession(ordinal: 1, incarnation: 1), 1, 1, writer => Write(writer, key, condition)).Results;
 
     private string ExecOutsideLog(string key, WatchCondition condition)
     {

@@ -106,13 +106,13 @@ public sealed class CatchUpThrottleTests
         cluster.Latency = TimeSpan.FromMilliseconds(4);
         cluster.Drops = (from, outgoing) =>
         {
-            if (outgoing.To.Slot == 2 && outgoing.Message is Message.Replicate { Entries.Length: > 1 })
+            if (outgoing.To.Ordinal == 2 && outgoing.Message is Message.Replicate { Entries.Length: > 1 })
             {
                 batches++;
                 most = Math.Max(most, ++unanswered);
             }
 
-            if (from.Slot == 2 && outgoing.Message is Message.Acknowledged) unanswered = 0;
+            if (from.Ordinal == 2 && outgoing.Message is Message.Acknowledged) unanswered = 0;
             return false;
         };
         for (var i = 0; MissingEntries() > 200; i++)
@@ -144,7 +144,7 @@ public sealed class CatchUpThrottleTests
         var cluster = TestCluster.Running();
         cluster.Drops = (from, outgoing) =>
         {
-            if (outgoing.To.Slot == 2 && outgoing.Message is Message.Heartbeat)
+            if (outgoing.To.Ordinal == 2 && outgoing.Message is Message.Heartbeat)
                 cluster.Servers[2].Replica!.Ready.ToLeader(from, new Message.DeclineLease(outgoing.Message.Epoch));
             return false;
         };

@@ -30,8 +30,8 @@ public sealed class ChaosTests
         for (var step = 0; step < 120; step++)
         {
             Disturb(cluster, random);
-            var slot = random.Below(3);
-            if (cluster.Servers[slot].IsRunning) replies.Add(cluster.Submit(slot, static writer => writer.IncrementBy("n"u8, 1)));
+            var ordinal = random.Below(3);
+            if (cluster.Servers[ordinal].IsRunning) replies.Add(cluster.Submit(ordinal, static writer => writer.IncrementBy("n"u8, 1)));
             seen = Read(cluster, replies, seen);
             cluster.Run(random.Below(150));
             seen = Read(cluster, replies, seen);
@@ -47,7 +47,7 @@ public sealed class ChaosTests
         Assert.Equal(certain.Count, certain.Distinct().Count());
         Assert.InRange(last.Integer, certain.Count, possible);
         Assert.NotEmpty(certain);
-        for (var slot = 0; slot < 3; slot++) Assert.Equal($"{last.Integer}", cluster.LocalGet(slot, "n"));
+        for (var ordinal = 0; ordinal < 3; ordinal++) Assert.Equal($"{last.Integer}", cluster.LocalGet(ordinal, "n"));
     }
 
     /// <summary>Asserts that every read sees the largest value that was committed or read before, and returns that value.</summary>
@@ -60,7 +60,7 @@ public sealed class ChaosTests
 
         foreach (var server in cluster.Servers)
         {
-            if (!server.IsRunning || cluster.LocalGet(server.Id.Slot, "n") is not { } text) continue;
+            if (!server.IsRunning || cluster.LocalGet(server.Id.Ordinal, "n") is not { } text) continue;
             var value = text == "(none)" ? 0 : long.Parse(text);
             Assert.True(seen <= value, $"{server.Id} returned {value} after {seen} was seen.");
             seen = value;
@@ -85,7 +85,7 @@ public sealed class ChaosTests
                 cluster.Drops = (_, _) => random.Below(100) < 20;
                 break;
             case 3:
-                cluster.Isolate(server.Id.Slot);
+                cluster.Isolate(server.Id.Ordinal);
                 break;
             case 4:
                 server.DiskHangs = !server.DiskHangs;

@@ -29,9 +29,9 @@ public sealed class ChecksumPollTests
     public void Only_a_majority_of_the_configured_servers_decides(string votes, char? agreed, bool isDisputed)
     {
         var poll = Open(votes.Length);
-        for (byte slot = 0; slot < votes.Length; slot++)
+        for (byte ordinal = 0; ordinal < votes.Length; ordinal++)
         {
-            if (votes[slot] != '-') poll.OnReport(new ReplicaId(slot), 1, Vote(Probe, votes[slot]), Start);
+            if (votes[ordinal] != '-') poll.OnReport(new ReplicaId(ordinal), 1, Vote(Probe, votes[ordinal]), Start);
         }
 
         var round = poll.NextRound(Commit, Later);

@@ -45,7 +45,7 @@ public sealed class CleanStopTests
         var cluster = TestCluster.Running();
         cluster.Servers[0].StandDown();
         cluster.Drops = static (from, outgoing) =>
-            from.Slot == 1 && outgoing is { To.Slot: 0, Message: Message.Replicate or Message.Heartbeat };
+            from.Ordinal == 1 && outgoing is { To.Ordinal: 0, Message: Message.Replicate or Message.Heartbeat };
         cluster.Servers[0].Replica!.Stop();
         cluster.Servers[1].Lead();
         cluster.Run(300);

@@ -20,10 +20,10 @@ public sealed class ClusterSettingsTests
         for (var i = 0; i < 20; i++) Assert.Equal(ReplyStatus.Committed, Write(cluster, 0, $"k{i}"));
 
         Configure(cluster, "maxmemory", $"{Max}");
-        for (var slot = 0; slot < 3; slot++) Assert.Equal(ReplyStatus.OutOfMemory, Write(cluster, slot, "other"));
+        for (var ordinal = 0; ordinal < 3; ordinal++) Assert.Equal(ReplyStatus.OutOfMemory, Write(cluster, ordinal, "other"));
 
         Configure(cluster, "maxmemory-policy", "allkeys-lru");
-        for (var slot = 0; slot < 3; slot++) Assert.Equal(ReplyStatus.Committed, Write(cluster, slot, $"other{slot}"));
+        for (var ordinal = 0; ordinal < 3; ordinal++) Assert.Equal(ReplyStatus.Committed, Write(cluster, ordinal, $"other{ordinal}"));
         cluster.Run(500);
         Assert.All(cluster.Servers, static server => Assert.InRange(server.Replica!.State.MemoryBytes, Max / 2, Max));
     }
@@ -32,7 +32,7 @@ public sealed class ClusterSettingsTests
     public void Settings_survive_a_restart_from_a_snapshot_and_cannot_exceed_a_configured_limit()
     {
         var cluster = TestCluster.Running(configure: static settings =>
-            settings with { MemoryBytesMax = settings.Self.Slot == 2 ? Max : 0 });
+            settings with { MemoryBytesMax = settings.Self.Ordinal == 2 ? Max : 0 });
         Configure(cluster, "maxmemory", "1gb", "maxmemory-policy", "volatile-ttl");
         var server = cluster.Servers[1];
         server.TakeSnapshot();
@@ -80,9 +80,9 @@ public sealed class ClusterSettingsTests
         Assert.Equal(ReplyStatus.Committed, reply.Status);
     }
 
-    private static ReplyStatus? Write(TestCluster cluster, int slot, string key)
+    private static ReplyStatus? Write(TestCluster cluster, int ordinal, string key)
     {
-        var reply = cluster.Submit(slot, writer => writer.Set(TestCluster.Bytes(key), new byte[100_000]));
+        var reply = cluster.Submit(ordinal, writer => writer.Set(TestCluster.Bytes(key), new byte[100_000]));
         cluster.Run(20);
         return reply.Status;
     }

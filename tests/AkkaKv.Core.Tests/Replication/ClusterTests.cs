@@ -18,7 +18,7 @@ public sealed class ClusterTests
         foreach (var server in cluster.Servers)
         {
             Assert.Equal(StoreMode.Voter, server.Store.Mode);
-            Assert.Equal("blue", cluster.LocalGet(server.Id.Slot, "color"));
+            Assert.Equal("blue", cluster.LocalGet(server.Id.Ordinal, "color"));
         }
     }
 
@@ -42,7 +42,7 @@ public sealed class ClusterTests
     {
         var cluster = new TestCluster();
         foreach (var server in cluster.Servers) server.Start();
-        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Promote && outgoing.To.Slot != 0;
+        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Promote && outgoing.To.Ordinal != 0;
         cluster.Servers[0].Lead();
         cluster.Run(50);
         Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);
@@ -159,7 +159,7 @@ public sealed class ClusterTests
         cluster.Run(40);
         Assert.Equal(ReplyStatus.Committed, reply.Status);
         Assert.Null(cluster.LocalGet(2, "k"));
-        Assert.Contains(cluster.Servers[0].Notices, static notice => notice is Notice.HolderSuspended { Replica.Slot: 2 });
+        Assert.Contains(cluster.Servers[0].Notices, static notice => notice is Notice.HolderSuspended { Replica.Ordinal: 2 });
 
         cluster.Servers[2].DiskHangs = false;
         cluster.Run(4000);
@@ -188,7 +188,7 @@ public sealed class ClusterTests
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[2].Lead();
         cluster.Run(1000);
-        for (var slot = 0; slot < 3; slot++) Assert.Equal("v", cluster.LocalGet(slot, "k"));
+        for (var ordinal = 0; ordinal < 3; ordinal++) Assert.Equal("v", cluster.LocalGet(ordinal, "k"));
     }
 
     [Theory]
@@ -203,11 +203,11 @@ public sealed class ClusterTests
         if (snapshot)
         {
             // A new leader has no old entries in memory, and the snapshots remove them from disk.
-            foreach (var slot in (int[])[0, 1])
+            foreach (var ordinal in (int[])[0, 1])
             {
-                cluster.Servers[slot].TakeSnapshot();
-                cluster.Servers[slot].Kill();
-                cluster.Servers[slot].Start();
+                cluster.Servers[ordinal].TakeSnapshot();
+                cluster.Servers[ordinal].Kill();
+                cluster.Servers[ordinal].Start();
             }
         }
 
@@ -281,7 +281,7 @@ public sealed class ClusterTests
     {
         var cluster = new TestCluster
         {
-            Drops = static (from, outgoing) => outgoing is { To.Slot: 1, Message: Message.Inspected } && from.Slot != 1,
+            Drops = static (from, outgoing) => outgoing is { To.Ordinal: 1, Message: Message.Inspected } && from.Ordinal != 1,
         };
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[1].Lead();
@@ -297,13 +297,13 @@ public sealed class ClusterTests
     public void Server_with_another_configuration_is_refused_with_a_notice()
     {
         var odd = 0UL;
-        var cluster = new TestCluster(configure: settings => settings with { Configuration = settings.Self.Slot == 2 ? odd : 42 });
+        var cluster = new TestCluster(configure: settings => settings with { Configuration = settings.Self.Ordinal == 2 ? odd : 42 });
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[0].Lead();
         cluster.Run(1000);
         Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Blank, server.Store.Mode));
-        Assert.Contains(cluster.Servers[0].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Slot: 2 });
-        Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Slot: 0 });
+        Assert.Contains(cluster.Servers[0].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Ordinal: 2 });
+        Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Ordinal: 0 });
     }
 
     [Fact]
@@ -313,13 +313,13 @@ public sealed class ClusterTests
         cluster.Run(100);
         cluster.Put(1, "warm", "up");
         cluster.Run(100);
-        cluster.Drops = static (from, outgoing) => from.Slot == 1 && outgoing.Message is Message.Forward;
+        cluster.Drops = static (from, outgoing) => from.Ordinal == 1 && outgoing.Message is Message.Forward;
         var sent = cluster.Put(1, "k", "v");
         cluster.Run(50);
         cluster.Servers[0].Kill();
 
         // Server 3 keeps asking for votes, but receives none.
-        cluster.Drops = static (from, outgoing) => from.Slot == 1 && outgoing.Message is Message.Inspected;
+        cluster.Drops = static (from, outgoing) => from.Ordinal == 1 && outgoing.Message is Message.Inspected;
         cluster.Servers[2].StartStandby();
         cluster.Run(500);
         var unsent = cluster.Put(1, "k", "v");
@@ -351,7 +351,7 @@ public sealed class ClusterTests
         cluster.Put(1, "k", "v");
         cluster.Run(100);
         Assert.Null(cluster.LocalGet(0, "k"));
-        var reads = Enumerable.Range(0, 3).Select(slot => cluster.Get(slot, "k")).ToArray();
+        var reads = Enumerable.Range(0, 3).Select(ordinal => cluster.Get(ordinal, "k")).ToArray();
         cluster.Run(5);
         Assert.All(reads, static read => Assert.Equal("v", read.Value));
 
@@ -376,6 +376,6 @@ public sealed class ClusterTests
         cluster.Run(50);
         Assert.Equal("v", cluster.LocalGet(2, "k"));
         cluster.Run(100);
-        for (var slot = 0; slot < 3; slot++) Assert.Equal("(none)", cluster.LocalGet(slot, "k"));
+        for (var ordinal = 0; ordinal < 3; ordinal++) Assert.Equal("(none)", cluster.LocalGet(ordinal, "k"));
     }
 }

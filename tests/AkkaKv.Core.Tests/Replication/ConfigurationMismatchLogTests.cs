@@ -31,7 +31,8 @@ public sealed class ConfigurationMismatchLogTests
     [Fact]
     public void Misconfigured_server_causes_few_notices()
     {
-        var cluster = new TestCluster(configure: static settings => settings with { Configuration = settings.Self.Slot == 2 ? 0UL : 42 });
+        var cluster =
+            new TestCluster(configure: static settings => settings with { Configuration = settings.Self.Ordinal == 2 ? 0UL : 42 });
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[0].Lead();
         cluster.Run(5_000);
@@ -41,6 +42,6 @@ public sealed class ConfigurationMismatchLogTests
 
     private void Report(Notice.ConfigurationRefused refused) => _mismatches.Report(_notices, refused, _now);
 
-    private static Notice.ConfigurationRefused Refused(byte slot, ulong theirs) =>
-        new(new ReplicaId(slot), ClusterId.None, ClusterId.None, 42, theirs);
+    private static Notice.ConfigurationRefused Refused(byte ordinal, ulong theirs) =>
+        new(new ReplicaId(ordinal), ClusterId.None, ClusterId.None, 42, theirs);
 }

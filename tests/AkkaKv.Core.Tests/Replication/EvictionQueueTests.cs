@@ -106,7 +106,7 @@ public sealed class EvictionQueueTests
             next = _cluster.Clock.Now + TimeSpan.FromSeconds(1);
             return false;
         };
-        RunUntilAnswered([.. Enumerable.Range(0, 3).Select(slot => Set(slot, $"huge{slot}", 600_000))]);
+        RunUntilAnswered([.. Enumerable.Range(0, 3).Select(ordinal => Set(ordinal, $"huge{ordinal}", 600_000))]);
 
         RunUntilAnswered([.. Enumerable.Range(0, 6).Select(i => Set(i % 3, $"next{i}", i < 3 ? 20 : 300_000))]);
 
@@ -199,18 +199,18 @@ public sealed class EvictionQueueTests
     /// <summary>Writes small keys, and opens a session at each server.</summary>
     private void Fill(int keys)
     {
-        for (var slot = 0; slot < 3; slot++)
+        for (var ordinal = 0; ordinal < 3; ordinal++)
         {
-            _cluster.Submit(slot, writer =>
+            _cluster.Submit(ordinal, writer =>
             {
                 writer.Add("DEL", "none");
-                for (var i = slot; i < keys; i += 3) writer.Add("SET", $"k{i}", "value");
+                for (var i = ordinal; i < keys; i += 3) writer.Add("SET", $"k{i}", "value");
             });
         }
 
         _cluster.Run(200);
     }
 
-    private TestReply Set(int slot, string key, int bytes) =>
-        _cluster.Submit(slot, writer => writer.Set(TestCluster.Bytes(key), new byte[bytes]));
+    private TestReply Set(int ordinal, string key, int bytes) =>
+        _cluster.Submit(ordinal, writer => writer.Set(TestCluster.Bytes(key), new byte[bytes]));
 }

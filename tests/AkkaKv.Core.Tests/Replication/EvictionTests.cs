@@ -47,11 +47,11 @@ public sealed class EvictionTests
             cluster.Run(20);
         }
 
-        foreach (var slot in (int[])[0, 1])
+        foreach (var ordinal in (int[])[0, 1])
         {
-            cluster.Servers[slot].TakeSnapshot();
-            cluster.Servers[slot].Kill();
-            cluster.Servers[slot].Start();
+            cluster.Servers[ordinal].TakeSnapshot();
+            cluster.Servers[ordinal].Kill();
+            cluster.Servers[ordinal].Start();
         }
 
         cluster.Servers[1].Lead();
@@ -181,25 +181,25 @@ public sealed class EvictionTests
     private static TestCluster Running(EvictionPolicy policy) =>
         TestCluster.Running(configure: settings => settings with { MemoryBytesMax = Max, EvictionPolicy = policy });
 
-    private static ReplyStatus? Write(TestCluster cluster, int slot, string key, params string[] options)
+    private static ReplyStatus? Write(TestCluster cluster, int ordinal, string key, params string[] options)
     {
-        var reply = cluster.Submit(slot, writer => writer.Add(["SET", key, new string('x', ValueBytes), .. options]));
+        var reply = cluster.Submit(ordinal, writer => writer.Add(["SET", key, new string('x', ValueBytes), .. options]));
         cluster.Run(20);
         return reply.Status;
     }
 
     /// <summary>Records an access to a key, as GET does.</summary>
-    private static void Use(TestCluster cluster, string key, int seed, int slot = 0, int database = 0)
+    private static void Use(TestCluster cluster, string key, int seed, int ordinal = 0, int database = 0)
     {
-        var state = cluster.Servers[slot].Replica!.State;
+        var state = cluster.Servers[ordinal].Replica!.State;
         if (state.Find(TestCluster.Bytes(key), database) is { } item)
             state.Reads.Record(item, database, state.UsageClock, (ulong)(seed * 2654435761) >> 13);
     }
 
-    private static List<string> KeysOf(TestCluster cluster, int slot)
+    private static List<string> KeysOf(TestCluster cluster, int ordinal)
     {
         var items = new List<Item>();
-        cluster.Servers[slot].Replica!.State.Scan(0, int.MaxValue / 2, items);
+        cluster.Servers[ordinal].Replica!.State.Scan(0, int.MaxValue / 2, items);
         return [.. items.Select(static item => System.Text.Encoding.UTF8.GetString(item.Key)).Order(StringComparer.Ordinal)];
     }
 }

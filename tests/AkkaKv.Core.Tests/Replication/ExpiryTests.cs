@@ -22,9 +22,9 @@ public sealed class ExpiryTests
         cluster.Latency = TimeSpan.FromMilliseconds(5);
         cluster.Run(220);
         Assert.InRange(cluster.Servers[2].Replica!.State.Count, 1, Keys);
-        for (var slot = 0; slot < 3; slot++)
+        for (var ordinal = 0; ordinal < 3; ordinal++)
         {
-            for (var i = 0; i < Keys; i += 7) Assert.Equal("(none)", cluster.LocalGet(slot, $"k{i}"));
+            for (var i = 0; i < Keys; i += 7) Assert.Equal("(none)", cluster.LocalGet(ordinal, $"k{i}"));
         }
 
         cluster.Run(1000);
@@ -138,7 +138,7 @@ public sealed class ExpiryTests
         return () =>
         {
             var answers = cluster.Servers.Where(static server => server.IsRunning)
-                .Select(server => cluster.Get(server.Id.Slot, key)).ToList();
+                .Select(server => cluster.Get(server.Id.Ordinal, key)).ToList();
             cluster.Run(10);
             return Assert.Single(answers.Select(static read => read.Value).Distinct()) == "v" ? 1 : 0;
         };

@@ -76,7 +76,7 @@ public sealed class FullDiskTests
     public void Unsent_requests_are_refused_when_the_disks_fill_up()
     {
         var sent = new List<TestReply>();
-        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Slot == 1;
+        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Ordinal == 1;
         for (var i = 0; i < 6; i++) sent.Add(_cluster.Put(1, $"large{i}", new string('x', Limits.ForwardedBytesInFlightMax / 4)));
         _cluster.Run(50);
         Fill(0, 1, 2);
@@ -88,7 +88,7 @@ public sealed class FullDiskTests
     [Fact]
     public void Unfinished_uploads_are_refused_when_the_disks_fill_up()
     {
-        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Slot == 1;
+        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Ordinal == 1;
         var value = new string('x', 2 * Limits.EntryBytesTarget);
         TestReply[] uploads = [_cluster.Put(1, "begun", value), _cluster.Put(1, "waiting", value)];
         _cluster.Run(50);
@@ -99,13 +99,13 @@ public sealed class FullDiskTests
         Assert.Equal("(none)", _cluster.LocalGet(0, "begun"));
     }
 
-    private void Fill(params int[] slots)
+    private void Fill(params int[] ordinals)
     {
-        foreach (var slot in slots) _cluster.Servers[slot].Replica!.OnDiskSpace(DiskRoom.Short);
+        foreach (var ordinal in ordinals) _cluster.Servers[ordinal].Replica!.OnDiskSpace(DiskRoom.Short);
         _cluster.Run(200);
     }
 
-    private TestReply Delete(int slot) => _cluster.Submit(slot, static writer => writer.Add("DEL", "k"));
+    private TestReply Delete(int ordinal) => _cluster.Submit(ordinal, static writer => writer.Add("DEL", "k"));
 
     private ReplyStatus? Settle(TestReply reply)
     {

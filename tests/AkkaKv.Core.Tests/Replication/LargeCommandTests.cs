@@ -19,10 +19,10 @@ public sealed class LargeCommandTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void A_large_command_takes_effect_once_on_every_server(int slot)
+    public void A_large_command_takes_effect_once_on_every_server(int ordinal)
     {
         var cluster = TestCluster.Running();
-        var reply = cluster.Submit(slot, writer => Eval(writer, LongScript));
+        var reply = cluster.Submit(ordinal, writer => Eval(writer, LongScript));
         cluster.Run(200);
 
         Assert.Equal(1, reply.Integer);
@@ -84,7 +84,7 @@ public sealed class LargeCommandTests
     {
         var cluster = TestCluster.Running(configure: static settings => settings with
         {
-            CommandMemoryBytesMax = settings.Self.Slot == 2 ? 40 << 20 : 1 << 30,
+            CommandMemoryBytesMax = settings.Self.Ordinal == 2 ? 40 << 20 : 1 << 30,
             CommandTimeMax = TimeSpan.FromSeconds(1),
         });
         var reply = cluster.Submit(1, writer => Eval(writer, $"redis.call('incr', KEYS[1]) {allocation}"));
@@ -125,7 +125,7 @@ public sealed class LargeCommandTests
         cluster.Put(1, "other", "v");
         cluster.Run(100);
         BeginHeld(cluster);
-        cluster.Drops = static (_, outgoing) => outgoing is { To.Slot: 2, Message: Message.Heartbeat };
+        cluster.Drops = static (_, outgoing) => outgoing is { To.Ordinal: 2, Message: Message.Heartbeat };
         cluster.Run(600);
         Assert.Null(cluster.LocalGet(2, "other"));
         var (other, written) = (cluster.Get(2, "other"), cluster.Get(2, "count"));
@@ -138,7 +138,7 @@ public sealed class LargeCommandTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void Without_leases_only_reads_of_its_keys_and_of_later_writes_wait_for_it(int slot)
+    public void Without_leases_only_reads_of_its_keys_and_of_later_writes_wait_for_it(int ordinal)
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { Reads = ReadMode.ReadIndex });
         cluster.Put(1, "other", "v");
@@ -146,7 +146,7 @@ public sealed class LargeCommandTests
         BeginHeld(cluster);
         cluster.Put(1, "later", "w");
         cluster.Run(100);
-        TestRead[] reads = [cluster.Get(slot, "other"), cluster.Get(slot, "count"), cluster.Get(slot, "later")];
+        TestRead[] reads = [cluster.Get(ordinal, "other"), cluster.Get(ordinal, "count"), cluster.Get(ordinal, "later")];
         cluster.Run(100);
         Assert.Equal(["v", null, null], reads.Select(static read => read.Value));
 
@@ -159,7 +159,7 @@ public sealed class LargeCommandTests
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { Reads = ReadMode.ReadIndex });
         BeginHeld(cluster);
-        cluster.Drops = static (_, outgoing) => outgoing is { To.Slot: 2, Message: Message.Replicate };
+        cluster.Drops = static (_, outgoing) => outgoing is { To.Ordinal: 2, Message: Message.Replicate };
         cluster.Put(1, "later", "w");
         cluster.Run(100);
         var (other, later) = (cluster.Get(2, "other"), cluster.Get(2, "later"));
@@ -241,7 +241,7 @@ public sealed class LargeCommandTests
 
     private static string TextOf(TestReply reply) => TestLog.ResultsText(reply.Reply!.Value.Results.Span);
 
-    /// <summary>Submits large commands at slot 1, and runs until all servers are executing the first. Returns its reply.</summary>
+    /// <summary>Submits large commands at ordinal 1, and runs until all servers are executing the first. Returns its reply.</summary>
     private static TestReply BeginHeld(TestCluster cluster, int count = 1)
     {
         foreach (var server in cluster.Servers) server.HoldsLargeEntries = true;

@@ -18,8 +18,8 @@ public sealed class LargeValueTests
         var forwarded = 0L;
         cluster.Drops = (from, outgoing) =>
         {
-            if (outgoing.Message is Message.Forward forward && from.Slot == 1) forwarded += forward.Requests.Length;
-            return outgoing.Message is Message.Replicate && outgoing.To.Slot != 0; // Nothing can commit.
+            if (outgoing.Message is Message.Forward forward && from.Ordinal == 1) forwarded += forward.Requests.Length;
+            return outgoing.Message is Message.Replicate && outgoing.To.Ordinal != 0; // Nothing can commit.
         };
         var replies = Enumerable.Range(0, 20).Select(number => cluster.Put(1, $"k{number}", Value)).ToList();
         cluster.Run(100);
@@ -37,12 +37,12 @@ public sealed class LargeValueTests
         var sent = 0L;
         cluster.Drops = (from, outgoing) =>
         {
-            if (outgoing is { To.Slot: 2, Message: Message.Replicate replicate })
+            if (outgoing is { To.Ordinal: 2, Message: Message.Replicate replicate })
             {
                 sent += replicate.Entries.Sum(static e => e.EncodedLength);
             }
 
-            return from.Slot == 2 && outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
+            return from.Ordinal == 2 && outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged;
         };
         cluster.Run(1000);
         sent = 0;

@@ -14,14 +14,14 @@ public sealed class LowPriorityRequestTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Small_write_waits_only_for_the_long_values_in_flight(int slot)
+    public void Small_write_waits_only_for_the_long_values_in_flight(int ordinal)
     {
         var cluster = StartedCluster();
         var values = Enumerable.Range(0, 40).Select(number => cluster.Put(1, $"long{number}", Long)).ToList();
         for (var i = 0; i < 3; i++)
         {
             var before = values.Count(static value => value.Status is not null);
-            var reply = cluster.Put(slot, "short", "v");
+            var reply = cluster.Put(ordinal, "short", "v");
             while (reply.Status is null) cluster.Run(1);
 
             Assert.Equal(ReplyStatus.Committed, reply.Status);
@@ -66,7 +66,7 @@ public sealed class LowPriorityRequestTests
         var value = cluster.Put(1, "long", Long);
         for (var i = 0; i < 100 && value.Status is null; i++)
         {
-            for (var slot = 0; slot < cluster.Count; slot++) cluster.Put(slot, $"short{i}", new string('v', 100_000));
+            for (var ordinal = 0; ordinal < cluster.Count; ordinal++) cluster.Put(ordinal, $"short{i}", new string('v', 100_000));
             cluster.Run(1);
         }
 
@@ -128,7 +128,7 @@ public sealed class LowPriorityRequestTests
         var operations = new OperationSet([.. OperationTable.All.Where(operation => operation.Level <= level)], level);
         var cluster = TestCluster.Running(configure: settings =>
             settings with { Operations = operations, CommandMemoryBytesMax = commandMemoryBytes });
-        for (var slot = 0; slot < cluster.Count; slot++) cluster.Put(slot, "session", "open");
+        for (var ordinal = 0; ordinal < cluster.Count; ordinal++) cluster.Put(ordinal, "session", "open");
         cluster.Run(500);
         cluster.Latency = TimeSpan.FromMilliseconds(2);
         return cluster;

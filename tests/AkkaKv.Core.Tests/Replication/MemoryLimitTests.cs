@@ -10,7 +10,7 @@ public sealed class MemoryLimitTests
     public void Writes_are_refused_at_the_limit_while_reads_and_deletes_continue()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { MemoryBytesMax = Max });
-        var written = Fill(cluster, slot: 1, valueBytes: 10_000);
+        var written = Fill(cluster, ordinal: 1, valueBytes: 10_000);
         Assert.InRange(written, (Max - Empty) / 10_500, (Max - Empty) / 9_500);
 
         var logged = cluster.Servers[0].Replica!.Status.Last;
@@ -30,8 +30,8 @@ public sealed class MemoryLimitTests
     public void Smallest_limit_of_the_running_servers_applies_to_all()
     {
         var cluster = TestCluster.Running(configure: static settings =>
-            settings with { MemoryBytesMax = settings.Self.Slot == 2 ? Max : settings.Self.Slot == 1 ? 2 * Max : 0 });
-        var written = Fill(cluster, slot: 0, valueBytes: 10_000);
+            settings with { MemoryBytesMax = settings.Self.Ordinal == 2 ? Max : settings.Self.Ordinal == 1 ? 2 * Max : 0 });
+        var written = Fill(cluster, ordinal: 0, valueBytes: 10_000);
         Assert.InRange(written, (Max - Empty) / 10_500, (Max - Empty) / 9_500);
 
         cluster.Servers[2].Kill();
@@ -55,30 +55,30 @@ public sealed class MemoryLimitTests
     public void Restarted_server_respects_the_limit()
     {
         var cluster = TestCluster.Running(configure: static settings => settings with { MemoryBytesMax = Max });
-        Fill(cluster, slot: 0, valueBytes: 10_000);
+        Fill(cluster, ordinal: 0, valueBytes: 10_000);
         cluster.Servers[1].Kill();
         cluster.Servers[1].Start();
         cluster.Run(300);
         Assert.Equal(ReplyStatus.OutOfMemory, Write(cluster, 1, "other", 1));
     }
 
-    private static int Fill(TestCluster cluster, int slot, int valueBytes)
+    private static int Fill(TestCluster cluster, int ordinal, int valueBytes)
     {
         for (var i = 0; i < 1_000; i++)
         {
-            if (Write(cluster, slot, $"k{i}", valueBytes) == ReplyStatus.OutOfMemory) return i;
+            if (Write(cluster, ordinal, $"k{i}", valueBytes) == ReplyStatus.OutOfMemory) return i;
         }
 
         return int.MaxValue;
     }
 
-    private static ReplyStatus? Write(TestCluster cluster, int slot, string key, int valueBytes)
+    private static ReplyStatus? Write(TestCluster cluster, int ordinal, string key, int valueBytes)
     {
-        var reply = Submit(cluster, slot, key, valueBytes);
+        var reply = Submit(cluster, ordinal, key, valueBytes);
         cluster.Run(10);
         return reply.Status;
     }
 
-    private static TestReply Submit(TestCluster cluster, int slot, string key, int valueBytes) =>
-        cluster.Submit(slot, writer => writer.Set(TestCluster.Bytes(key), new byte[valueBytes]));
+    private static TestReply Submit(TestCluster cluster, int ordinal, string key, int valueBytes) =>
+        cluster.Submit(ordinal, writer => writer.Set(TestCluster.Bytes(key), new byte[valueBytes]));
 }

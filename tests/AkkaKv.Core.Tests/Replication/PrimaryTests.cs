@@ -35,13 +35,13 @@ public sealed class PrimaryTests
         {
             var (time, servers) = (step.Split(' ')[0], step.Split(' ')[1]);
             ReplicaSet Except(string states) => ReplicaSet.Of(
-                Enumerable.Range(0, 3).Where(slot => !states.Contains(servers[slot], StringComparison.Ordinal)).Select(IdOf));
+                Enumerable.Range(0, 3).Where(ordinal => !states.Contains(servers[ordinal], StringComparison.Ordinal)).Select(IdOf));
             var roster = Roster.Configured(3) with { Quorum = new Quorum(Except("r"), Except("r")), TargetVoters = Except("rl") };
             var now = default(Instant) + TimeSpan.FromMilliseconds(int.Parse(time, CultureInfo.InvariantCulture));
 
-            var choice = selector.Select([.. servers[..3].Select(PeerOf)], roster, roster.Slots - Except("u"), servers.Length == 3, now);
+            var choice = selector.Select([.. servers[..3].Select(PeerOf)], roster, roster.Ordinals - Except("u"), servers.Length == 3, now);
 
-            Assert.Equal(step, $"{time} {servers} => {(char)('a' + choice.Server.Slot)}{choice.Generation}");
+            Assert.Equal(step, $"{time} {servers} => {(char)('a' + choice.Server.Ordinal)}{choice.Generation}");
             selector.OnReport(new PrimaryChoice(9, new ReplicaId(2))); // Too late.
         }
     }
@@ -95,18 +95,18 @@ public sealed class PrimaryTests
     {
         var earlier = new OperationSet([.. OperationTable.All.Where(static known => known.Level <= FeatureLevel.V5)], FeatureLevel.V5);
         var cluster = TestCluster.Running(
-            configure: settings => settings.Self.Slot == 2 ? settings with { Operations = earlier } : settings);
+            configure: settings => settings.Self.Ordinal == 2 ? settings with { Operations = earlier } : settings);
 
         Assert.All(cluster.Servers, static server => Assert.True(server.Replica!.Status is { Ready: true, Primary: null }));
     }
 
-    private static void AssertPrimary(TestCluster cluster, int slot, long generation) => Assert.All(
+    private static void AssertPrimary(TestCluster cluster, int ordinal, long generation) => Assert.All(
         cluster.Servers.Where(static server => server.IsRunning),
-        server => Assert.Equal(new PrimaryChoice(generation, IdOf(slot)), server.Replica!.Status.Primary));
+        server => Assert.Equal(new PrimaryChoice(generation, IdOf(ordinal)), server.Replica!.Status.Primary));
 
-    private static ReplicaId IdOf(int slot) => new((byte)slot);
+    private static ReplicaId IdOf(int ordinal) => new((byte)ordinal);
 
-    private static PeerStatus PeerOf(char state, int slot) => new(IdOf(slot), default, false, Reachable: state != '-')
+    private static PeerStatus PeerOf(char state, int ordinal) => new(IdOf(ordinal), default, false, Reachable: state != '-')
     {
         Condition = state switch
         {

@@ -61,11 +61,11 @@ public sealed class ReadinessTests
         cluster.Servers[0].Kill();
         cluster.Servers[1].Lead();
         var heard = 0;
-        while (!cluster.Servers[1..].Any(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 1 }))
+        while (!cluster.Servers[1..].Any(static server => server.Replica!.Status is { Ready: true, Leader.Ordinal: 1 }))
         {
             Assert.InRange(heard, 0, 1_000);
             cluster.Run(1);
-            if (cluster.Servers[2].Replica!.Status.Leader?.Slot == 1) heard++;
+            if (cluster.Servers[2].Replica!.Status.Leader?.Ordinal == 1) heard++;
         }
 
         Assert.True(heard > 100, $"ready after {heard} ms under the new leader");

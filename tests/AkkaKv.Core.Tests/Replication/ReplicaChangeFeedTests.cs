@@ -28,11 +28,11 @@ public sealed class ReplicaChangeFeedTests
         cluster.Servers[2].Kill();
         for (var i = 0; i < 20; i++) cluster.Put(1, $"k{i}", new string('x', 1_000));
         cluster.Run(1_000);
-        foreach (var slot in (int[])[0, 1])
+        foreach (var ordinal in (int[])[0, 1])
         {
-            cluster.Servers[slot].TakeSnapshot();
-            cluster.Servers[slot].Kill();
-            cluster.Servers[slot].Start();
+            cluster.Servers[ordinal].TakeSnapshot();
+            cluster.Servers[ordinal].Kill();
+            cluster.Servers[ordinal].Start();
         }
 
         cluster.Servers[0].Lead();

@@ -4,7 +4,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Tests one replica, slot 2 of three. The test plays the other servers.</summary>
+/// <summary>Tests one replica, ordinal 2 of three. The test plays the other servers.</summary>
 public sealed partial class ReplicaRuleTests
 {
     private static readonly ReplicaId Leader = new(0);
@@ -355,7 +355,7 @@ public sealed partial class ReplicaRuleTests
 
     private static LogPosition At(Epoch epoch, long index) => new(epoch, new LogIndex(index));
 
-    private static PeerStatus Of(byte slot, long match) => new(new ReplicaId(slot), new LogIndex(match), false, true);
+    private static PeerStatus Of(byte ordinal, long match) => new(new ReplicaId(ordinal), new LogIndex(match), false, true);
 
     private static Message.Prepare Prepare(Epoch epoch) => new(epoch, Cluster, 42);
 

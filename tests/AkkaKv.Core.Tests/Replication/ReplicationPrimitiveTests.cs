@@ -30,7 +30,7 @@ public sealed class ReplicationPrimitiveTests
     }
 
     [Fact]
-    public void Epochs_are_ordered_by_round_then_slot_then_nonce()
+    public void Epochs_are_ordered_by_round_then_ordinal_then_nonce()
     {
         Epoch[] rising = [Epoch.None, new(1, 0, 9), new(1, 1, 0), new(1, 1, 1), new(2, 0, 0)];
         for (var i = 0; i < rising.Length; i++)

@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Changes of the servers (M1 to M10), in simulated time. A server's slot is its id minus one.</summary>
+/// <summary>Changes of the servers (M1 to M10), in simulated time. A server's ordinal is its id minus one.</summary>
 public sealed class RosterChangeTests
 {
     [Fact]
@@ -17,15 +17,15 @@ public sealed class RosterChangeTests
             {
                 Assert.InRange(step, 0, 500);
                 var at = Array.FindLast(cluster.Servers, static server => server.Replica is { Status.Ready: true })!;
-                var reply = cluster.Submit(at.Id.Slot, static writer => writer.IncrementBy("n"u8, 1));
+                var reply = cluster.Submit(at.Id.Ordinal, static writer => writer.IncrementBy("n"u8, 1));
                 Run(cluster, 20);
                 Assert.Equal(++count, reply.Integer);
             }
         }
 
-        Assert.Equal([6, 7, 8], cluster.Servers.Where(static server => server.IsRunning).Select(static server => server.Id.Slot + 1));
+        Assert.Equal([6, 7, 8], cluster.Servers.Where(static server => server.IsRunning).Select(static server => server.Id.Ordinal + 1));
         using var view = cluster.Servers[7].Replica!.State.OpenView();
-        Assert.All(view.Sessions, static session => Assert.InRange(session.Slot.Slot, 5, 7));
+        Assert.All(view.Sessions, static session => Assert.InRange(session.Ordinal.Ordinal, 5, 7));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class RosterChangeTests
     {
         TestCluster cluster = null!;
         cluster = new TestCluster(8, settings =>
-            settings with { Roster = settings.Self.Slot < founders ? Roster.Configured(founders) : RosterOf(cluster) });
+            settings with { Roster = settings.Self.Ordinal < founders ? Roster.Configured(founders) : RosterOf(cluster) });
         foreach (var server in cluster.Servers[..founders]) server.Start();
         foreach (var server in cluster.Servers[1..founders]) server.StartStandby();
         cluster.Servers[0].Lead();

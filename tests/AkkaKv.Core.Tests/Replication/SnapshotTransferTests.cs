@@ -135,11 +135,11 @@ public sealed class SnapshotTransferTests
         cluster.Servers[2].Kill();
         for (var i = 0; i < 20; i++) cluster.Put(1, $"k{i}", new string('x', 1_000));
         cluster.Run(1_000);
-        foreach (var slot in (int[])[0, 1])
+        foreach (var ordinal in (int[])[0, 1])
         {
-            cluster.Servers[slot].TakeSnapshot();
-            cluster.Servers[slot].Kill();
-            cluster.Servers[slot].Start();
+            cluster.Servers[ordinal].TakeSnapshot();
+            cluster.Servers[ordinal].Kill();
+            cluster.Servers[ordinal].Start();
         }
 
         cluster.Servers[2].InstallsThatFail = 1;
@@ -162,11 +162,11 @@ public sealed class SnapshotTransferTests
         cluster.Isolate(2);
         cluster.Put(1, "k", "new");
         cluster.Run(1_000);
-        foreach (var slot in (int[])[0, 1])
+        foreach (var ordinal in (int[])[0, 1])
         {
-            cluster.Servers[slot].TakeSnapshot();
-            cluster.Servers[slot].Kill();
-            cluster.Servers[slot].Start();
+            cluster.Servers[ordinal].TakeSnapshot();
+            cluster.Servers[ordinal].Kill();
+            cluster.Servers[ordinal].Start();
         }
 
         var loadings = 0;
@@ -202,7 +202,7 @@ public sealed class SnapshotTransferTests
         cluster.Drops = (from, outgoing) =>
         {
             var counts = outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Promised;
-            acknowledged |= from.Slot == 2 && counts && cluster.Servers[2].Store.Mode == StoreMode.Blank;
+            acknowledged |= from.Ordinal == 2 && counts && cluster.Servers[2].Store.Mode == StoreMode.Blank;
             return false;
         };
         cluster.Servers[2].DiskHangs = true;

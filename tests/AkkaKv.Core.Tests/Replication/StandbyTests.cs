@@ -29,7 +29,7 @@ public sealed class StandbyTests
     [Fact]
     public void Leader_that_sends_but_receives_nothing_is_replaced()
     {
-        _cluster.Drops = static (from, outgoing) => from.Slot != 0 && outgoing.To.Slot == 0;
+        _cluster.Drops = static (from, outgoing) => from.Ordinal != 0 && outgoing.To.Ordinal == 0;
         var reply = _cluster.Put(2, "k", "v");
         _cluster.Run(1_050);
 
@@ -40,7 +40,7 @@ public sealed class StandbyTests
     public void Server_that_is_cut_off_from_the_leader_changes_no_epoch_and_is_diagnosed()
     {
         var epoch = _cluster.Servers[0].Leader!.Epoch;
-        _cluster.Drops = static (from, outgoing) => from.Slot + outgoing.To.Slot == 1;
+        _cluster.Drops = static (from, outgoing) => from.Ordinal + outgoing.To.Ordinal == 1;
         _cluster.Run(10_000);
         Assert.Equal(PeerCondition.CutOff, _cluster.Servers[2].Replica!.Status.Peers[1].Condition);
 
@@ -144,5 +144,5 @@ public sealed class StandbyTests
         Assert.Equal(epoch, _cluster.Servers[2].Store.Promised);
     }
 
-    private int? LeaderOf(int slot) => _cluster.Servers[slot].Replica!.Status.Leader?.Slot;
+    private int? LeaderOf(int ordinal) => _cluster.Servers[ordinal].Replica!.Status.Leader?.Ordinal;
 }

@@ -8,7 +8,7 @@ public sealed class StateRepairTests
     private static readonly Instant Start = new(0);
     private static readonly ChecksumRound Round = new(new LogIndex(5), Agreed: null, IsDisputed: false, IsSameBuild: true, Diverged: []);
     private static readonly ImmutableArray<PeerStatus> Peers =
-        [.. Enumerable.Range(0, 3).Select(static slot => new PeerStatus(new ReplicaId((byte)slot), default, false, Reachable: true))];
+        [.. Enumerable.Range(0, 3).Select(static ordinal => new PeerStatus(new ReplicaId((byte)ordinal), default, false, Reachable: true))];
 
     private readonly StateRepair _repair =
         new(new ReplicationSettings { Self = new ReplicaId(0), Roster = Roster.Configured(3), Configuration = 1 });

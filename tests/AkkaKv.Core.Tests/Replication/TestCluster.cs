@@ -22,7 +22,8 @@ internal sealed class TestCluster
         _configure = configure ?? (static settings => settings);
         Count = servers;
         Servers = new TestServer[servers];
-        for (byte slot = 0; slot < servers; slot++) Servers[slot] = new TestServer(this, new ReplicaId(slot), new TestStore(NewStore()));
+        for (byte ordinal = 0; ordinal < servers; ordinal++)
+            Servers[ordinal] = new TestServer(this, new ReplicaId(ordinal), new TestStore(NewStore()));
     }
 
     public int Count { get; }
@@ -70,7 +71,8 @@ internal sealed class TestCluster
     }
 
     /// <summary>Disconnects a server from all others.</summary>
-    public void Isolate(int slot) => Drops = (from, outgoing) => from != outgoing.To && (from.Slot == slot || outgoing.To.Slot == slot);
+    public void Isolate(int ordinal) => Drops = (from, outgoing) =>
+        from != outgoing.To && (from.Ordinal == ordinal || outgoing.To.Ordinal == ordinal);
 
     public void Heal() => Drops = static (_, _) => false;
 
@@ -109,30 +111,30 @@ internal sealed class TestCluster
         Assert.Fail("The servers are still exchanging messages after 10,000 rounds.");
     }
 
-    public TestReply Submit(int slot, Action<OperationWriter> write)
+    public TestReply Submit(int ordinal, Action<OperationWriter> write)
     {
         var writer = new OperationWriter();
         write(writer);
         var count = writer.Count;
         var reply = new TestReply();
-        Servers[slot].Replica!.Submit(new ClientRequest(writer.Take(), count, reply));
+        Servers[ordinal].Replica!.Submit(new ClientRequest(writer.Take(), count, reply));
         return reply;
     }
 
-    public TestReply Put(int slot, string key, string value) => Submit(slot, writer => writer.Set(Bytes(key), Bytes(value)));
+    public TestReply Put(int ordinal, string key, string value) => Submit(ordinal, writer => writer.Set(Bytes(key), Bytes(value)));
 
-    public TestRead Get(int slot, string key)
+    public TestRead Get(int ordinal, string key)
     {
         var read = new TestRead(key);
-        Servers[slot].Replica!.Read(new ClientRead(ReadScope.Key, Bytes(key), read));
+        Servers[ordinal].Replica!.Read(new ClientRead(ReadScope.Key, Bytes(key), read));
         return read;
     }
 
     /// <summary>Reads a key locally under the lease. Returns null if the server cannot serve the read.</summary>
-    public string? LocalGet(int slot, string key)
+    public string? LocalGet(int ordinal, string key)
     {
         string? text = null;
-        return Servers[slot].Replica!.Reads.TryGet(Bytes(key), item => text = TestRead.TextOf(item)) ? text : null;
+        return Servers[ordinal].Replica!.Reads.TryGet(Bytes(key), item => text = TestRead.TextOf(item)) ? text : null;
     }
 
     public static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
@@ -146,8 +148,8 @@ internal sealed class TestCluster
             return;
         }
 
-        Servers[outgoing.To.Slot].Step(from, outgoing);
-        Servers[outgoing.To.Slot].ProcessReady();
+        Servers[outgoing.To.Ordinal].Step(from, outgoing);
+        Servers[outgoing.To.Ordinal].ProcessReady();
     }
 
     private void Check()

@@ -41,7 +41,8 @@ public sealed class UnloadedEntryTests
         _cluster.Run(2_000);
 
         Assert.All(_cluster.Servers, server =>
-            Assert.Equal(("1", ValueOf(Overwrites)), (_cluster.LocalGet(server.Id.Slot, "first"), _cluster.LocalGet(server.Id.Slot, "k"))));
+            Assert.Equal(
+                ("1", ValueOf(Overwrites)), (_cluster.LocalGet(server.Id.Ordinal, "first"), _cluster.LocalGet(server.Id.Ordinal, "k"))));
     }
 
     [Fact]

@@ -28,17 +28,17 @@ public sealed class UpgradeTests
         CheckAllServe(cluster);
         Assert.All(cluster.Servers, static server => Assert.Equal(OperationSet.Supported.Level, server.Replica!.State.Level));
 
-        for (var slot = 0; slot < 2; slot++)
+        for (var ordinal = 0; ordinal < 2; ordinal++)
         {
-            _isUpgraded[slot] = true;
-            cluster.Servers[slot].Kill();
-            cluster.Servers[slot].Start();
-            if (slot == nextLeader) cluster.Servers[2].Lead();
+            _isUpgraded[ordinal] = true;
+            cluster.Servers[ordinal].Kill();
+            cluster.Servers[ordinal].Start();
+            if (ordinal == nextLeader) cluster.Servers[2].Lead();
             cluster.Run(2000);
         }
 
         Assert.All(cluster.Servers, static server => Assert.Equal(Next.Level, server.Replica!.State.Level));
-        var replies = cluster.Servers.Select(server => cluster.Submit(server.Id.Slot, static writer => Write(writer, "late"))).ToList();
+        var replies = cluster.Servers.Select(server => cluster.Submit(server.Id.Ordinal, static writer => Write(writer, "late"))).ToList();
         cluster.Run(100);
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
         Assert.Equal("new", cluster.LocalGet(1, "late"));
@@ -84,7 +84,7 @@ public sealed class UpgradeTests
 
     private static void CheckAllServe(TestCluster cluster)
     {
-        var replies = cluster.Servers.Select(server => cluster.Put(server.Id.Slot, "k", "v")).ToList();
+        var replies = cluster.Servers.Select(server => cluster.Put(server.Id.Ordinal, "k", "v")).ToList();
         cluster.Run(1000);
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
     }
@@ -92,7 +92,7 @@ public sealed class UpgradeTests
     private TestCluster Start(int leader)
     {
         var cluster = new TestCluster(configure: settings =>
-            settings with { Operations = _isUpgraded[settings.Self.Slot] ? Next : OperationSet.Supported });
+            settings with { Operations = _isUpgraded[settings.Self.Ordinal] ? Next : OperationSet.Supported });
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[leader].Lead();
         cluster.Run(1000);

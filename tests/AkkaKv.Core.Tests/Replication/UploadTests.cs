@@ -18,10 +18,10 @@ public sealed class UploadTests
     [Theory]
     [InlineData(0)]
     [InlineData(2)]
-    public void A_long_value_reaches_every_server_in_short_entries(int slot)
+    public void A_long_value_reaches_every_server_in_short_entries(int ordinal)
     {
         var cluster = TestCluster.Running();
-        var reply = cluster.Put(slot, "long", Value);
+        var reply = cluster.Put(ordinal, "long", Value);
         cluster.Run(200);
 
         Assert.Equal("+OK\r\n", TextOf(reply));

@@ -50,7 +50,7 @@ public sealed class EntryBudgetTests
     public void Session_results_are_bounded_and_released_once_acknowledged()
     {
         _log.Run(static writer => writer.Set("k"u8, new byte[8 * Megabyte]));
-        var session = _log.OpenSession(slot: 1, incarnation: 5);
+        var session = _log.OpenSession(ordinal: 1, incarnation: 5);
         var sent = 0;
         while (Submit(++sent, low: 1) == 1)
             Assert.InRange(sent, 1, 8);

@@ -43,8 +43,8 @@ public sealed class SessionTests
     [Fact]
     public void Opening_again_gives_the_same_session_and_ids_are_never_used_twice()
     {
-        var first = _log.OpenSession(slot: 1, incarnation: 10);
-        Assert.Equal(first, _log.OpenSession(slot: 1, incarnation: 10));
+        var first = _log.OpenSession(ordinal: 1, incarnation: 10);
+        Assert.Equal(first, _log.OpenSession(ordinal: 1, incarnation: 10));
         var ids = new HashSet<long> { _log.Session, first };
         for (var incarnation = 11; incarnation < 30; incarnation++) Assert.True(ids.Add(_log.OpenSession(1, incarnation)));
         Assert.Equal((RequestOutcome.Executed, "1"), Increment(_log.Session, 1, 1));

@@ -220,7 +220,7 @@ public sealed class SnapshotTests
         log.Do("ZADD", "z", "2", "second", "1", "first");
         log.Do("XGROUP", "CREATE", "empty stream", "g", "0", "MKSTREAM");
         log.Do("XADD", "s", "5", "field", "value");
-        log.OpenSession(slot: 1, incarnation: 55);
+        log.OpenSession(ordinal: 1, incarnation: 55);
         Assert.Equal("1", log.Request(log.Session, 1_000_000, 1, writer => writer.IncrementBy(Bytes("n"), 1)).Results);
         return log;
     }

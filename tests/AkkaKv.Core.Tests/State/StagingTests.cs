@@ -395,6 +395,6 @@ public sealed class StagingTests
         reader.Append(snapshot.WrittenSpan);
         Assert.Equal(_log.State.MemoryBytes, reader.Complete().MemoryBytes);
         _log = new TestLog(reader.Complete()) { Timestamp = _log.Timestamp };
-        _log.Session = _log.OpenSession(slot: 0, incarnation: _log.State.AppliedIndex.Value);
+        _log.Session = _log.OpenSession(ordinal: 0, incarnation: _log.State.AppliedIndex.Value);
     }
 }

@@ -32,7 +32,7 @@ internal sealed class TestLog : IResultSink
     public TestLog(KeyValueState? state = null)
     {
         State = state ?? new KeyValueState(Cluster);
-        if (state is null) Session = OpenSession(slot: 0, incarnation: 1);
+        if (state is null) Session = OpenSession(ordinal: 0, incarnation: 1);
     }
 
     public KeyValueState State { get; private set; }
@@ -99,8 +99,8 @@ internal sealed class TestLog : IResultSink
     /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
 
-    public long OpenSession(byte slot, long incarnation) =>
-        long.Parse(Request(0, incarnation, 0, writer => writer.OpenSession(new ReplicaId(slot), incarnation)).Results);
+    public long OpenSession(byte ordinal, long incarnation) =>
+        long.Parse(Request(0, incarnation, 0, writer => writer.OpenSession(new ReplicaId(ordinal), incarnation)).Results);
 
     public void RaiseTo(int level)
     {

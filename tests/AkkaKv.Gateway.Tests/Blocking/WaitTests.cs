@@ -72,7 +72,7 @@ public sealed class WaitTests : IDisposable
     /// <summary>Returns three peers, of which the third lags by the given number of entries.</summary>
     private ImmutableArray<PeerStatus> Peers(long lag) =>
     [
-        .. Enumerable.Range(0, 3).Select(slot => new PeerStatus(
-            new ReplicaId((byte)slot), new LogIndex(_fixture.Replica.State.AppliedIndex.Value - (slot == 2 ? lag : 0)), true, true)),
+        .. Enumerable.Range(0, 3).Select(ordinal => new PeerStatus(
+            new ReplicaId((byte)ordinal), new LogIndex(_fixture.Replica.State.AppliedIndex.Value - (ordinal == 2 ? lag : 0)), true, true)),
     ];
 }

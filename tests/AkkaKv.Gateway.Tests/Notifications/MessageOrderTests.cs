@@ -212,7 +212,7 @@ public sealed class MessageOrderTests : IDisposable
 
     private static string Script(string content) => $"EVAL \"redis.call('publish', 'c', ARGV[1])\" 0 {content}\r\n";
 
-    private static PeerStatus Peer(byte slot) => new(new ReplicaId(slot), default, LeaseGranted: true, Reachable: true);
+    private static PeerStatus Peer(byte ordinal) => new(new ReplicaId(ordinal), default, LeaseGranted: true, Reachable: true);
 
     private static void Deliver(GatewayFixture fixture, PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {

@@ -132,6 +132,6 @@ public sealed class SentinelMultiplexerTests : IDisposable
         Multiplexers.Check(_fixture.Context.Sentinel!.Refresh(), _now);
     }
 
-    private void ChoosePrimary(byte slot) =>
-        SentinelPortTests.Report(_fixture, leader: slot, primary: new PrimaryChoice(++_generation, new ReplicaId(slot)));
+    private void ChoosePrimary(byte ordinal) =>
+        SentinelPortTests.Report(_fixture, leader: ordinal, primary: new PrimaryChoice(++_generation, new ReplicaId(ordinal)));
 }

@@ -126,11 +126,11 @@ public sealed class SentinelPolicyTests
     {
         Leader = new ReplicaId((byte)servers.IndexOfAny(['L', 'D'])),
         Primary = servers is [.., ':', var name, var count] ? new PrimaryChoice(count - '0', new ReplicaId((byte)(name - 'a'))) : null,
-        Peers = [.. servers.Split(':')[0].Select((state, slot) => new PeerStatus(new((byte)slot), default, false, state != '-'))],
+        Peers = [.. servers.Split(':')[0].Select((state, ordinal) => new PeerStatus(new((byte)ordinal), default, false, state != '-'))],
         DivergedPeers = [.. servers.Index().Where(server => server.Item is 'd' or 'D').Select(server => new ReplicaId((byte)server.Index))],
     };
 
-    private static string NameOf(ReplicaId? server) => server is { Slot: var slot } ? $"{(char)('a' + slot)}" : "?";
+    private static string NameOf(ReplicaId? server) => server is { Ordinal: var ordinal } ? $"{(char)('a' + ordinal)}" : "?";
 
     private static string Describe(SentinelEvent change) => change switch
     {

@@ -246,7 +246,8 @@ public sealed class SentinelPortTests
         fixture.Replica.Leader = new ReplicaId(leader);
         fixture.Replica.Primary = primary;
         fixture.Replica.Peers =
-            [.. Enumerable.Range(0, 3).Select(slot => new PeerStatus(new ReplicaId((byte)slot), default, false, slot != unreachable))];
+            [.. Enumerable.Range(0, 3)
+                .Select(ordinal => new PeerStatus(new ReplicaId((byte)ordinal), default, false, ordinal != unreachable))];
         fixture.Replica.IsReady = true;
     }
 }

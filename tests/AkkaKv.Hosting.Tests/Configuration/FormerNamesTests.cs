@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using AkkaKv.Core;
 using AkkaKv.Hosting.Configuration;
 
 namespace AkkaKv.Hosting.Tests.Configuration;
@@ -65,6 +66,29 @@ public sealed class FormerNamesTests
         Assert.Equal(("127.0.0.1:8001", "127.0.0.1:8001"), (server.HttpAddress, server.HttpPlace));
         Assert.Equal(server.ResolveEndpoint(7001), server.Listening(7001));
         Assert.Equal(store.ReadStatistics(), store.Look());
+    }
+
+    [Fact]
+    public void Slot_is_the_same_as_Ordinal()
+    {
+        var epoch = new Epoch(Round: 1, Slot: 2, Nonce: 3);
+
+        Assert.Equal((2, 2), (new ReplicaId(Slot: 2).Ordinal, epoch.Ordinal));
+        Assert.Equal(new ReplicaId { Slot = 4 }, new ReplicaId { Ordinal = 4 });
+        Assert.Equal(epoch with { Slot = 4 }, epoch with { Ordinal = 4 });
+        Assert.All(Parse("").Servers, server => Assert.Equal(server.Ordinal, server.Slot));
+    }
+
+    [Fact]
+    public void An_endpoint_prints_its_released_members()
+    {
+        var server = new ServerEndpoint(2, "kv", 4051, 7001) { HttpPort = 8001, Ordinal = new ReplicaId(1) };
+
+        Assert.Equal(
+            "ServerEndpoint { Id = 2, Host = kv, ClusterPort = 4051, ClientPort = 7001, StreamPort = 4151, HttpPort = 8001, HttpHost = kv, "
+            + "SentinelPort = 0, AnnounceHost = , AnnounceClientPort = 0, AnnounceSentinelPort = 0, Slot = r1, "
+            + $"Ports = {server.Ports}, HttpAddress = kv:8001, HttpPlace = kv:8001 }}",
+            server.ToString());
     }
 
     private static KeyValueStoreOptions Parse(string settings) => SettingsReader.Parse(Sample.With(settings), "test");

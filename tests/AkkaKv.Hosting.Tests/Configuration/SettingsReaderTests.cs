@@ -12,7 +12,7 @@ public sealed class SettingsReaderTests
         var settings = SettingsReader.Parse(Sample.With(""), "test");
 
         Assert.Equal([1, 2, 3], settings.Servers.Select(server => server.Id));
-        Assert.Equal([0, 1, 2], settings.Servers.Select(server => (int)server.Slot.Slot));
+        Assert.Equal([0, 1, 2], settings.Servers.Select(server => (int)server.Ordinal.Ordinal));
         Assert.Equal(TimeSpan.FromMilliseconds(400), settings.Lease);
         Assert.Equal(TimeSpan.FromMilliseconds(50), settings.HeartbeatInterval);
         Assert.Equal(TimeSpan.FromSeconds(5), settings.RequestTimeout);
@@ -23,15 +23,15 @@ public sealed class SettingsReaderTests
     }
 
     [Fact]
-    public void Slots_are_ordered_by_id()
+    public void Ordinals_are_ordered_by_id()
     {
         var text = $"akkakv.servers = [{Sample.Server(9, 1, 2, 3)}, {Sample.Server(2, 4, 5, 6)}, {Sample.Server(5, 7, 8, 9)}]";
 
         var settings = SettingsReader.Parse(text, "test");
 
-        Assert.Equal(new ReplicaId(0), settings.Server(2).Slot);
-        Assert.Equal(new ReplicaId(1), settings.Server(5).Slot);
-        Assert.Equal(new ReplicaId(2), settings.Server(9).Slot);
+        Assert.Equal(new ReplicaId(0), settings.Server(2).Ordinal);
+        Assert.Equal(new ReplicaId(1), settings.Server(5).Ordinal);
+        Assert.Equal(new ReplicaId(2), settings.Server(9).Ordinal);
     }
 
     [Fact]

@@ -81,9 +81,9 @@ public sealed class GuestClusterTests : IAsyncLifetime
         var cluster = Cluster.Get(SystemOf(Web));
         await Wait.UntilAsync(() => cluster.State.Members.Count(member => member.Status == MemberStatus.Up) == _nodes.Length);
         var oldest = cluster.State.Members.Where(member => member.HasRole("akkakv")).Min(Member.AgeOrdering)!;
-        var slot = Array.IndexOf(_akkaPorts, oldest.Address.Port) - 1;
+        var ordinal = Array.IndexOf(_akkaPorts, oldest.Address.Port) - 1;
         await Wait.UntilAsync(
-            () => Backends.All(node => StoreOf(node).View.Status is { Ready: true } status && status.Leader?.Slot == slot));
+            () => Backends.All(node => StoreOf(node).View.Status is { Ready: true } status && status.Leader?.Ordinal == ordinal));
     }
 
     private async Task AssertApplicationWorksAsync()

@@ -23,8 +23,8 @@ internal sealed class ScriptedCluster(int voters) : IMemberChannel
     public MemberListing Listing => new("cluster", Roster.Version,
     [
         .. Roster.Members.Select(member => new ListedMember(
-            member.Id, member.Address, Roster.RoleOf(member.Slot), Roster.Voters.Contains(member.Slot),
-            Roster.TargetVoters.Contains(member.Slot))
+            member.Id, member.Address, Roster.RoleOf(member.Ordinal), Roster.Voters.Contains(member.Ordinal),
+            Roster.TargetVoters.Contains(member.Ordinal))
         {
             Condition = Down.Contains(member.Id) ? PeerCondition.Unreachable : PeerCondition.Healthy,
         }),
@@ -36,7 +36,7 @@ internal sealed class ScriptedCluster(int voters) : IMemberChannel
     };
 
     private ReplicaSet Working =>
-        ReplicaSet.Of(Roster.Members.Where(member => !Down.Contains(member.Id)).Select(static member => member.Slot));
+        ReplicaSet.Of(Roster.Members.Where(member => !Down.Contains(member.Id)).Select(static member => member.Ordinal));
 
     public static ServerEndpoint Server(int id) => new(id, $"kv{id}", 4050, 6379);
 

@@ -78,7 +78,7 @@ public sealed class JoinTests
         await Wait.UntilAsync(() => cluster.AkkaOf(2).SelfMember.Status == MemberStatus.Up);
         Assert.Empty(cluster.AkkaOf(2).SelfRoles);
 
-        // Discarding damaged data keeps the roster, without which the server would not know its slot or its peers.
+        // Discarding damaged data keeps the roster, without which the server would not know its ordinal or its peers.
         await cluster.StopAsync(2);
         File.WriteAllText(Path.Combine(cluster.DirectoryOf(2), "identity"), "damaged");
         await cluster.StartAsync((SecureAt(movedHost) with { DiscardDamaged = true }).For(2));

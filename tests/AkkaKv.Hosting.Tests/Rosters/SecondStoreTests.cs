@@ -185,7 +185,7 @@ public sealed class SecondStoreTests
         await cluster.StartAsync((cluster.Settings with { Servers = [cluster.First] }).For(1));
         await cluster.RequestAsync(1, Voter(cluster.First), Voter(second));
 
-        // Alone in its own configuration, the server assumes the slot that the cluster has given to server 1.
+        // Alone in its own configuration, the server assumes the ordinal that the cluster has given to server 1.
         var alone = cluster.Settings with { Servers = [second], BootstrapDelay = LongDelay };
         await cluster.StartAsync(alone.For(2));
         await Wait.UntilAsync(() => cluster[2].View.Status.Stage == StoreStage.Claimed);
@@ -206,14 +206,14 @@ public sealed class SecondStoreTests
         await cluster.StartAsync(await cluster.Settings.JoinAsync(2, Through(cluster.First)));
         await cluster.SettledAsync(1, 2);
 
-        // The server's place in its configuration happens to be the slot that it gets.
+        // The server's place in its configuration happens to be the ordinal that it gets.
         var unjoined = cluster.Settings with { Servers = [cluster.First, second, third], Join = Through(cluster.First).Servers };
         await cluster.StartAsync(unjoined.For(3));
         await cluster.RequestAsync(1, Voter(cluster.First), ReadReplica(second), ReadReplica(third));
 
         await cluster.SettledAsync(3);
         Assert.False(cluster[3].WhenRemoved.IsCompleted);
-        Assert.NotNull(cluster[3].Servers.Roster.Find(cluster[3].Options.Self.Slot));
+        Assert.NotNull(cluster[3].Servers.Roster.Find(cluster[3].Options.Self.Ordinal));
     }
 
     private static async Task<string> ErrorAsync(Func<Task> action) => (await Assert.ThrowsAsync<KeyValueStoreException>(action)).Message;

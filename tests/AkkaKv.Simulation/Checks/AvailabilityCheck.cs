@@ -38,7 +38,7 @@ internal sealed class AvailabilityCheck(SimulatedCluster cluster, SickMinority m
         if (sent.Message is not Message.HandOver) return;
         _handedOver = sent.Message.Epoch;
         if (cluster.IsHealed || cluster.Timeline.Now - minority.ChangedAt < Timeline.Milliseconds(PauseMillisecondsMax)) return;
-        var successor = cluster.Servers[sent.To.Slot];
+        var successor = cluster.Servers[sent.To.Ordinal];
         if (Array.Find(cluster.Servers, other => minority.IsHealthy(other) && IsCut(successor, other) && !IsCut(server, other)) is { } lost)
             throw new SafetyViolationException($"I13: {server.Id} hands over to {successor.Id}, which cannot reach {lost.Id}");
     }
@@ -64,8 +64,8 @@ internal sealed class AvailabilityCheck(SimulatedCluster cluster, SickMinority m
         foreach (var server in cluster.Servers.Where(minority.IsHealthy))
         {
             // A sick leader that still has a majority is not replaced, even if it cannot reach this server.
-            if (_leader is { Server: var leader } && IsCut(leader, server)) _committedAt[server.Id.Slot] = cluster.Timeline.Now;
-            RequireCommit(_committedAt[server.Id.Slot], $"{server.Id}");
+            if (_leader is { Server: var leader } && IsCut(leader, server)) _committedAt[server.Id.Ordinal] = cluster.Timeline.Now;
+            RequireCommit(_committedAt[server.Id.Ordinal], $"{server.Id}");
             _commands.Set("probe"u8, "1"u8);
             var (replica, request) = (server.Replica!, new ClientRequest(_commands.Take(), 1, new ProbeSink(this, server.Id)));
             server.PostToReplica(() => replica.Submit(request));
@@ -80,9 +80,10 @@ internal sealed class AvailabilityCheck(SimulatedCluster cluster, SickMinority m
     }
 
     private bool IsCut(SimulatedServer one, SimulatedServer other) =>
-        one != other && (cluster.Network.IsCut(one.Id.Slot, other.Id.Slot) || cluster.Network.IsCut(other.Id.Slot, one.Id.Slot));
+        one != other
+        && (cluster.Network.IsCut(one.Id.Ordinal, other.Id.Ordinal) || cluster.Network.IsCut(other.Id.Ordinal, one.Id.Ordinal));
 
-    private void OnCommitted(ReplicaId server) => _anyCommittedAt = _committedAt[server.Slot] = cluster.Timeline.Now;
+    private void OnCommitted(ReplicaId server) => _anyCommittedAt = _committedAt[server.Ordinal] = cluster.Timeline.Now;
 
     private sealed class ProbeSink(AvailabilityCheck check, ReplicaId server) : IClientReplySink
     {

@@ -114,15 +114,15 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     {
         if (server.Replica is not { } replica) return;
         var applied = replica.State.Applied;
-        if (applied != _applied[server.Id.Slot])
+        if (applied != _applied[server.Id.Ordinal])
         {
             if (Visible.Index < applied.Index)
                 throw new SafetyViolationException($"I7: {server.Id} exposes {applied}, which no leader committed");
             if (PositionOf(applied.Index) != applied)
                 throw new SafetyViolationException($"I4: {server.Id} applied {applied}, but {PositionOf(applied.Index)} is committed");
-            _applied[server.Id.Slot] = applied;
+            _applied[server.Id.Ordinal] = applied;
             if (!replica.IsExecutingLargeEntry) CheckWork(server, replica.State);
-            cluster.Trace.Add(4, server.Id.Slot, applied.Index.Value, (long)applied.Epoch.Round);
+            cluster.Trace.Add(4, server.Id.Ordinal, applied.Index.Value, (long)applied.Epoch.Round);
         }
 
         CheckLeaseHolder(server);
@@ -133,7 +133,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// </summary>
     public void OnRecovered(SimulatedServer server, RecoveredReplica recovered, List<DurableRecord> writing)
     {
-        _applied[server.Id.Slot] = recovered.Snapshot;
+        _applied[server.Id.Ordinal] = recovered.Snapshot;
         if (server.Durable is null)
         {
             if (recovered.Mode == StoreMode.Voter) throw new SafetyViolationException($"R12: {server.Id} is a voter on a new disk");
@@ -172,7 +172,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
 
     private void Commit(Epoch by, LogIndex upTo)
     {
-        cluster.Trace.Add(5, (long)by.Round, by.Slot, upTo.Value);
+        cluster.Trace.Add(5, (long)by.Round, by.Ordinal, upTo.Value);
         _commits.Add((by, upTo));
         foreach (var (epoch, adopted) in _adoptions)
             if (by < epoch) CheckAdoption(epoch, adopted, by, upTo);
@@ -199,7 +199,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// </summary>
     private void CheckWork(SimulatedServer server, KeyValueState state)
     {
-        ref var known = ref _workBefore[server.Id.Slot];
+        ref var known = ref _workBefore[server.Id.Ordinal];
         var before = _work[(int)state.AppliedIndex.Value - 1] - state.WorkDone;
         if (known.State != state) known = (state, before);
         if (known.Before != before)

@@ -139,7 +139,7 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
         foreach (var session in view.Sessions)
         {
             var results = session.Results.Select(static result => $"{result.Sequence}:{Convert.ToHexString(result.Results.Span)}");
-            lines.Add($"session {session.Id} of {session.Slot} run {session.Incarnation} low {session.Low} {string.Join(' ', results)}");
+            lines.Add($"session {session.Id} of {session.Ordinal} run {session.Incarnation} low {session.Low} {string.Join(' ', results)}");
         }
 
         return lines;

@@ -59,7 +59,8 @@ internal sealed record Bounds
     {
         if (Replicas is < 1 or > 5) throw new ArgumentException("The number of replicas must be 1 to 5.");
         if (Epochs is < 1 or > 7) throw new ArgumentException("The number of leaders must be 1 to 7.");
-        if (Owners.Any(owner => owner < 0 || owner >= Replicas)) throw new ArgumentException("Each owner must be the slot of a replica.");
+        if (Owners.Any(owner => owner < 0 || owner >= Replicas))
+            throw new ArgumentException("Each owner must be the ordinal of a replica.");
         if (Heartbeats.Count != Epochs) throw new ArgumentException("Specify one heartbeat count per leader.");
         if (Heartbeats.Any(count => count is < 0 or > 7)) throw new ArgumentException("Each heartbeat count must be 0 to 7.");
         if (Writes < 0 || PackedLog.LengthMax < Epochs + Writes)

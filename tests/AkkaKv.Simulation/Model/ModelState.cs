@@ -127,7 +127,7 @@ internal struct LeaderBlock
     /// <summary>The ticks until the leader may commit.</summary>
     public byte NotBefore;
 
-    /// <summary>One plus the uninitialized slot that this epoch readmits; 0 for none.</summary>
+    /// <summary>One plus the uninitialized ordinal that this epoch readmits; 0 for none.</summary>
     public byte Admits;
 }
 

@@ -32,7 +32,7 @@ internal enum StepKind : byte
 /// <param name="Kind">The kind of step.</param>
 /// <param name="Epoch">The leader that acts or that sent the message; 0 if irrelevant.</param>
 /// <param name="Replica">The replica concerned.</param>
-/// <param name="Argument">An index, a heartbeat number or sets of slots, depending on the kind.</param>
+/// <param name="Argument">An index, a heartbeat number or sets of ordinals, depending on the kind.</param>
 internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Replica = 0, int Argument = 0)
 {
     public override string ToString() => Kind switch
@@ -41,7 +41,7 @@ internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Repl
         StepKind.Start => $"server {Replica} starts leader e{Epoch}, its own replica promises"
             + (Argument == 0 ? "" : $"; it knows that replica {Argument - 1} is uninitialized"),
         StepKind.Promise => $"replica {Replica} promises e{Epoch}",
-        StepKind.Adopt => $"leader e{Epoch} adopts the best log of {{{Slots(Argument)}}} and appends its barrier",
+        StepKind.Adopt => $"leader e{Epoch} adopts the best log of {{{Ordinals(Argument)}}} and appends its barrier",
         StepKind.Write => $"leader e{Epoch} appends a write",
         StepKind.Replicate => $"replica {Replica} accepts the log of e{Epoch} up to {Argument}",
         StepKind.Sync => $"replica {Replica} has synced its disk",
@@ -60,10 +60,11 @@ internal readonly record struct ModelStep(StepKind Kind, int Epoch = 0, int Repl
         StepKind.LoseDisk => $"server {Replica} crashes and restarts without its disk",
         StepKind.Seed => $"leader e{Epoch} seeds replica {Replica}",
         StepKind.TakeOver =>
-            $"server {Replica} leads e{Epoch} with promises of {{{Slots(Argument & 0xFF)}}}; its barrier has {new Voters(Argument >> 8)}",
+            $"server {Replica} leads e{Epoch} with promises of {{{Ordinals(Argument & 0xFF)}}}; "
+            + $"its barrier has {new Voters(Argument >> 8)}",
         StepKind.Wait => $"leader e{Epoch} waits for older leases to expire",
         _ => Kind.ToString(),
     };
 
-    public static string Slots(int set) => string.Join(',', Enumerable.Range(0, 8).Where(slot => (set >> slot & 1) != 0));
+    public static string Ordinals(int set) => string.Join(',', Enumerable.Range(0, 8).Where(ordinal => (set >> ordinal & 1) != 0));
 }

@@ -23,15 +23,15 @@ internal sealed partial class Protocol
     }
 
     /// <summary>R1. A duplicate request only repeats the reply, so the model needs one promise per epoch and replica.</summary>
-    private bool Promise(ModelState state, int epoch, int slot)
+    private bool Promise(ModelState state, int epoch, int ordinal)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (leader.Phase == ModelLeaderPhase.NotStarted || replica.IsUninitialized || epoch <= replica.Promised) return false;
 
         if (leader.Phase is ModelLeaderPhase.Preparing or ModelLeaderPhase.Leading)
         {
-            ref var peer = ref state.Peer(epoch, slot);
+            ref var peer = ref state.Peer(epoch, ordinal);
             peer.HasPromised = true;
             if (leader.Phase == ModelLeaderPhase.Preparing)
             {
@@ -96,41 +96,41 @@ internal sealed partial class Protocol
         _ => (PackedLog.LastEpoch(peer.PromiseLog) * 16) + PackedLog.Length(peer.PromiseLog),
     };
 
-    private bool Restart(ModelState state, int slot)
+    private bool Restart(ModelState state, int ordinal)
     {
         if (state.Run.Restarts == _bounds.Restarts) return false;
         state.Run.Restarts++;
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         replica.Log = replica.DurableLog;
         if (_mutant == ModelMutant.VolatilePromise) replica.Promised = (byte)PackedLog.LastEpoch(replica.Log);
         if (_mutant != ModelMutant.LeaseSurvivesRestart) replica.LeaseEpoch = replica.LeaseAge = 0;
-        DropVolatileState(state, slot);
+        DropVolatileState(state, ordinal);
         if (_mutant == ModelMutant.RestartForgetsAcks) replica.HeartbeatAge = (byte)_bounds.Lease;
         return true;
     }
 
-    private bool LoseDisk(ModelState state, int slot)
+    private bool LoseDisk(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (state.Run.Losses == _bounds.Losses || replica.IsUninitialized) return false;
         state.Run.Losses++;
         replica.Log = replica.DurableLog = 0;
         replica.Promised = replica.LeaseEpoch = replica.LeaseAge = 0;
         replica.IsUninitialized = _mutant != ModelMutant.UninitializedVotes;
-        DropVolatileState(state, slot);
+        DropVolatileState(state, ordinal);
         return true;
     }
 
     /// <summary>Drops the state that a crash loses, and the messages that the next incarnation would ignore.</summary>
-    private void DropVolatileState(ModelState state, int slot)
+    private void DropVolatileState(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         replica.Verified = replica.HeartbeatAge = 0;
         replica.Anchors = 0;
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
-            if (_bounds.Owners[epoch - 1] == slot) EndLeader(state, epoch);
-            ref var peer = ref state.Peer(epoch, slot);
+            if (_bounds.Owners[epoch - 1] == ordinal) EndLeader(state, epoch);
+            ref var peer = ref state.Peer(epoch, ordinal);
             peer.ReceivedReported = 0;
             peer.IsStale = peer.Received != 0 && _mutant != ModelMutant.StaleReceived;
             if (_mutant == ModelMutant.GrantForAnyIncarnation) continue;
@@ -152,17 +152,17 @@ internal sealed partial class Protocol
     /// <summary>
     /// R12: a leader with the promises of all other replicas sends its log to the uninitialized replica, which becomes a voter.
     /// </summary>
-    private bool Seed(ModelState state, int epoch, int slot)
+    private bool Seed(ModelState state, int epoch, int ordinal)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
-        if (leader.Phase != ModelLeaderPhase.Leading || leader.Admits != slot + 1) return false;
+        ref var replica = ref state.Replica(ordinal);
+        if (leader.Phase != ModelLeaderPhase.Leading || leader.Admits != ordinal + 1) return false;
         if (!replica.IsUninitialized || !IsBarrierCommitted(leader, epoch)) return false;
         replica.IsUninitialized = false;
         replica.Promised = (byte)epoch;
         replica.Log = replica.DurableLog = leader.Log;
         replica.Verified = (byte)PackedLog.Length(leader.Log);
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         peer.Match = peer.Received = peer.ReceivedReported = replica.Verified;
         return true;
     }

@@ -21,12 +21,12 @@ internal sealed partial class Protocol
     {
         if (IsStaleReadConfirmed(state)) return StaleReadIndex;
         string? found = null;
-        for (var slot = 0; slot < _bounds.Replicas && found != StaleGet; slot++) found = LeaseViolation(state, slot) ?? found;
+        for (var ordinal = 0; ordinal < _bounds.Replicas && found != StaleGet; ordinal++) found = LeaseViolation(state, ordinal) ?? found;
         if (found is not null) return found;
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var replica = ref state.Replica(slot);
-            if (AgreementViolation(state, replica.Log, ApplicableIndex(state, slot)) is { } exposed) return exposed;
+            ref var replica = ref state.Replica(ordinal);
+            if (AgreementViolation(state, replica.Log, ApplicableIndex(state, ordinal)) is { } exposed) return exposed;
         }
 
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
@@ -42,9 +42,9 @@ internal sealed partial class Protocol
     /// is missing from the log. The read therefore needs no step of its own. A read that does not wait returns the applied state, which may
     /// still be empty.
     /// </summary>
-    private string? LeaseViolation(ModelState state, int slot)
+    private string? LeaseViolation(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.LeaseEpoch == 0 || (replica.LeaseEpoch != replica.Promised && _mutant != ModelMutant.LeaseSurvivesPromise)) return null;
         var chosen = state.Run.Chosen;
         var answered = PackedLog.LastWrite(replica.Log, _mutant == ModelMutant.IgnorePending ? 0 : PackedLog.LengthMax);
@@ -72,9 +72,9 @@ internal sealed partial class Protocol
         if (run.ChosenBy < epoch && PackedLog.Common(leader.Log, run.Chosen) != PackedLog.Length(run.Chosen)) return Missing;
         if (leader.Phase != ModelLeaderPhase.Leading || !IsBarrierCommitted(leader, epoch)) return null;
 
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var replica = ref state.Replica(slot);
+            ref var replica = ref state.Replica(ordinal);
             if (replica.LeaseEpoch != 0 && replica.LeaseEpoch < epoch) return OldLease; // I8.
         }
 
@@ -88,7 +88,7 @@ internal sealed partial class Protocol
     {
         var count = _bounds.Replicas + _bounds.Epochs;
         Span<uint> logs = stackalloc uint[count];
-        for (var slot = 0; slot < _bounds.Replicas; slot++) logs[slot] = state.Replica(slot).Log;
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++) logs[ordinal] = state.Replica(ordinal).Log;
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++) logs[_bounds.Replicas + epoch - 1] = state.Leader(epoch).Log;
         for (var one = 0; one < count; one++)
         {
@@ -105,10 +105,10 @@ internal sealed partial class Protocol
     public string Describe(ModelState state)
     {
         var text = new System.Text.StringBuilder();
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var replica = ref state.Replica(slot);
-            text.Append($"    replica {slot}: promised e{replica.Promised}, log {PackedLog.Describe(replica.Log)}");
+            ref var replica = ref state.Replica(ordinal);
+            text.Append($"    replica {ordinal}: promised e{replica.Promised}, log {PackedLog.Describe(replica.Log)}");
             if (replica.IsUninitialized) text.Append(", uninitialized");
             if (replica.LeaseEpoch != 0) text.Append($", lease of e{replica.LeaseEpoch} aged {replica.LeaseAge} ticks");
             text.Append('\n');

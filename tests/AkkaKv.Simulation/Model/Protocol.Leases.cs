@@ -11,14 +11,14 @@ internal sealed partial class Protocol
     /// <summary>Advances every clock by one tick. Any number of ticks may pass between two other steps.</summary>
     private bool Tick(ModelState state)
     {
-        for (var slot = 0; slot < _bounds.Replicas; slot++) Age(state, slot);
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++) Age(state, ordinal);
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
             ref var leader = ref state.Leader(epoch);
             if (leader.NotBefore > 0) leader.NotBefore--;
-            for (var slot = 0; slot < _bounds.Replicas; slot++)
+            for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
             {
-                ref var peer = ref state.Peer(epoch, slot);
+                ref var peer = ref state.Peer(epoch, ordinal);
                 if (leader.Phase == ModelLeaderPhase.Preparing && peer.HasPromised && peer.PromiseAge < _bounds.Lease) peer.PromiseAge++;
                 if (peer.Until > 0) peer.Until--;
             }
@@ -27,9 +27,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private void Age(ModelState state, int slot)
+    private void Age(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.HeartbeatAge < _bounds.Lease) replica.HeartbeatAge++;
         if (replica.LeaseEpoch != 0 && ++replica.LeaseAge >= _bounds.Lease) replica.LeaseEpoch = replica.LeaseAge = 0;
         if (replica.Anchors == 0) return;
@@ -50,16 +50,16 @@ internal sealed partial class Protocol
     }
 
     /// <summary>A replica receives a heartbeat for the first time. A duplicate is only acknowledged again, which changes nothing.</summary>
-    private bool Heartbeat(ModelState state, int epoch, int slot, int sequence)
+    private bool Heartbeat(ModelState state, int epoch, int ordinal, int sequence)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (leader.Sequence < sequence || replica.IsUninitialized || replica.Promised != epoch) return false;
         if (replica.Anchor(sequence) != 0 && _mutant != ModelMutant.RepeatMovesAnchor) return false;
         replica.SetAnchor(sequence, 1);
         replica.HeartbeatAge = 0;
         if (leader.Phase != ModelLeaderPhase.Leading) return true;
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         peer.AckSequence = Math.Max(peer.AckSequence, (byte)sequence);
         peer.AddCandidate(sequence, leader.Sequence);
         return true;
@@ -69,11 +69,11 @@ internal sealed partial class Protocol
     /// The second half of R6. A candidate whose anchor is too old is discarded. A suspended replica retains its candidates in the model,
     /// because the acknowledgements could also arrive after it is readmitted. Candidates from before the revoke have lost their anchors.
     /// </summary>
-    private bool Grant(ModelState state, int epoch, int slot, int sequence)
+    private bool Grant(ModelState state, int epoch, int ordinal, int sequence)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var replica = ref state.Replica(ordinal);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (leader.Phase != ModelLeaderPhase.Leading || !peer.IsCandidate(sequence) || peer.IsSuspended) return false;
         if (!IsBarrierCommitted(leader, epoch) || !HasEvidence(state, epoch, sequence, peer.SentBeforeOf(sequence))) return false;
 
@@ -99,10 +99,10 @@ internal sealed partial class Protocol
         _ => AckedByMajority(state, epoch) > sentBefore,
     };
 
-    private bool Lease(ModelState state, int epoch, int slot, int sequence)
+    private bool Lease(ModelState state, int epoch, int ordinal, int sequence)
     {
-        ref var replica = ref state.Replica(slot);
-        if (replica.IsUninitialized || replica.Promised != epoch || !state.Peer(epoch, slot).IsGranted(sequence)) return false;
+        ref var replica = ref state.Replica(ordinal);
+        if (replica.IsUninitialized || replica.Promised != epoch || !state.Peer(epoch, ordinal).IsGranted(sequence)) return false;
         var anchor = replica.Anchor(sequence);
         if (anchor == 0) return false;
         if (anchor == ReplicaBlock.OldAnchor && _mutant != ModelMutant.LeaseFromGrant) return false;
@@ -113,9 +113,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private bool Revoke(ModelState state, int epoch, int slot)
+    private bool Revoke(ModelState state, int epoch, int ordinal)
     {
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || peer.Revoke != RevokePhase.None) return false;
         if (state.Run.Revokes == _bounds.Revokes) return false;
         state.Run.Revokes++;
@@ -123,10 +123,10 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private bool Revoked(ModelState state, int epoch, int slot)
+    private bool Revoked(ModelState state, int epoch, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var replica = ref state.Replica(ordinal);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (replica.IsUninitialized || replica.Promised != epoch || peer.Revoke == RevokePhase.None) return false;
         if (peer.Revoke != RevokePhase.Sent && replica.Anchors == 0) return false;
         if (peer.Revoke == RevokePhase.Sent) peer.Revoke = RevokePhase.Answered;
@@ -141,9 +141,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private bool RevokeAnswer(ModelState state, int epoch, int slot)
+    private bool RevokeAnswer(ModelState state, int epoch, int ordinal)
     {
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         var again = _mutant == ModelMutant.StaleRevoked && peer.Revoke == RevokePhase.Readmitted;
         if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || (peer.Revoke != RevokePhase.Answered && !again)) return false;
         if (!again) peer.Revoke = RevokePhase.Settled;
@@ -151,9 +151,9 @@ internal sealed partial class Protocol
         return true;
     }
 
-    private bool Readmit(ModelState state, int epoch, int slot)
+    private bool Readmit(ModelState state, int epoch, int ordinal)
     {
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (state.Leader(epoch).Phase != ModelLeaderPhase.Leading || !peer.IsSuspended) return false;
         // Ensures that a reply exists to duplicate.
         if (_mutant == ModelMutant.StaleRevoked && peer.Revoke != RevokePhase.Settled) return false;

@@ -5,33 +5,33 @@ internal sealed partial class Protocol
 {
     private bool Write(ModelState state, int epoch)
     {
-        var slot = _bounds.Owners[epoch - 1];
+        var ordinal = _bounds.Owners[epoch - 1];
         ref var leader = ref state.Leader(epoch);
-        ref var own = ref state.Replica(slot);
+        ref var own = ref state.Replica(ordinal);
         if (leader.Phase != ModelLeaderPhase.Leading || own.Promised != epoch || state.Run.Writes == _bounds.Writes) return false;
         state.Run.Writes++;
         leader.Log = PackedLog.Append(leader.Log, epoch);
-        AcceptEntries(state, epoch, slot, PackedLog.Length(leader.Log));
+        AcceptEntries(state, epoch, ordinal, PackedLog.Length(leader.Log));
         return true;
     }
 
     /// <summary>
     /// R4. The real leader may need several rounds to find the common prefix. The model sends the log from its start in one.
     /// </summary>
-    private bool Replicate(ModelState state, int epoch, int slot, int upTo)
+    private bool Replicate(ModelState state, int epoch, int ordinal, int upTo)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.IsUninitialized || replica.Promised != epoch || PackedLog.Length(leader.Log) < upTo) return false;
         if (leader.Phase is not (ModelLeaderPhase.Leading or ModelLeaderPhase.Dead) || upTo <= replica.Verified) return false;
-        AcceptEntries(state, epoch, slot, upTo);
+        AcceptEntries(state, epoch, ordinal, upTo);
         return true;
     }
 
-    private void AcceptEntries(ModelState state, int epoch, int slot, int upTo)
+    private void AcceptEntries(ModelState state, int epoch, int ordinal, int upTo)
     {
-        ref var replica = ref state.Replica(slot);
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var replica = ref state.Replica(ordinal);
+        ref var peer = ref state.Peer(epoch, ordinal);
         var sent = PackedLog.Prefix(state.Leader(epoch).Log, upTo);
 
         // Only a conflict truncates: a late, shorter message leaves later entries in place.
@@ -47,21 +47,21 @@ internal sealed partial class Protocol
         if (!_bounds.CountReceived || replica.DurableLog == replica.Log) peer.Match = Math.Max(peer.Match, (byte)upTo);
     }
 
-    private bool Sync(ModelState state, int slot)
+    private bool Sync(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.DurableLog == replica.Log) return false;
         replica.DurableLog = replica.Log;
         if (replica.Promised == 0) return true;
-        ref var peer = ref state.Peer(replica.Promised, slot);
+        ref var peer = ref state.Peer(replica.Promised, ordinal);
         peer.Match = Math.Max(peer.Match, replica.Verified);
         return true;
     }
 
     /// <summary>Option R: the first report of a new incarnation replaces what the leader believed about the previous one.</summary>
-    private bool Received(ModelState state, int epoch, int slot)
+    private bool Received(ModelState state, int epoch, int ordinal)
     {
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (!peer.IsStale || peer.ReceivedReported == 0 || state.Leader(epoch).Phase != ModelLeaderPhase.Leading) return false;
         peer.IsStale = false;
         peer.Received = peer.ReceivedReported;
@@ -92,9 +92,9 @@ internal sealed partial class Protocol
     /// <summary>
     /// Returns how far a replica may apply its log once the leader's latest commit index arrives. Earlier ones are not higher.
     /// </summary>
-    private int ApplicableIndex(ModelState state, int slot)
+    private int ApplicableIndex(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.IsUninitialized || replica.Promised == 0) return 0;
         ref var leader = ref state.Leader(replica.Promised);
         int commit = leader.Commit;

@@ -15,11 +15,11 @@ internal sealed partial class Protocol
             ref var leader = ref state.Leader(epoch);
             if (leader.Phase == ModelLeaderPhase.NotStarted) continue;
             if (leader.Phase == ModelLeaderPhase.Dead) NormalizeDeadLeader(state, epoch);
-            for (var slot = 0; slot < _bounds.Replicas; slot++) DropObsoleteMessages(state, epoch, slot);
+            for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++) DropObsoleteMessages(state, epoch, ordinal);
             if (leader.Phase == ModelLeaderPhase.Leading) DropOldEvidence(state, epoch);
         }
 
-        for (var slot = 0; slot < _bounds.Replicas; slot++) DropHeartbeatAge(state, slot);
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++) DropHeartbeatAge(state, ordinal);
 
         ref var run = ref state.Run;
         if (run.ReadEpoch != 0 && state.Leader(run.ReadEpoch).Phase != ModelLeaderPhase.Leading) run.ReadEpoch = run.ReadSequence = 0;
@@ -29,10 +29,10 @@ internal sealed partial class Protocol
     private void NormalizeDeadLeader(ModelState state, int epoch)
     {
         var obeyed = _mutant == ModelMutant.VolatilePromise;
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var replica = ref state.Replica(slot);
-            ref var peer = ref state.Peer(epoch, slot);
+            ref var replica = ref state.Replica(ordinal);
+            ref var peer = ref state.Peer(epoch, ordinal);
             peer = new PeerBlock { Grants = peer.Grants };
             obeyed |= replica.Promised <= epoch;
             if (peer.Grants != 0 || replica.Promised != epoch) continue;
@@ -51,16 +51,16 @@ internal sealed partial class Protocol
         for (var epoch = 1; epoch <= _bounds.Epochs; epoch++)
         {
             var promises = 0;
-            for (var slot = 0; slot < _bounds.Replicas; slot++) promises += state.Peer(epoch, slot).HasPromised ? 1 : 0;
+            for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++) promises += state.Peer(epoch, ordinal).HasPromised ? 1 : 0;
             if (promises == _bounds.Replicas) state.Leader(epoch).NotBefore = 0;
         }
     }
 
     /// <summary>Drops grants that the replica would reject, candidates that cannot be granted, and anchors that have neither.</summary>
-    private void DropObsoleteMessages(ModelState state, int epoch, int slot)
+    private void DropObsoleteMessages(ModelState state, int epoch, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
-        ref var peer = ref state.Peer(epoch, slot);
+        ref var replica = ref state.Replica(ordinal);
+        ref var peer = ref state.Peer(epoch, ordinal);
         if (epoch < replica.Promised && _mutant != ModelMutant.VolatilePromise)
         {
             peer.Grants = 0;
@@ -95,9 +95,9 @@ internal sealed partial class Protocol
     {
         if (_mutant is ModelMutant.GrantWithoutEvidence or ModelMutant.OldEvidence or ModelMutant.ReadByOldAcks || AnchorsRepeat) return;
         var awaited = 0;
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var peer = ref state.Peer(epoch, slot);
+            ref var peer = ref state.Peer(epoch, ordinal);
             for (var sequence = 1; sequence <= _bounds.Heartbeats[epoch - 1]; sequence++)
             {
                 if (peer.IsCandidate(sequence)) awaited |= 2 << peer.SentBeforeOf(sequence);
@@ -106,31 +106,31 @@ internal sealed partial class Protocol
 
         ref var run = ref state.Run;
         if (run.ReadEpoch == epoch) awaited |= 2 << run.ReadSequence;
-        for (var slot = 0; slot < _bounds.Replicas; slot++)
+        for (var ordinal = 0; ordinal < _bounds.Replicas; ordinal++)
         {
-            ref var peer = ref state.Peer(epoch, slot);
+            ref var peer = ref state.Peer(epoch, ordinal);
             while (peer.AckSequence > 0 && (awaited >> peer.AckSequence & 1) == 0) peer.AckSequence--;
-            DropLateHeartbeats(state, epoch, slot, awaited);
+            DropLateHeartbeats(state, epoch, ordinal, awaited);
         }
     }
 
     /// <summary>Marks an undelivered heartbeat as received if it is not evidence for anything and cannot lead to a lease.</summary>
-    private void DropLateHeartbeats(ModelState state, int epoch, int slot, int awaited)
+    private void DropLateHeartbeats(ModelState state, int epoch, int ordinal, int awaited)
     {
         ref var leader = ref state.Leader(epoch);
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         if (replica.Promised != epoch || leader.Sequence < _bounds.Heartbeats[epoch - 1]) return;
         for (var sequence = 1; sequence <= leader.Sequence; sequence++)
         {
-            var isEvidence = (awaited & ((2 << sequence) - 1)) > ((2 << state.Peer(epoch, slot).AckSequence) - 1);
+            var isEvidence = (awaited & ((2 << sequence) - 1)) > ((2 << state.Peer(epoch, ordinal).AckSequence) - 1);
             if (replica.Anchor(sequence) == 0 && !isEvidence) replica.SetAnchor(sequence, ReplicaBlock.OldAnchor);
         }
     }
 
     /// <summary>Resets the heartbeat age once it is irrelevant: only leaders that have not yet adopted a log use it.</summary>
-    private void DropHeartbeatAge(ModelState state, int slot)
+    private void DropHeartbeatAge(ModelState state, int ordinal)
     {
-        ref var replica = ref state.Replica(slot);
+        ref var replica = ref state.Replica(ordinal);
         for (var epoch = replica.Promised + 1; epoch <= _bounds.Epochs; epoch++)
         {
             if (state.Leader(epoch).Phase is ModelLeaderPhase.NotStarted or ModelLeaderPhase.Preparing) return;

@@ -128,8 +128,8 @@ internal sealed partial class Protocol : IModel
     {
         var owner = _bounds.Owners[epoch - 1];
         yield return new ModelStep(StepKind.Start, epoch, owner);
-        for (var slot = 0; slot < _bounds.Replicas && _bounds.Losses > 0; slot++)
-            yield return new ModelStep(StepKind.Start, epoch, owner, slot + 1);
+        for (var ordinal = 0; ordinal < _bounds.Replicas && _bounds.Losses > 0; ordinal++)
+            yield return new ModelStep(StepKind.Start, epoch, owner, ordinal + 1);
         for (var quorum = 1; quorum < 1 << _bounds.Replicas; quorum++)
         {
             if (BitOperations.PopCount((uint)quorum) >= _bounds.Majority && (quorum >> owner & 1) != 0)

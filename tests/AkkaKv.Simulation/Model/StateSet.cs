@@ -43,12 +43,12 @@ internal sealed class StateSet
     public bool Add(UInt128 fingerprint, int parent)
     {
         var mask = _table.Length - 1;
-        for (var slot = (int)(ulong)fingerprint & mask; ; slot = (slot + 1) & mask)
+        for (var cell = (int)(ulong)fingerprint & mask; ; cell = (cell + 1) & mask)
         {
-            var id = _table[slot] - 1;
+            var id = _table[cell] - 1;
             if (id >= 0 && this[id] != fingerprint) continue;
             if (id >= 0) return false;
-            _table[slot] = Append(fingerprint, parent) + 1;
+            _table[cell] = Append(fingerprint, parent) + 1;
             if (_table.Length * 0.7 < Count) Grow();
             return true;
         }
@@ -73,9 +73,9 @@ internal sealed class StateSet
         var mask = table.Length - 1;
         for (var id = 0; id < Count; id++)
         {
-            var slot = (int)(ulong)this[id] & mask;
-            while (table[slot] != 0) slot = (slot + 1) & mask;
-            table[slot] = id + 1;
+            var cell = (int)(ulong)this[id] & mask;
+            while (table[cell] != 0) cell = (cell + 1) & mask;
+            table[cell] = id + 1;
         }
 
         _table = table;

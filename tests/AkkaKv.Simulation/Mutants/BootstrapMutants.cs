@@ -10,7 +10,7 @@ internal static class BootstrapMutants
     [
         With("an empty server bootstraps without listening", new Rules { SkipsListening = true }),
         With("an empty server bootstraps despite a claim", new Rules { IgnoresClaims = true }),
-        With("matching slots hide a claim", new Rules { IgnoresAcceptedStreams = true }),
+        With("matching ordinals hide a claim", new Rules { IgnoresAcceptedStreams = true }),
         With("bootstrap = off is ignored", new Rules { NeedsNoInit = true }),
         With("the permission of init lingers", new Rules { StaysPermitted = true }),
         With("a second store never yields", new Rules { Yielding = static (_, _) => false }),

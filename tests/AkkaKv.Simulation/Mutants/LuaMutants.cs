@@ -44,7 +44,7 @@ internal static class LuaMutants
         functions[name] = new LuaHostFunction(name, body);
         return server =>
         {
-            if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
+            if (server.Id.Ordinal != 1 || server.Replica?.State is not { } state) return;
             ref var machine = ref MachineOf(MutantCatalog.DatabasesOf(state).Scripts);
             if (machine.Globals != environment.Globals) machine = new LuaMachine(environment) { Host = machine.Host };
         };

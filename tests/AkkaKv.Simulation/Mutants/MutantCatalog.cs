@@ -103,7 +103,7 @@ internal static class MutantCatalog
         },
         new("one replica has a larger entry budget")
         {
-            Budget = static id => id.Slot == 1 ? EntryBudget.Default : null,
+            Budget = static id => id.Ordinal == 1 ? EntryBudget.Default : null,
             AdjustPlan = static plan =>
                 Intensify(plan, CommonFaults) with { Budget = new EntryBudget(WorkBytes: 18, SessionResultBytes: 28) },
         },
@@ -239,7 +239,7 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = static server =>
             {
-                if (server.Replica is { Status: { Id.Slot: 1, Leader: { } leader } status } replica)
+                if (server.Replica is { Status: { Id.Ordinal: 1, Leader: { } leader } status } replica)
                     replica.Ready.ToLeader(leader, new Message.DeclineLease(status.Epoch));
             },
             AdjustPlan = static plan => Intensify(plan, Faults.None),
@@ -314,7 +314,7 @@ internal static class MutantCatalog
     {
         public static void ResetClaims(SimulatedServer server)
         {
-            if (server.Id.Slot != 1 || server.Replica?.State is not { } state) return;
+            if (server.Id.Ordinal != 1 || server.Replica?.State is not { } state) return;
             var items = new List<Item>();
             state.Scan(0, int.MaxValue, items);
             foreach (var item in items.OfType<CollectionItem>()) item.Ownership = new TreeOwnership(isPinned: false);
@@ -329,7 +329,7 @@ internal static class MutantCatalog
         /// <summary>Evicts a key after every 20th entry.</summary>
         public static void EvictLocally(SimulatedServer server)
         {
-            if (server.Id.Slot != 1 || server.Replica?.State is not { Count: > 0 } state || state.AppliedIndex.Value % 20 != 0) return;
+            if (server.Id.Ordinal != 1 || server.Replica?.State is not { Count: > 0 } state || state.AppliedIndex.Value % 20 != 0) return;
             var items = new List<Item>();
             state.Scan(0, 1, items);
             DatabasesOf(state).First.Remove(items[0]);

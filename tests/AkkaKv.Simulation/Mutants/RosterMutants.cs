@@ -14,19 +14,19 @@ internal static class RosterMutants
     [
         Counting("only old voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.Old),
         Counting("only new voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.New),
-        Counting("learners count for commits", QuorumPurpose.Commits, static roster => roster.Slots),
+        Counting("learners count for commits", QuorumPurpose.Commits, static roster => roster.Ordinals),
         Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old),
         Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New),
-        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Slots),
-        Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Slots, ReadMode.ReadIndex),
+        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals),
+        Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Ordinals, ReadMode.ReadIndex),
         With("a takeover counts by the leader's own roster", new Rules { UsesOwnRoster = true }),
         With("the roster changes on top of an uncommitted barrier", new Rules { ChangesAtOnce = true }),
         With("the roster changes by a stale plan", new Rules { ContinuesAnyPlan = true }),
         With("the voters change without a joint roster", new Rules { SkipsJoint = true }),
-        With("members without a vote get leases", new Rules { Holders = static roster => roster.Slots }),
+        With("members without a vote get leases", new Rules { Holders = static roster => roster.Ordinals }),
         With("leaving voters get leases in the joint epoch", new Rules { Holders = static roster => roster.Voters }),
         With("a leader ignores the leases of a rival's epoch", new Rules { KnowsAnyLeases = true }),
-        With("a reused slot keeps its former store", new Rules { KeepsStores = true }),
+        With("a reused ordinal keeps its former store", new Rules { KeepsStores = true }),
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
         With("snapshots do not store the roster", ProtocolRules.Default) with { AfterReplicaStep = ForgetRosterOfSnapshot },
     ];
@@ -84,7 +84,7 @@ internal static class RosterMutants
 
         public override bool KnowsOldLeases(Epoch bestLog, Epoch previous) => KnowsAnyLeases || base.KnowsOldLeases(bestLog, previous);
 
-        public override bool RecordsStore(Roster roster, ReplicaId slot) => KeepsStores || base.RecordsStore(roster, slot);
+        public override bool RecordsStore(Roster roster, ReplicaId ordinal) => KeepsStores || base.RecordsStore(roster, ordinal);
 
         public override bool MayBootstrap(Roster roster) => BootstrapsAlways || base.MayBootstrap(roster);
     }

@@ -12,7 +12,7 @@ internal static class StagingMutants
     /// <summary>One replica treats a commit like any chunk, and keeps answering reads while it is in its log.</summary>
     public static void MarkNoKeys(SimulatedServer server)
     {
-        if (server.Id.Slot == 1 && server.Replica?.State is { } state) MarksOf(state).MarkAll(LogIndex.Zero);
+        if (server.Id.Ordinal == 1 && server.Replica?.State is { } state) MarksOf(state).MarkAll(LogIndex.Zero);
     }
 
     /// <summary>A replica loses the open area with each restart, as if its snapshots did not store it.</summary>
@@ -38,7 +38,7 @@ internal static class StagingMutants
     /// <summary>One replica makes an area visible before the commit.</summary>
     public static void PublishEarly(SimulatedServer server)
     {
-        if (server.Id.Slot == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
+        if (server.Id.Ordinal == 1 && server.Replica?.State is { Staging.Area.Offset: > 400 } state)
             state.Staging.Commit(holdsExpiry: false, state.Timestamp, state.Rules);
     }
 

@@ -12,7 +12,7 @@ internal static class BootstrapScenarios
     {
         var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
         second.IsReachable = false;
-        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Start(ordinal);
         driver.Run(500);
         second.IsReachable = true;
         second.ExpectNoBootstrap();
@@ -40,7 +40,7 @@ internal static class BootstrapScenarios
         second.Init(2);
         second.ExpectNoBootstrap();
 
-        for (var slot = 0; slot < 3; slot++) second.Init(slot);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Init(ordinal);
         second.AwaitServing();
         second.IsReachable = true;
         second.ExpectServing(true);
@@ -69,26 +69,26 @@ internal static class BootstrapScenarios
         second.ExpectServing(true);
     }
 
-    /// <summary>The empty servers have the slots of the existing ones, which run a release that sends no claims.</summary>
-    public static void ReachedWithMatchingSlots(ScenarioDriver driver)
+    /// <summary>The empty servers have the ordinals of the existing ones, which run a release that sends no claims.</summary>
+    public static void ReachedWithMatchingOrdinals(ScenarioDriver driver)
     {
         var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
         second.Accepts = static message => message is not Message.ClaimMember;
-        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Start(ordinal);
         second.ExpectNoBootstrap();
     }
 
-    /// <summary>The second store has the slots of the existing one, which reaches it only after its bootstrap.</summary>
-    public static void ClaimedLateWithMatchingSlots(ScenarioDriver driver)
+    /// <summary>The second store has the ordinals of the existing one, which reaches it only after its bootstrap.</summary>
+    public static void ClaimedLateWithMatchingOrdinals(ScenarioDriver driver)
     {
         var second = AtFirstServer(driver, servers: 3, BootstrapMode.Automatic);
         (second.Accepts, second.IsReachable) = (static _ => true, false);
-        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Start(ordinal);
         second.AwaitServing();
         second.IsReachable = true;
         second.ExpectServing(false);
 
-        for (var slot = 0; slot < 3; slot++) second.Init(slot, isForced: true);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Init(ordinal, isForced: true);
         second.AwaitServing();
         second.ExpectServing(true);
     }
@@ -98,7 +98,7 @@ internal static class BootstrapScenarios
     {
         driver.Begin(1);
         var second = new SecondStore(driver, address: 0, servers: 3, BootstrapMode.Automatic) { Accepts = static _ => true };
-        for (var slot = 0; slot < 3; slot++) second.Start(slot);
+        for (var ordinal = 0; ordinal < 3; ordinal++) second.Start(ordinal);
         second.ExpectNoBootstrap();
         second.IsReachable = false;
         driver.RunUntil(() => second.Serves, "the claim lapses", 15_000);
@@ -202,9 +202,9 @@ internal static class BootstrapScenarios
     }
 
     /// <summary>Restarts a server with the last roster that it knew to be committed.</summary>
-    private static void Restart(ScenarioDriver driver, int slot)
+    private static void Restart(ScenarioDriver driver, int ordinal)
     {
-        var server = driver.Servers[slot];
+        var server = driver.Servers[ordinal];
         server.Rejoin(server.Replica?.Status.Roster ?? server.Membership.Hint);
         server.StartLeader();
     }

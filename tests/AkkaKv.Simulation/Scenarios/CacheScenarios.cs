@@ -25,7 +25,7 @@ internal static class CacheScenarios
     {
         driver.Begin(0);
         driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
-        var writers = Enumerable.Range(0, 3).Select(slot => new Writer(driver.Servers[slot], $"page{slot}", 70, 4_000)).ToList();
+        var writers = Enumerable.Range(0, 3).Select(ordinal => new Writer(driver.Servers[ordinal], $"page{ordinal}", 70, 4_000)).ToList();
         for (var turn = 0; writers.Exists(static writer => !writer.IsDone); turn++)
         {
             driver.Run(20);

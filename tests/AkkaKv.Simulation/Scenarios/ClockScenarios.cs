@@ -32,7 +32,7 @@ internal static class ClockScenarios
     public static void LeaderPausesAfterAllServersRestarted(ScenarioDriver driver)
     {
         driver.Begin(0);
-        for (var slot = 0; slot < driver.Servers.Length; slot++) driver.Kill(slot);
+        for (var ordinal = 0; ordinal < driver.Servers.Length; ordinal++) driver.Kill(ordinal);
         driver.Run(1_000);
         foreach (var server in driver.Servers) server.Start();
         driver.Filter = static envelope => envelope.Message is Message.Promised && envelope.IsTo(0) ? Delivery.Held : Delivery.Normal;

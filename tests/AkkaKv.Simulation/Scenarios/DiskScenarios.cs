@@ -27,7 +27,7 @@ internal static class DiskScenarios
         driver.Servers[0].StopLeader(cleanly: true);
         driver.Lead(2);
         driver.RunUntil(
-            () => driver.Servers.All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 2 }), "server 3 leads");
+            () => driver.Servers.All(static server => server.Replica!.Status is { Ready: true, Leader.Ordinal: 2 }), "server 3 leads");
         WriteEverywhere(driver, 2);
         RollBackAndReseed(driver, image);
     }
@@ -48,12 +48,12 @@ internal static class DiskScenarios
         {
             driver.RollBackDisk(1, image);
             driver.Lead(1);
-            driver.RunUntil(() => driver.Servers[2].Durable!.Promised.Leader.Slot == 1, "server 3 promises to server 2");
+            driver.RunUntil(() => driver.Servers[2].Durable!.Promised.Leader.Ordinal == 1, "server 3 promises to server 2");
             driver.RunUntil(() => driver.Servers[1].Leader!.Phase == LeaderPhase.Dormant, "server 2 finds that it cannot lead", 100);
         }
 
         driver.Lead(2);
-        driver.RunUntil(() => driver.Servers[2].Replica!.Status is { Ready: true, Leader.Slot: 2 }, "server 3 leads");
+        driver.RunUntil(() => driver.Servers[2].Replica!.Status is { Ready: true, Leader.Ordinal: 2 }, "server 3 leads");
         if (!leads) driver.RollBackDisk(1, image);
         AwaitReseeding(driver);
     }
@@ -72,7 +72,7 @@ internal static class DiskScenarios
 
         driver.Filter = static envelope => envelope.IsFrom(1) || envelope.IsTo(1) ? Delivery.Lost : Delivery.Normal;
         driver.Servers[2].StopLeader(cleanly: false);
-        driver.RunUntil(() => driver.Servers[0].Replica!.Status is { Ready: true, Leader.Slot: 0 }, "server 1 leads again", 15_000);
+        driver.RunUntil(() => driver.Servers[0].Replica!.Status is { Ready: true, Leader.Ordinal: 0 }, "server 1 leads again", 15_000);
         driver.Filter = static _ => Delivery.Normal;
         driver.RunUntil(() => AllFollow(driver, leader: 0), "server 2 follows server 1");
         driver.Finish();
@@ -145,7 +145,8 @@ internal static class DiskScenarios
         driver.Kill(0);
         driver.Lead(1);
         driver.RunUntil(
-            () => driver.Servers.Skip(1).All(static server => server.Replica!.Status is { Ready: true, Leader.Slot: 1 }), "server 2 leads");
+            () => driver.Servers.Skip(1)
+                .All(static server => server.Replica!.Status is { Ready: true, Leader.Ordinal: 1 }), "server 2 leads");
         if (!Succeeds(driver, driver.Get(2))) throw new ScenarioFailedException("a read is refused");
         for (var i = 0; i < keys; i++)
         {
@@ -199,7 +200,7 @@ internal static class DiskScenarios
 
         driver.Run(driver.Cluster.SettingsOf(driver.Servers[0].Id).TransferTimeout.TotalMilliseconds + 1_000);
         if (Array.FindLast(driver.Servers, static server => server.TransferFiles > 0) is { } holder)
-            throw new SafetyViolationException($"R19: server {holder.Id.Slot + 1} keeps the file of a stalled transfer");
+            throw new SafetyViolationException($"R19: server {holder.Id.Ordinal + 1} keeps the file of a stalled transfer");
 
         driver.Filter = static _ => Delivery.Normal;
         driver.Servers[2].Start();
@@ -214,7 +215,7 @@ internal static class DiskScenarios
     }
 
     private static bool AllFollow(ScenarioDriver driver, int leader) =>
-        driver.Servers.All(server => server.Replica!.Status is { Ready: true, Leader: { } followed } && followed.Slot == leader);
+        driver.Servers.All(server => server.Replica!.Status is { Ready: true, Leader: { } followed } && followed.Ordinal == leader);
 
     private static void LoseDiskAndReseed(ScenarioDriver driver, int leader)
     {

@@ -73,10 +73,10 @@ internal static class LeaderScenarios
         }
 
         driver.Lead(1);
-        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Slot == 1, "server 2 commits its barrier");
+        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Ordinal == 1, "server 2 commits its barrier");
         driver.Kill(1);
         driver.Filter = static _ => Delivery.Normal;
-        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Slot == 0, "server 1 commits again");
+        driver.RunUntil(() => driver.Cluster.Checks.Visible.Epoch.Leader.Ordinal == 0, "server 1 commits again");
         driver.Finish();
     }
 
@@ -253,7 +253,7 @@ internal static class LeaderScenarios
     /// </summary>
     private static bool HasBarrierBeyond(ScenarioDriver driver, Envelope envelope, Message.Replicate replicate) =>
         replicate.Entries.Any(entry => entry.Epoch == replicate.Epoch)
-        && (envelope.Sent.To.Slot == 1 || driver.Servers[envelope.Sent.To.Slot].Memory!.Holds(replicate.Previous));
+        && (envelope.Sent.To.Ordinal == 1 || driver.Servers[envelope.Sent.To.Ordinal].Memory!.Holds(replicate.Previous));
 
     private static void TakeOverAtServer5(ScenarioDriver driver)
     {

@@ -91,6 +91,7 @@ internal static class MembershipScenarios
         driver.RunUntil(() => driver.Cluster.Members.All(static server => server.Replica!.Status.Ready), "all servers are ready");
 
     /// <summary>Returns a filter that separates some servers from the others.</summary>
-    private static Func<Envelope, Delivery> Separating(params int[] slots) =>
-        envelope => slots.Contains(envelope.From.Slot) == slots.Contains(envelope.Sent.To.Slot) ? Delivery.Normal : Delivery.Lost;
+    private static Func<Envelope, Delivery> Separating(params int[] ordinals) =>
+        envelope =>
+            ordinals.Contains(envelope.From.Ordinal) == ordinals.Contains(envelope.Sent.To.Ordinal) ? Delivery.Normal : Delivery.Lost;
 }

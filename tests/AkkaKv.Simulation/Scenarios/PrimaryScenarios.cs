@@ -43,13 +43,13 @@ internal static class PrimaryScenarios
         driver.Finish();
     }
 
-    private static void RequirePrimary(ScenarioDriver driver, int slot, string after)
+    private static void RequirePrimary(ScenarioDriver driver, int ordinal, string after)
     {
         driver.Run(1_500);
         foreach (var server in driver.Servers.Where(static server => server.IsUp))
         {
-            if (server.Replica!.Status.Primary is var primary && (primary == PrimaryChoice.Pending || primary?.Server.Slot != slot))
-                throw new SafetyViolationException($"R33: after {after}, {server.Id} announces {primary} instead of server {slot + 1}");
+            if (server.Replica!.Status.Primary is var primary && (primary == PrimaryChoice.Pending || primary?.Server.Ordinal != ordinal))
+                throw new SafetyViolationException($"R33: after {after}, {server.Id} announces {primary} instead of server {ordinal + 1}");
         }
     }
 }

@@ -56,11 +56,11 @@ internal sealed class ScenarioDriver
     }
 
     /// <summary>Starts a leader under the singleton, which takes over at once. Servers have no standby unless one is started.</summary>
-    public void Lead(int slot)
+    public void Lead(int ordinal)
     {
-        Servers[slot].StartLeader();
-        Servers[slot].SetSingleton(true);
-        Servers[slot].ForceTakeover();
+        Servers[ordinal].StartLeader();
+        Servers[ordinal].SetSingleton(true);
+        Servers[ordinal].ForceTakeover();
     }
 
     /// <summary>Advances simulated time.</summary>
@@ -90,77 +90,77 @@ internal sealed class ScenarioDriver
     }
 
     /// <summary>Kills a server, which loses its volatile state. It stays down until the scenario starts it.</summary>
-    public void Kill(int slot)
+    public void Kill(int ordinal)
     {
-        Servers[slot].Kill();
-        Disconnect(slot);
+        Servers[ordinal].Kill();
+        Disconnect(ordinal);
     }
 
     /// <summary>Replaces a server's disk with an empty one and restarts the server.</summary>
-    public void LoseDisk(int slot)
+    public void LoseDisk(int ordinal)
     {
-        Servers[slot].LoseDisk();
-        Disconnect(slot);
-        Servers[slot].Start();
+        Servers[ordinal].LoseDisk();
+        Disconnect(ordinal);
+        Servers[ordinal].Start();
     }
 
     /// <summary>Restarts a server on an older image of its disk.</summary>
-    public void RollBackDisk(int slot, SimulatedFileSystem image)
+    public void RollBackDisk(int ordinal, SimulatedFileSystem image)
     {
-        Servers[slot].RollBackDisk(image);
-        Disconnect(slot);
-        Servers[slot].Start();
+        Servers[ordinal].RollBackDisk(image);
+        Disconnect(ordinal);
+        Servers[ordinal].Start();
     }
 
     /// <summary>Submits a write of a new value.</summary>
-    public SimulatedRequest Put(int slot, string key = "k", int bytes = 0)
+    public SimulatedRequest Put(int ordinal, string key = "k", int bytes = 0)
     {
         Cluster.Checks.Reference.Watch(key);
-        var request = CreateRequest(slot);
+        var request = CreateRequest(ordinal);
         var value = (++_value).ToString(System.Globalization.CultureInfo.InvariantCulture).PadLeft(bytes, '0');
         request.Add(OperationKind.Set, key, value, null);
         _commands.Set(System.Text.Encoding.ASCII.GetBytes(key), System.Text.Encoding.ASCII.GetBytes(value));
-        request.WriteAt(Servers[slot], _commands.Take());
+        request.WriteAt(Servers[ordinal], _commands.Take());
         return request;
     }
 
     /// <summary>Submits a script that runs a statement, and then writes a new value.</summary>
-    public SimulatedRequest PutByScript(int slot, string statement)
+    public SimulatedRequest PutByScript(int ordinal, string statement)
     {
-        var (request, value) = (CreateRequest(slot), $"{++_value}");
+        var (request, value) = (CreateRequest(ordinal), $"{++_value}");
         request.Add(OperationKind.Set, "k", value, null);
         _commands.Add("EVAL", $"{statement} return redis.call('set', KEYS[1], ARGV[1])", "1", "k", value);
-        request.WriteAt(Servers[slot], _commands.Take());
+        request.WriteAt(Servers[ordinal], _commands.Take());
         return request;
     }
 
     /// <summary>Submits the deletion of a key.</summary>
-    public SimulatedRequest Delete(int slot, string key)
+    public SimulatedRequest Delete(int ordinal, string key)
     {
-        var request = CreateRequest(slot);
+        var request = CreateRequest(ordinal);
         request.Add(OperationKind.Delete, key, null, null);
         _commands.Add("DEL", key);
-        request.WriteAt(Servers[slot], _commands.Take());
+        request.WriteAt(Servers[ordinal], _commands.Take());
         return request;
     }
 
     /// <summary>Runs a command on keys that the linearizability check does not watch, and waits for the reply.</summary>
-    public ReplyStatus Execute(int slot, params string[] command)
+    public ReplyStatus Execute(int ordinal, params string[] command)
     {
-        var (replica, sink) = (Servers[slot].Replica!, new StatusSink());
+        var (replica, sink) = (Servers[ordinal].Replica!, new StatusSink());
         _commands.Add(command);
         var request = new ClientRequest(_commands.Take(), 1, sink);
-        Servers[slot].PostToReplica(() => replica.Submit(request));
+        Servers[ordinal].PostToReplica(() => replica.Submit(request));
         RunUntil(() => sink.Status is not null, $"{command[0]} is answered", 15_000);
         return sink.Status!.Value;
     }
 
     /// <summary>Submits a read.</summary>
-    public SimulatedRequest Get(int slot)
+    public SimulatedRequest Get(int ordinal)
     {
-        var request = CreateRequest(slot);
+        var request = CreateRequest(ordinal);
         request.Add(OperationKind.Get, "k", null, null);
-        request.ReadAt(Servers[slot]);
+        request.ReadAt(Servers[ordinal]);
         return request;
     }
 
@@ -188,34 +188,34 @@ internal sealed class ScenarioDriver
         Cluster.Heal();
         Cluster.RunUntil(() => _requests.TrueForAll(static pending => pending.Request.IsDone), "every request is answered");
         Cluster.RunUntil(() => Cluster.Roster.IsStable, "the last change is complete");
-        foreach (var slot in Cluster.Members.Select(static server => (int)server.Id.Slot).ToList())
+        foreach (var ordinal in Cluster.Members.Select(static server => (int)server.Id.Ordinal).ToList())
         {
             // A server that is still recovering may refuse the write, so its client retries.
             SimulatedRequest? last = null;
             Cluster.RunUntil(
                 () =>
                 {
-                    if (last is not { IsDone: false } && Servers[slot].IsUp && last?.HasResult != true) last = Put(slot);
+                    if (last is not { IsDone: false } && Servers[ordinal].IsUp && last?.HasResult != true) last = Put(ordinal);
                     return last is { HasResult: true };
                 },
-                $"a client of server {slot + 1} gets a reply");
+                $"a client of server {ordinal + 1} gets a reply");
         }
 
         Cluster.Finish();
     }
 
-    private SimulatedRequest CreateRequest(int slot)
+    private SimulatedRequest CreateRequest(int ordinal)
     {
-        var request = new SimulatedRequest(Cluster, slot, static _ => { });
-        _requests.Add((Servers[slot], request));
+        var request = new SimulatedRequest(Cluster, ordinal, static _ => { });
+        _requests.Add((Servers[ordinal], request));
         return request;
     }
 
     /// <summary>Closes the client connections of a dead server.</summary>
-    private void Disconnect(int slot)
+    private void Disconnect(int ordinal)
     {
         foreach (var (server, request) in _requests)
-            if (server == Servers[slot] && !request.IsDone) request.Forget();
+            if (server == Servers[ordinal] && !request.IsDone) request.Forget();
     }
 
     private bool Hold(Envelope envelope, bool passes)
@@ -249,9 +249,9 @@ internal readonly record struct Envelope(ReplicaId From, Outgoing Sent)
     public Message Message => Sent.Message;
 
     /// <summary>Returns whether the message goes from one given server to the other.</summary>
-    public bool IsBetween(int from, int to) => From.Slot == from && Sent.To.Slot == to;
+    public bool IsBetween(int from, int to) => From.Ordinal == from && Sent.To.Ordinal == to;
 
-    public bool IsFrom(int from) => From.Slot == from && Sent.To.Slot != from;
+    public bool IsFrom(int from) => From.Ordinal == from && Sent.To.Ordinal != from;
 
-    public bool IsTo(int to) => From.Slot != to && Sent.To.Slot == to;
+    public bool IsTo(int to) => From.Ordinal != to && Sent.To.Ordinal == to;
 }

@@ -14,7 +14,7 @@ internal sealed class SecondStore
     private readonly ScenarioDriver _driver;
 
     /// <param name="driver">The existing cluster.</param>
-    /// <param name="address">The slot of that cluster at whose address the first server runs.</param>
+    /// <param name="address">The ordinal of that cluster at whose address the first server runs.</param>
     /// <param name="servers">The number of configured servers.</param>
     /// <param name="mode">Their bootstrap setting.</param>
     public SecondStore(ScenarioDriver driver, int address, int servers, BootstrapMode mode)
@@ -32,7 +32,7 @@ internal sealed class SecondStore
             }
             else if (IsReachable)
             {
-                SendClaim(driver.Servers[envelope.From.Slot].Replica!.Status, envelope.Sent.To);
+                SendClaim(driver.Servers[envelope.From.Ordinal].Replica!.Status, envelope.Sent.To);
             }
 
             return Delivery.Lost;
@@ -44,22 +44,22 @@ internal sealed class SecondStore
     /// <summary>Whether the existing cluster reaches the first server.</summary>
     public bool IsReachable { get; set; } = true;
 
-    /// <summary>If the slots match, so that the first server accepts the streams, selects the messages that arrive.</summary>
+    /// <summary>If the ordinals match, so that the first server accepts the streams, selects the messages that arrive.</summary>
     public Func<Message, bool>? Accepts { get; set; }
 
     public bool Serves => Servers[0].Replica!.Status.Ready;
 
     /// <summary>Starts a server, or kills and restarts it.</summary>
-    public void Start(int slot)
+    public void Start(int ordinal)
     {
-        Servers[slot].Kill();
-        Servers[slot].Start();
-        Servers[slot].StartLeader();
-        Servers[slot].SetSingleton(slot == Servers.Length - 1);
+        Servers[ordinal].Kill();
+        Servers[ordinal].Start();
+        Servers[ordinal].StartLeader();
+        Servers[ordinal].SetSingleton(ordinal == Servers.Length - 1);
     }
 
     /// <summary>Sends one request of <c>init</c> to a server.</summary>
-    public void Init(int slot, bool isForced = false) => Servers[slot].PostToReplica(() => Servers[slot].Replica!.Init(isForced));
+    public void Init(int ordinal, bool isForced = false) => Servers[ordinal].PostToReplica(() => Servers[ordinal].Replica!.Init(isForced));
 
     public void AwaitServing() => _driver.RunUntil(() => Serves, "the second store serves");
 
@@ -77,9 +77,9 @@ internal sealed class SecondStore
             throw new SafetyViolationException(serves ? "R15: a claim stops an intended store" : "R15: a second store keeps serving");
     }
 
-    private void SendClaim(ReplicaStatus sender, ReplicaId slot)
+    private void SendClaim(ReplicaStatus sender, ReplicaId ordinal)
     {
-        var claim = new Claim(ClaimKind.Member, $"{sender.Id}:1", sender.ClusterId, sender.ProvenMembers.Contains(slot));
+        var claim = new Claim(ClaimKind.Member, $"{sender.Id}:1", sender.ClusterId, sender.ProvenMembers.Contains(ordinal));
         if (Servers[0].Replica is { } replica) Servers[0].PostToReplica(() => replica.OnClaim(claim));
     }
 }

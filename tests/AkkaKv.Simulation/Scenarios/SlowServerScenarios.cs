@@ -13,8 +13,8 @@ internal static class SlowServerScenarios
 
     public static WriteLoad Heavy { get; } = new(Clients: 3);
 
-    public static void SlowDisk(ProtocolRules rules, WriteLoad load, int slot, double syncMilliseconds) =>
-        OneSickServer(rules, load, slot, cluster => SetSyncTime(cluster, slot, syncMilliseconds));
+    public static void SlowDisk(ProtocolRules rules, WriteLoad load, int ordinal, double syncMilliseconds) =>
+        OneSickServer(rules, load, ordinal, cluster => SetSyncTime(cluster, ordinal, syncMilliseconds));
 
     public static void DistantFollower(ProtocolRules rules, WriteLoad load, double roundTrip) =>
         OneSickServer(rules, load, 2, cluster => cluster.MoveAway(2, roundTrip));
@@ -64,7 +64,7 @@ internal static class SlowServerScenarios
     public static void SharedDisk(ProtocolRules rules)
     {
         var cluster = Start(rules);
-        cluster.Delay = static envelope => envelope.Message is Message.Acknowledged ? 5 * (envelope.From.Slot + 1) : 0;
+        cluster.Delay = static envelope => envelope.Message is Message.Acknowledged ? 5 * (envelope.From.Ordinal + 1) : 0;
         ExpectAllLeases(cluster, Light, 3_000);
     }
 
@@ -119,13 +119,13 @@ internal static class SlowServerScenarios
     }
 
     /// <summary>All servers are far apart. Concurrent writes take one round trip at the leader, and two at a follower.</summary>
-    public static void LongLinks(ProtocolRules rules, double roundTrip, int slot)
+    public static void LongLinks(ProtocolRules rules, double roundTrip, int ordinal)
     {
         var cluster = Start(rules);
         cluster.Delay = _ => roundTrip / 2;
         cluster.Idle(1_500);
-        var writes = cluster.Write(new WriteLoad(Clients: 32, Slot: slot), 20 * roundTrip);
-        var roundTrips = slot == 0 ? 1 : 2;
+        var writes = cluster.Write(new WriteLoad(Clients: 32, Ordinal: ordinal), 20 * roundTrip);
+        var roundTrips = ordinal == 0 ? 1 : 2;
         Expect(writes.Median < (roundTrips + 0.2) * roundTrip, $"a write takes {writes.Median / roundTrip:F2} round trips");
         var peers = cluster.Servers[0].Replica!.Status.Peers;
         Expect(peers.All(static peer => peer.Condition == PeerCondition.Healthy), "a server is suspended");
@@ -136,14 +136,14 @@ internal static class SlowServerScenarios
     public static void BatchesOnFastNetwork(ProtocolRules rules, double syncMilliseconds)
     {
         var cluster = Start(rules);
-        for (var slot = 0; slot < cluster.Servers.Length; slot++) SetSyncTime(cluster, slot, syncMilliseconds);
+        for (var ordinal = 0; ordinal < cluster.Servers.Length; ordinal++) SetSyncTime(cluster, ordinal, syncMilliseconds);
         var writes = cluster.Write(new WriteLoad(Clients: 32), 60 * syncMilliseconds);
         Expect(writes.WritesPerEntry > 14, $"an entry has {writes.WritesPerEntry:F1} writes");
         cluster.Finish();
     }
 
     /// <summary>After the first second the sick server delays no write and has no lease. It gets its lease back when it recovers.</summary>
-    private static void OneSickServer(ProtocolRules rules, WriteLoad load, int slot, Action<TimedCluster> fault)
+    private static void OneSickServer(ProtocolRules rules, WriteLoad load, int ordinal, Action<TimedCluster> fault)
     {
         var cluster = Start(rules);
         var healthy = cluster.Write(load, load == Heavy ? 100 : 1_000);
@@ -153,21 +153,21 @@ internal static class SlowServerScenarios
         ExpectUnaffected(healthy, sick);
         Expect(sick.LeaseShare == 0, "the sick server is readmitted");
 
-        cluster.MoveAway(slot, 0);
-        cluster.Servers[slot].DiskSlowness = 1;
+        cluster.MoveAway(ordinal, 0);
+        cluster.Servers[ordinal].DiskSlowness = 1;
 
         // The recovery begins when the last slow sync has ended. One in fifty takes ten times as long as the others.
-        var durable = cluster.Servers[slot].Durable!.Last;
-        for (var i = 0; i < 600 && cluster.Servers[slot].Durable!.Last == durable; i++) cluster.Write(load, 10);
+        var durable = cluster.Servers[ordinal].Durable!.Last;
+        for (var i = 0; i < 600 && cluster.Servers[ordinal].Durable!.Last == durable; i++) cluster.Write(load, 10);
         cluster.Write(load, load == Heavy ? 1_000 : 4_000);
-        Expect(cluster.HoldsLease(slot), "the server is not readmitted after its recovery");
+        Expect(cluster.HoldsLease(ordinal), "the server is not readmitted after its recovery");
         cluster.Finish();
     }
 
     private static TimedCluster Start(ProtocolRules rules) => new(rules, TimedCluster.DefaultPlan);
 
-    private static void SetSyncTime(TimedCluster cluster, int slot, double milliseconds) =>
-        cluster.Servers[slot].DiskSlowness = milliseconds / TimedCluster.DefaultPlan.SyncMilliseconds;
+    private static void SetSyncTime(TimedCluster cluster, int ordinal, double milliseconds) =>
+        cluster.Servers[ordinal].DiskSlowness = milliseconds / TimedCluster.DefaultPlan.SyncMilliseconds;
 
     private static void ExpectAllLeases(TimedCluster cluster, WriteLoad load, double milliseconds)
     {

@@ -33,10 +33,10 @@ internal sealed class TimedCluster
     private Timeline Timeline => _driver.Cluster.Timeline;
 
     /// <summary>Adds to the round trip between one server and the others.</summary>
-    public void MoveAway(int slot, double roundTrip) =>
-        Delay = envelope => envelope.IsFrom(slot) || envelope.IsTo(slot) ? roundTrip / 2 : 0;
+    public void MoveAway(int ordinal, double roundTrip) =>
+        Delay = envelope => envelope.IsFrom(ordinal) || envelope.IsTo(ordinal) ? roundTrip / 2 : 0;
 
-    public bool HoldsLease(int slot) => Servers[slot].Replica!.HoldsLease;
+    public bool HoldsLease(int ordinal) => Servers[ordinal].Replica!.HoldsLease;
 
     public void Idle(double milliseconds) => _driver.Run(milliseconds);
 
@@ -69,7 +69,7 @@ internal sealed class TimedCluster
         double writes = latencies.Count;
         return new WriteStatistics(latencies[latencies.Count / 2], writes / entries, withAllLeases / writes);
 
-        void Send(string key) => pending.Add((_driver.Put(load.Slot, key, load.ValueBytes), Timeline.Now, key));
+        void Send(string key) => pending.Add((_driver.Put(load.Ordinal, key, load.ValueBytes), Timeline.Now, key));
     }
 
     /// <summary>Heals the cluster and runs the final checks.</summary>
@@ -79,15 +79,15 @@ internal sealed class TimedCluster
     {
         var (from, sent) = envelope;
         if (from == sent.To) return Delivery.Normal;
-        ref var arrival = ref _lastArrival[(from.Slot * Servers.Length) + sent.To.Slot];
+        ref var arrival = ref _lastArrival[(from.Ordinal * Servers.Length) + sent.To.Ordinal];
         arrival = Math.Max(arrival, Timeline.Now + Timeline.Milliseconds(0.1 + Delay(envelope)));
-        Timeline.At(arrival, () => Servers[sent.To.Slot].Deliver(from, sent.Part, sent.Message));
+        Timeline.At(arrival, () => Servers[sent.To.Ordinal].Deliver(from, sent.Part, sent.Message));
         return Delivery.Lost; // The simulated network must not deliver it a second time.
     }
 }
 
 /// <summary>Clients of one server. Each sends its next write when it has a reply, but at most one per interval.</summary>
-internal sealed record WriteLoad(int Clients = 1, double IntervalMilliseconds = 0, int Slot = 0, int ValueBytes = 0);
+internal sealed record WriteLoad(int Clients = 1, double IntervalMilliseconds = 0, int Ordinal = 0, int ValueBytes = 0);
 
 /// <summary>What the clients of a <see cref="WriteLoad"/> observed.</summary>
 /// <param name="Median">The median latency in milliseconds.</param>

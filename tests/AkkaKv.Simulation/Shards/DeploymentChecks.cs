@@ -35,7 +35,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
         shard.Cluster.ReplicaStepped += server =>
         {
             if (!shard.IsLost) OwnershipChecks.CheckReads(shard, server);
-            CompareLoadedState(shard, server, ref states[server.Id.Slot]);
+            CompareLoadedState(shard, server, ref states[server.Id.Ordinal]);
         };
     }
 
@@ -50,7 +50,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
             if (store.State is not { Listing.HasJoined: true } shard) return $"shard {id} has not joined";
             if (shard.IsMoving || store.Data!.Staging.Area is not null) return $"shard {id} has data of a move ({shard.Problem})";
             if (directory.Plan.Draining.Contains(id)) return $"shard {id} has not left";
-            if (shard.Listing.Primary.Id != store.Leader?.Id.Slot) return $"shard {id} does not list its leader first";
+            if (shard.Listing.Primary.Id != store.Leader?.Id.Ordinal) return $"shard {id} does not list its leader first";
             if (!Agree(shard.Directory, directory)) return $"the directories of shards 0 and {id} differ";
             if (!DefinitionChecks.HasConverged(store.Data!, deployment.First.State!)) return $"shard {id} has other definitions";
         }

@@ -32,7 +32,7 @@ internal sealed class MessageCounter
         {
             cluster.Network.Filter = (from, sent) =>
             {
-                if (from != sent.To) Count(cluster.Servers[from.Slot], cluster.Servers[sent.To.Slot], within: 1, onLinks: 0);
+                if (from != sent.To) Count(cluster.Servers[from.Ordinal], cluster.Servers[sent.To.Ordinal], within: 1, onLinks: 0);
                 return true;
             };
         }

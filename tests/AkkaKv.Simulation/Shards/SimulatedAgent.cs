@@ -28,7 +28,7 @@ internal sealed class SimulatedAgent(SimulatedDeployment deployment, SimulatedSh
         var (current, stale) = (new SimulatedAgent?[shard.Cluster.Servers.Length], new List<SimulatedAgent>());
         shard.Cluster.ReplicaStepped += server =>
         {
-            ref var agent = ref current[server.Id.Slot];
+            ref var agent = ref current[server.Id.Ordinal];
             if (agent is not null && !(agent.IsRunning && SimulatedShard.Leads(server)))
             {
                 var lingers = deployment.Injects(DeploymentFaults.StaleAgents) && random.Chance(0.5);

@@ -67,7 +67,7 @@ internal sealed class SimulatedShard
         Data!.Cluster,
         [
             .. Cluster.Servers.OrderBy(server => server.Id != primary).Select(
-                server => new ShardServer(server.Id.Slot, Host, 7001 + server.Id.Slot, Host, 9001 + server.Id.Slot)),
+                server => new ShardServer(server.Id.Ordinal, Host, 7001 + server.Id.Ordinal, Host, 9001 + server.Id.Ordinal)),
         ]);
 
     /// <summary>Returns a random server that is up; null if there is none.</summary>

@@ -46,7 +46,7 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
     /// <summary>Rolls a disk back only within the protocol's guarantees, because an undetected older copy votes.</summary>
     private void RollBackDisk(SimulatedServer server)
     {
-        ref var copy = ref _copies[server.Id.Slot];
+        ref var copy = ref _copies[server.Id.Ordinal];
         if (copy is null || random.Chance(0.3))
         {
             copy = server.HasVoterOnDisk ? server.Disk.Copy() : copy;
@@ -62,6 +62,6 @@ internal sealed class FileNemesis(SimulatedCluster cluster, Prng random)
     private void Record(Faults fault, SimulatedServer server)
     {
         Count++;
-        cluster.Trace.Add(7, (long)fault, server.Id.Slot);
+        cluster.Trace.Add(7, (long)fault, server.Id.Ordinal);
     }
 }

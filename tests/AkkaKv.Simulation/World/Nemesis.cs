@@ -25,7 +25,7 @@ internal sealed class Nemesis(SimulatedCluster cluster, Prng random)
         if (!cluster.Plan.Has(kind)) return;
         var server = cluster.Servers[random.Next(cluster.Servers.Length)];
         Count++;
-        cluster.Trace.Add(7, (long)kind, server.Id.Slot);
+        cluster.Trace.Add(7, (long)kind, server.Id.Ordinal);
         switch (kind)
         {
             case Faults.Partition: Partition(); break;

@@ -4,7 +4,7 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation.World;
 
 /// <summary>What the host of one server knows about the roster: its stored hint, and the addresses that its streams use.</summary>
-internal sealed class ServerMembership(ReplicaId slot, Roster hint, Prng random)
+internal sealed class ServerMembership(ReplicaId ordinal, Roster hint, Prng random)
 {
     private Roster _addresses = hint;
 
@@ -12,7 +12,7 @@ internal sealed class ServerMembership(ReplicaId slot, Roster hint, Prng random)
     public Roster Hint { get; private set; } = hint;
 
     /// <summary>The member that this machine runs; null if it has never had one.</summary>
-    public RosterMember? Self { get; } = hint.Find(slot);
+    public RosterMember? Self { get; } = hint.Find(ordinal);
 
     /// <summary>Whether the server may be started.</summary>
     public bool MayStart => Self is not null && !Hint.Excludes(Self);
@@ -27,9 +27,9 @@ internal sealed class ServerMembership(ReplicaId slot, Roster hint, Prng random)
     }
 
     /// <summary>Returns true if the server has a stream to and from another.</summary>
-    public bool Knows(ReplicaId other) => _addresses.Members.Concat(_addresses.Former).Any(member => member.Slot == other);
+    public bool Knows(ReplicaId other) => _addresses.Members.Concat(_addresses.Former).Any(member => member.Ordinal == other);
 
     /// <summary>Returns true if the server can learn a roster from a member that it knows, or needs none.</summary>
     public bool KnowsOtherMemberOf(Roster roster) => _addresses.Version >= roster.Version
-        || _addresses.Members.Any(member => member.Slot != slot && !roster.Excludes(member));
+        || _addresses.Members.Any(member => member.Ordinal != ordinal && !roster.Excludes(member));
 }

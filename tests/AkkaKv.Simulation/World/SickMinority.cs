@@ -57,8 +57,8 @@ internal sealed class SickMinority(SimulatedCluster cluster, Prng random)
         var (cutsInbound, cutsOutbound) = (random.Chance(0.6), random.Chance(0.6));
         foreach (var other in cluster.Servers.Where(_ => random.Chance(0.7)))
         {
-            if (cutsInbound) cluster.Network.Cut(other.Id.Slot, server.Id.Slot);
-            if (cutsOutbound) cluster.Network.Cut(server.Id.Slot, other.Id.Slot);
+            if (cutsInbound) cluster.Network.Cut(other.Id.Ordinal, server.Id.Ordinal);
+            if (cutsOutbound) cluster.Network.Cut(server.Id.Ordinal, other.Id.Ordinal);
         }
 
         cluster.Trace.Log($"links of {server.Id} are cut");

@@ -6,11 +6,11 @@ namespace AkkaKv.Simulation.World;
 
 /// <summary>
 /// Keeps adding, removing, replacing, promoting and demoting servers (M1 to M10), without waiting for one change before it requests the
-/// next. There is one machine for each slot. It is wiped and started when a committed roster gives its slot to a new server.
+/// next. There is one machine for each ordinal. It is wiped and started when a committed roster gives its ordinal to a new server.
 /// </summary>
 internal sealed class SimulatedAdministrator(SimulatedCluster cluster, Prng random)
 {
-    /// <summary>The number of machines. There are so few that slots are reused.</summary>
+    /// <summary>The number of machines. There are so few that ordinals are reused.</summary>
     private const int Machines = 7;
 
     /// <summary>The faults that a cluster survives only if a minority has them, which takes three voters.</summary>
@@ -40,7 +40,7 @@ internal sealed class SimulatedAdministrator(SimulatedCluster cluster, Prng rand
         var roster = cluster.Roster;
         foreach (var member in roster.Members.Where(member => !roster.Excludes(member)))
         {
-            var server = cluster.Servers[member.Slot.Slot];
+            var server = cluster.Servers[member.Ordinal.Ordinal];
             if (server.Membership.Self?.Id != member.Id) server.Join(roster);
             else if (cluster.IsHealed && !server.Membership.KnowsOtherMemberOf(roster)) server.Rejoin(roster);
         }
@@ -64,7 +64,7 @@ internal sealed class SimulatedAdministrator(SimulatedCluster cluster, Prng rand
         {
             var dropRate = random.NextDouble();
             var members = roster.Members.Where(_ => !random.Chance(dropRate))
-                .Select(member => new DesiredMember(member.Id, "", roster.TargetVoters.Contains(member.Slot) != random.Chance(0.1)))
+                .Select(member => new DesiredMember(member.Id, "", roster.TargetVoters.Contains(member.Ordinal) != random.Chance(0.1)))
                 .ToList();
             for (var added = random.Next(Machines - roster.Members.Length + 1); added > 0; added--)
                 members.Add(new DesiredMember(_lastId = (_lastId % byte.MaxValue) + 1, "", IsVoter: random.Chance(0.75)));

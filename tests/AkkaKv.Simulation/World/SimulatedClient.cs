@@ -39,8 +39,8 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
 
         // A removed server that missed its removal may run on, and refuse every request. Its clients move away at last.
         var isHomeUsable = cluster.Servers[home].IsUp && (!cluster.IsHealed || cluster.Members.Contains(cluster.Servers[home]));
-        var slot = isHomeUsable && random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
-        _server = cluster.Servers[slot];
+        var ordinal = isHomeUsable && random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
+        _server = cluster.Servers[ordinal];
         if (!_server.IsUp || _server.IsPaused)
         {
             ScheduleNext();

@@ -54,7 +54,8 @@ internal sealed class SimulatedCluster
         Corruption = new StateCorruption(this);
         Keys = new KeySpace(Plan.Keys, Checks.Reference, seed);
         Servers = new SimulatedServer[Plan.Servers];
-        for (byte slot = 0; slot < Servers.Length; slot++) Servers[slot] = new SimulatedServer(this, new ReplicaId(slot), _random.Fork());
+        for (byte ordinal = 0; ordinal < Servers.Length; ordinal++)
+            Servers[ordinal] = new SimulatedServer(this, new ReplicaId(ordinal), _random.Fork());
         _clients = new SimulatedClient[Plan.Servers * Plan.ClientsPerServer];
         for (var i = 0; i < _clients.Length; i++) _clients[i] = new SimulatedClient(this, i, i % Plan.Servers, _random.Fork());
         var transfers = new Prng(seed + 1); // A separate generator, so that these clients do not change the other draws.
@@ -276,7 +277,7 @@ internal sealed class SimulatedCluster
 
     /// <summary>Adds a sent message to the trace hash.</summary>
     public void OnSent(ReplicaId from, Outgoing sent) =>
-        Trace.Add(8, (from.Slot * 16) + sent.To.Slot, (long)sent.Message.Epoch.Round,
+        Trace.Add(8, (from.Ordinal * 16) + sent.To.Ordinal, (long)sent.Message.Epoch.Round,
             sent.Message is Message.Replicate r ? r.Entries.Length : -1);
 
     public bool IsVoter(SimulatedServer server) => Roster.Voters.Contains(server.Id);
@@ -326,8 +327,8 @@ internal sealed class SimulatedCluster
     public ReplicationSettings SettingsOf(ReplicaId id) => new()
     {
         Self = id,
-        Roster = Servers[id.Slot].Membership.Hint,
-        Slots = Plan.Servers,
+        Roster = Servers[id.Ordinal].Membership.Hint,
+        Ordinals = Plan.Servers,
         Configuration = 1,
         SharedSettings = Plan.Bootstrap is null ? null : 2,
         Bootstrap = Plan.Bootstrap ?? BootstrapMode.Automatic,
@@ -341,14 +342,14 @@ internal sealed class SimulatedCluster
         OverlapBytes = Plan.OverlapBytes,
         UploadChunkBytes = Plan.UploadChunkBytes,
         Budget = _mutant.Budget?.Invoke(id) ?? Plan.Budget,
-        Operations = Servers[id.Slot].Software,
-        Build = Servers[id.Slot].Build,
-        RepairAcrossBuilds = Servers[id.Slot].RepairsAcrossBuilds,
+        Operations = Servers[id.Ordinal].Software,
+        Build = Servers[id.Ordinal].Build,
+        RepairAcrossBuilds = Servers[id.Ordinal].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
         EvictionPolicy = Plan.EvictionPolicy,
         EvictionLagBytes = Plan.EvictionLagBytes,
         CommandTimeMax = Plan.CommandTimeMax,
-        CommandMemoryBytesMax = (16 + id.Slot) * 1024 * 1024,
+        CommandMemoryBytesMax = (16 + id.Ordinal) * 1024 * 1024,
         RequestTimeout = TimeSpan.FromSeconds(2),
         HandOverAfter = TimeSpan.FromMilliseconds(300),
         ReadmitAfter = TimeSpan.FromMilliseconds(500),

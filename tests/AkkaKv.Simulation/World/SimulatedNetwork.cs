@@ -45,7 +45,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
             return;
         }
 
-        if (!IsHealed && (IsCut(from.Slot, sent.To.Slot) || (plan.Has(Faults.Loss) && random.Chance(0.05))))
+        if (!IsHealed && (IsCut(from.Ordinal, sent.To.Ordinal) || (plan.Has(Faults.Loss) && random.Chance(0.05))))
         {
             Lost++;
             return;
@@ -69,14 +69,14 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
     public void DeliverSoon(ReplicaId from, Outgoing sent) => Deliver(from, sent, Delay());
 
     private void Deliver(ReplicaId from, Outgoing sent, long delay) =>
-        cluster.Timeline.After(delay, () => cluster.Servers[sent.To.Slot].Deliver(from, sent.Part, sent.Message));
+        cluster.Timeline.After(delay, () => cluster.Servers[sent.To.Ordinal].Deliver(from, sent.Part, sent.Message));
 
     private void SendLocally(ReplicaId from, Outgoing sent)
     {
-        var index = (from.Slot * 2) + (sent.Part == Part.Leader ? 1 : 0);
+        var index = (from.Ordinal * 2) + (sent.Part == Part.Leader ? 1 : 0);
         var arrival = Math.Max(_localArrival[index], cluster.Timeline.Now + Timeline.Milliseconds(0.01 + (0.02 * random.NextDouble())));
         _localArrival[index] = arrival;
-        var server = cluster.Servers[from.Slot];
+        var server = cluster.Servers[from.Ordinal];
         var generation = server.Generation;
         cluster.Timeline.At(arrival, () =>
         {

@@ -105,7 +105,7 @@ internal sealed partial class SimulatedServer
         }
 
         _cluster.Trace.Log($"{Id} {how}");
-        _cluster.Trace.Add(3, Id.Slot);
+        _cluster.Trace.Add(3, Id.Ordinal);
         if (_isWriting && _writing.Count > 0 && !_cluster.Plan.IsScenario && _random.Chance(0.6)) WritePartially();
         Disk.Inject = null;
         loses(Disk);

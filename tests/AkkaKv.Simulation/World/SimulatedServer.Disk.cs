@@ -155,7 +155,7 @@ internal sealed partial class SimulatedServer
         Replica = new Replica(_cluster.SettingsOf(Id), recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
-        _cluster.Trace.Add(1, Id.Slot, recovered.Incarnation, Memory.Last.Index.Value);
+        _cluster.Trace.Add(1, Id.Ordinal, recovered.Incarnation, Memory.Last.Index.Value);
         Schedule(_replicaMailbox, ProcessReplica);
         if (!_cluster.Plan.IsScenario || _cluster.IsHealed) StartLeader();
         TryRun(CleanUp);
@@ -234,7 +234,7 @@ internal sealed partial class SimulatedServer
             var replica = Replica!;
             var ticket = records[count - 1].Ticket;
             _writing.RemoveRange(0, count);
-            _cluster.Trace.Add(2, Id.Slot, ticket);
+            _cluster.Trace.Add(2, Id.Ordinal, ticket);
             PostToReplica(() => replica.OnPersisted(ticket));
         }
 

@@ -168,7 +168,7 @@ internal sealed partial class SimulatedServer
         else Kill();
     }
 
-    /// <summary>Wipes the machine, and starts it as the member that a roster names for its slot.</summary>
+    /// <summary>Wipes the machine, and starts it as the member that a roster names for its ordinal.</summary>
     public void Join(Roster roster)
     {
         LoseDisk();

@@ -64,13 +64,13 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
             case Notice.ChecksumsDisputed when Count == 0:
                 throw new SafetyViolationException($"I11: {server.Id} has a correct state, and raises the alarm {notice}");
             case Notice.StateDiverged:
-                _alarmedGeneration[server.Id.Slot] = server.Generation;
+                _alarmedGeneration[server.Id.Ordinal] = server.Generation;
                 Alarms++;
                 break;
             case Notice.StateRepaired:
                 if (IsIn(server.Replica!.State))
                     throw new SafetyViolationException($"R25: {server.Id} reports a repair, and is still wrong");
-                _alarmedGeneration[server.Id.Slot] = null;
+                _alarmedGeneration[server.Id.Ordinal] = null;
                 Repairs++;
                 break;
             default:
@@ -93,5 +93,5 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
             throw new SafetyViolationException($"R25: {server.Id} has diverged, and sends its snapshot");
     }
 
-    private bool IsAlarmed(SimulatedServer server) => _alarmedGeneration[server.Id.Slot] == server.Generation;
+    private bool IsAlarmed(SimulatedServer server) => _alarmedGeneration[server.Id.Ordinal] == server.Generation;
 }

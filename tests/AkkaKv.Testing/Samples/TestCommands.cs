@@ -68,6 +68,6 @@ internal static class TestCommands
 
     public static void FlushAll(this OperationWriter writer) => writer.Add("FLUSHALL");
 
-    public static void OpenSession(this OperationWriter writer, ReplicaId slot, long incarnation) =>
-        writer.Add("OPENSESSION", $"{slot.Slot}", $"{incarnation}");
+    public static void OpenSession(this OperationWriter writer, ReplicaId ordinal, long incarnation) =>
+        writer.Add("OPENSESSION", $"{ordinal.Ordinal}", $"{incarnation}");
 }

@@ -8,14 +8,14 @@ internal sealed class ScriptEnginePool
 
     public ScriptEngine Rent()
     {
-        foreach (ref var slot in _idle.AsSpan())
-            if (Interlocked.Exchange(ref slot, null) is { } engine) return engine;
+        foreach (ref var cell in _idle.AsSpan())
+            if (Interlocked.Exchange(ref cell, null) is { } engine) return engine;
         return new ScriptEngine();
     }
 
     public void Return(ScriptEngine engine)
     {
-        foreach (ref var slot in _idle.AsSpan())
-            if (Interlocked.CompareExchange(ref slot, engine, null) is null) return;
+        foreach (ref var cell in _idle.AsSpan())
+            if (Interlocked.CompareExchange(ref cell, engine, null) is null) return;
     }
 }

@@ -6,17 +6,18 @@ namespace AkkaKv.Core.Operations.Server;
 /// Creates the session of one incarnation of a server (rule R9) and replies with its id. A repeated request gets the same id.
 /// </summary>
 internal sealed class OpenSession() : Operation(
-    61, "server", "OPENSESSION slot incarnation", "Opens a session.", CommandFlags.Internal, KeySpec.None)
+    61, "server", "OPENSESSION ordinal incarnation", "Opens a session.", CommandFlags.Internal, KeySpec.None)
 {
-    public static void Write(OperationWriter writer, ReplicaId slot, long incarnation)
+    public static void Write(OperationWriter writer, ReplicaId ordinal, long incarnation)
     {
         writer.Begin(OperationTable.Get<OpenSession>(), 2);
-        writer.Add(slot.Slot);
+        writer.Add(ordinal.Ordinal);
         writer.Add(incarnation);
     }
 
     protected override string? Check(RequestArguments arguments) =>
-        RespNumber.TryParse(arguments[1], out var slot) && slot is >= 0 and < Limits.ReplicasMax && RespNumber.TryParse(arguments[2], out _)
+        RespNumber.TryParse(arguments[1], out var ordinal) && ordinal is >= 0 and < Limits.ReplicasMax
+        && RespNumber.TryParse(arguments[2], out _)
             ? null
             : Errors.NotAnInteger;
 

@@ -9,6 +9,6 @@ internal enum BootstrapMode : byte
     /// <summary>Only while an operator runs <c>init</c>.</summary>
     OnInit,
 
-    /// <summary>Like <see cref="OnInit"/>. Until then it contacts no peer, because its slot may be another server's.</summary>
+    /// <summary>Like <see cref="OnInit"/>. Until then it contacts no peer, because its ordinal may be another server's.</summary>
     Joining,
 }

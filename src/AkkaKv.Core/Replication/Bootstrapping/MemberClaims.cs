@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Claims the members that do not answer the leader (R15). A stream port refuses only a caller whose slots it does not expect, so the
+/// Claims the members that do not answer the leader (R15). A stream port refuses only a caller whose ordinals it does not expect, so the
 /// server of another store may accept the stream. Its replies then go to its own peers, and the claimant cannot wait for them.
 /// A server that has yielded passes the claim on instead, because its peers may be a majority that no claimant reaches.
 /// </summary>
@@ -22,14 +22,14 @@ internal sealed class MemberClaims(ReplicationSettings settings, Ready ready, Ac
         {
             var passed = new Message.ClaimMember(
                 Epoch.None, claim.NamesMember ? claim.Claimant : "", claim.Cluster, IsProven: true, configuration, IsConfirmed: true);
-            foreach (var peer in rosters.Newest.Slots.Without(settings.Self)) ready.ToReplica(peer, passed);
+            foreach (var peer in rosters.Newest.Ordinals.Without(settings.Self)) ready.ToReplica(peer, passed);
             return;
         }
 
-        foreach (var slot in rosters.Newest.Slots.Without(settings.Self) - Answering(status.Peers))
+        foreach (var ordinal in rosters.Newest.Ordinals.Without(settings.Self) - Answering(status.Peers))
         {
-            var isProven = status.ProvenMembers.Contains(slot);
-            ready.ToReplica(slot, new Message.ClaimMember(
+            var isProven = status.ProvenMembers.Contains(ordinal);
+            ready.ToReplica(ordinal, new Message.ClaimMember(
                 Epoch.None, settings.ClientAddress, acceptor.Cluster, isProven, configuration, guard.IsConfirmed));
         }
     }

@@ -24,7 +24,7 @@ internal sealed class ProvenMembers
     private ImmutableArray<RosterMember> _proven;
     private bool _isStored;
     private Roster _roster;
-    private ReplicaSet _slots;
+    private ReplicaSet _ordinals;
     private Instant _trustedFrom;
     private Instant _reportsCountFrom = Instant.Never;
 
@@ -35,8 +35,8 @@ internal sealed class ProvenMembers
         _staleReportTime = settings.Lease * StaleReportLeases;
         (_rules, _ready, _roster, _trustedFrom) = (rules, ready, starting, now + ProofDelay);
         _isStored = stored is not null && rules.RemembersProof;
-        _proven = _isStored ? stored!.Value : starting.Members.RemoveAll(member => starting.RoleOf(member.Slot) == RosterRole.Learner);
-        _slots = SlotsIn(starting);
+        _proven = _isStored ? stored!.Value : starting.Members.RemoveAll(member => starting.RoleOf(member.Ordinal) == RosterRole.Learner);
+        _ordinals = OrdinalsIn(starting);
     }
 
     /// <summary>The proven members of the newest roster; none while that roster may be out of date.</summary>
@@ -50,7 +50,7 @@ internal sealed class ProvenMembers
     {
         if (!ReferenceEquals(newest, _roster))
         {
-            (_roster, _slots, _reportsCountFrom) = (newest, SlotsIn(newest), Instant.Never);
+            (_roster, _ordinals, _reportsCountFrom) = (newest, OrdinalsIn(newest), Instant.Never);
             if (now < _trustedFrom) _trustedFrom = now + ProofDelay;
         }
 
@@ -61,7 +61,7 @@ internal sealed class ProvenMembers
             if (_rules.TrustsReport(now, _reportsCountFrom)) ProveHealthy(peers);
         }
 
-        Claimable = _rules.TrustsRoster(now, _trustedFrom) ? _slots : ReplicaSet.Empty;
+        Claimable = _rules.TrustsRoster(now, _trustedFrom) ? _ordinals : ReplicaSet.Empty;
 
         // The configured servers need no record.
         if (_isStored || !newest.IsLogged) return;
@@ -73,16 +73,17 @@ internal sealed class ProvenMembers
     {
         foreach (var peer in peers)
         {
-            if (peer.Condition == PeerCondition.Healthy && !_slots.Contains(peer.Id) && _roster.Find(peer.Id) is { } member) Prove(member);
+            if (peer.Condition == PeerCondition.Healthy && !_ordinals.Contains(peer.Id) && _roster.Find(peer.Id) is { } member)
+                Prove(member);
         }
     }
 
     private void Prove(RosterMember member)
     {
-        _proven = _proven.RemoveAll(known => known.Slot == member.Slot).Add(member);
-        (_slots, _isStored) = (_slots.With(member.Slot), false);
+        _proven = _proven.RemoveAll(known => known.Ordinal == member.Ordinal).Add(member);
+        (_ordinals, _isStored) = (_ordinals.With(member.Ordinal), false);
     }
 
-    private ReplicaSet SlotsIn(Roster roster) =>
-        ReplicaSet.Of(roster.Members.Where(member => _proven.Contains(member)).Select(static member => member.Slot));
+    private ReplicaSet OrdinalsIn(Roster roster) =>
+        ReplicaSet.Of(roster.Members.Where(member => _proven.Contains(member)).Select(static member => member.Ordinal));
 }

@@ -24,7 +24,7 @@ public enum Divergence : byte
 /// <param name="Agreed">The newest checksum that a majority has reported; null before the first.</param>
 /// <param name="IsDisputed">Replicas have reported different checksums, and none of them has a majority.</param>
 /// <param name="IsSameBuild">All configured servers have reported the same build.</param>
-/// <param name="Diverged">The replicas that have reported a divergence, in slot order.</param>
+/// <param name="Diverged">The replicas that have reported a divergence, sorted by ordinal.</param>
 internal sealed record ChecksumRound(
     LogIndex Probe, ChecksumSample? Agreed, bool IsDisputed, bool IsSameBuild, ImmutableArray<ReplicaId> Diverged);
 

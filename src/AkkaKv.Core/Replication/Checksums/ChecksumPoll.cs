@@ -23,7 +23,7 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
     /// <summary>Since when the leader's own replica is diverged with no repair in progress; otherwise null.</summary>
     public Instant? OwnDivergedSince { get; private set; }
 
-    public bool IsDiverged(ReplicaId replica) => _reports[replica.Slot] is { Divergence: not Divergence.None };
+    public bool IsDiverged(ReplicaId replica) => _reports[replica.Ordinal] is { Divergence: not Divergence.None };
 
     /// <summary>Records a replica's reply to a heartbeat.</summary>
     /// <param name="from">The replica.</param>
@@ -32,10 +32,10 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
     /// <param name="now">The current time.</param>
     public void OnReport(ReplicaId from, ulong sequence, ChecksumReport? report, Instant now)
     {
-        if (sequence < _sequences[from.Slot]) return;
-        (_sequences[from.Slot], _reports[from.Slot]) = (sequence, report);
+        if (sequence < _sequences[from.Ordinal]) return;
+        (_sequences[from.Ordinal], _reports[from.Ordinal]) = (sequence, report);
         if (report?.Sample is { } sample && sample.Index == _probe && roster.Voters.Contains(from))
-            _votes[from.Slot] = sample.Checksum;
+            _votes[from.Ordinal] = sample.Checksum;
         _isProbeTooOld |= report?.Sample?.Index > _probe && roster.Voters.Contains(from);
         if (from == settings.Self) OwnDivergedSince = report?.Divergence == Divergence.Detected ? OwnDivergedSince ?? now : null;
     }
@@ -58,9 +58,9 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
         }
 
         // A voter that has not reported may run another build. The other members do not influence the verdict.
-        var members = roster.Members.Select(static member => member.Slot);
+        var members = roster.Members.Select(static member => member.Ordinal);
         var isSameBuild = members.All(member =>
-            _reports[member.Slot] is { } report ? report.Build == settings.Build : !roster.Voters.Contains(member));
+            _reports[member.Ordinal] is { } report ? report.Build == settings.Build : !roster.Voters.Contains(member));
         ImmutableArray<ReplicaId> diverged = [.. members.Where(IsDiverged)];
         return new ChecksumRound(_probe, _agreed, _isDisputed, isSameBuild, diverged);
     }
@@ -70,13 +70,13 @@ internal sealed class ChecksumPoll(ReplicationSettings settings, ProtocolRules r
     {
         foreach (var voter in roster.Voters)
         {
-            if (_votes[voter.Slot] is not { } vote) continue;
+            if (_votes[voter.Ordinal] is not { } vote) continue;
             var (agreeing, independent) = (ReplicaSet.Empty, ReplicaSet.Empty);
             foreach (var other in roster.Voters)
             {
-                if (_votes[other.Slot] != vote) continue;
+                if (_votes[other.Ordinal] != vote) continue;
                 agreeing = agreeing.With(other);
-                if (_reports[other.Slot] is { IsCopy: false }) independent = independent.With(other);
+                if (_reports[other.Ordinal] is { IsCopy: false }) independent = independent.With(other);
             }
 
             if (agreeing == roster.Voters || rules.IsChecksumAgreed(independent, roster.Quorum)) return vote;

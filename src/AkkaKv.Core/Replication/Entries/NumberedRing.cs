@@ -21,14 +21,14 @@ internal sealed class NumberedRing<T>
         get
         {
             Invariant.Holds(First <= number && number < Next);
-            return _items[SlotOf(number)];
+            return _items[IndexOf(number)];
         }
     }
 
     public void Add(T item)
     {
         if (Count == _items.Length) Grow();
-        _items[SlotOf(Next++)] = item;
+        _items[IndexOf(Next++)] = item;
     }
 
     public T TakeFirst()
@@ -52,17 +52,17 @@ internal sealed class NumberedRing<T>
 
     private T Take(long number)
     {
-        var item = _items[SlotOf(number)];
-        _items[SlotOf(number)] = default!;
+        var item = _items[IndexOf(number)];
+        _items[IndexOf(number)] = default!;
         return item;
     }
 
-    private int SlotOf(long number) => (int)number & (_items.Length - 1);
+    private int IndexOf(long number) => (int)number & (_items.Length - 1);
 
     private void Grow()
     {
         var old = _items;
         _items = new T[old.Length * 2];
-        for (var number = First; number < Next; number++) _items[SlotOf(number)] = old[(int)number & (old.Length - 1)];
+        for (var number = First; number < Next; number++) _items[IndexOf(number)] = old[(int)number & (old.Length - 1)];
     }
 }

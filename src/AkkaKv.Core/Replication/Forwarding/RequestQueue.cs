@@ -33,7 +33,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         var end = 0;
         while (RequestCodec.TryRead(ref rest, out var request))
         {
-            var isNew = request.SessionId == 0 || _seen[from.Slot].TryAdd(request.SessionId, request.Sequence, request.Low);
+            var isNew = request.SessionId == 0 || _seen[from.Ordinal].TryAdd(request.SessionId, request.Sequence, request.Low);
             var next = requests.Length - rest.Length;
             if (!isNew && !forward.SkipDeduplication)
             {

@@ -8,21 +8,21 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
     /// <summary>The weight of older samples in the acknowledgement time, as in TCP's smoothed round-trip time.</summary>
     private const int Smoothing = 8;
 
-    private readonly Peer[] _peers = [.. Enumerable.Range(0, replicas.SlotCount).Select(static _ => new Peer())];
+    private readonly Peer[] _peers = [.. Enumerable.Range(0, replicas.OrdinalCount).Select(static _ => new Peer())];
 
-    public TimeSpan OwnDiskWait => _peers[settings.Self.Slot].Health.DiskWait;
+    public TimeSpan OwnDiskWait => _peers[settings.Self.Ordinal].Health.DiskWait;
 
-    public void OnReport(ReplicaId from, ReplicaHealth health) => _peers[from.Slot].Health = health;
+    public void OnReport(ReplicaId from, ReplicaHealth health) => _peers[from.Ordinal].Health = health;
 
     /// <summary>Records the only sign of life of a replica whose disk hangs during a promise.</summary>
     public void OnPromiseDelayed(ReplicaId from, TimeSpan diskWait, Instant now)
     {
-        var peer = _peers[from.Slot];
+        var peer = _peers[from.Ordinal];
         (peer.Health, peer.PromiseDelayedAt) = (peer.Health with { DiskWait = diskWait }, now);
     }
 
     /// <summary>Records that a replica has much to apply, or is loading a snapshot.</summary>
-    public void OnBacklog(ReplicaId from, Instant now) => _peers[from.Slot].BacklogAt = now;
+    public void OnBacklog(ReplicaId from, Instant now) => _peers[from.Ordinal].BacklogAt = now;
 
     /// <summary>Returns the members that have responded within the lease duration.</summary>
     public ReplicaSet Reachable(Instant now) => replicas.Where(progress => IsReachable(progress, now));
@@ -47,7 +47,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
     {
         foreach (var progress in replicas.All)
         {
-            var peer = _peers[progress.Id.Slot];
+            var peer = _peers[progress.Id.Ordinal];
             if (peer.Timed is var (index, since) && index <= progress.Match)
             {
                 peer.AckTime = peer.AckTime == TimeSpan.Zero ? now - since : peer.AckTime + ((now - since - peer.AckTime) / Smoothing);
@@ -64,7 +64,7 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
         var statuses = ImmutableArray.CreateBuilder<PeerStatus>(replicas.All.Length);
         foreach (var progress in replicas.All)
         {
-            var (peer, isReachable) = (_peers[progress.Id.Slot], IsReachable(progress, now));
+            var (peer, isReachable) = (_peers[progress.Id.Ordinal], IsReachable(progress, now));
             statuses.Add(new PeerStatus(progress.Id, progress.Match, leases.MayHoldLease(progress.Id, now), isReachable)
             {
                 Condition = ConditionOf(progress, now),
@@ -80,24 +80,24 @@ internal sealed class HealthMonitor(ReplicationSettings settings, TermLog term, 
 
     private bool IsWorking(Progress progress, Instant now) =>
         progress.HasPromised && now < progress.AckedAt + settings.StallTimeout
-        && _peers[progress.Id.Slot].Health.DiskWait < settings.StallTimeout;
+        && _peers[progress.Id.Ordinal].Health.DiskWait < settings.StallTimeout;
 
     private bool IsPromiseDelayed(Peer peer, Instant now) => now < peer.PromiseDelayedAt + settings.Lease;
 
     private PeerCondition ConditionOf(Progress progress, Instant now)
     {
         if (progress.IsUninitialized) return PeerCondition.Uninitialized;
-        if (IsPromiseDelayed(_peers[progress.Id.Slot], now)) return PeerCondition.DiskStalled;
+        if (IsPromiseDelayed(_peers[progress.Id.Ordinal], now)) return PeerCondition.DiskStalled;
         if (!IsReachable(progress, now)) return IsHeardByOthers(progress.Id, now) ? PeerCondition.CutOff : PeerCondition.Unreachable;
         if (progress.DiskFull) return PeerCondition.DiskFull;
-        if (_peers[progress.Id.Slot].Health.DiskWait >= settings.Lease) return PeerCondition.DiskStalled;
+        if (_peers[progress.Id.Ordinal].Health.DiskWait >= settings.Lease) return PeerCondition.DiskStalled;
         if (progress.Mode == ProgressMode.Snapshot || settings.IsFarBehind(term.Log, progress.Match)) return PeerCondition.CatchingUp;
-        if (now < _peers[progress.Id.Slot].BacklogAt + settings.StallTimeout) return PeerCondition.CatchingUp;
+        if (now < _peers[progress.Id.Ordinal].BacklogAt + settings.StallTimeout) return PeerCondition.CatchingUp;
         return leases.IsSuspended(progress.Id) ? PeerCondition.Slow : PeerCondition.Healthy;
     }
 
     private bool IsHeardByOthers(ReplicaId replica, Instant now) =>
-        Array.Exists(replicas.All, other => IsReachable(other, now) && _peers[other.Id.Slot].Health.Contacts.Contains(replica));
+        Array.Exists(replicas.All, other => IsReachable(other, now) && _peers[other.Id.Ordinal].Health.Contacts.Contains(replica));
 
     private sealed class Peer
     {

@@ -11,14 +11,14 @@ internal sealed class PeerContacts(ReplicationSettings settings, IClock clock)
         get
         {
             var (recent, since) = (ReplicaSet.Empty.With(settings.Self), clock.Now - settings.TakeoverTimeout);
-            for (byte slot = 0; slot < _heardAt.Length; slot++)
+            for (byte ordinal = 0; ordinal < _heardAt.Length; ordinal++)
             {
-                if (since < _heardAt[slot]) recent = recent.With(new ReplicaId(slot));
+                if (since < _heardAt[ordinal]) recent = recent.With(new ReplicaId(ordinal));
             }
 
             return recent;
         }
     }
 
-    public void OnHeard(ReplicaId from) => _heardAt[from.Slot] = clock.Now;
+    public void OnHeard(ReplicaId from) => _heardAt[from.Ordinal] = clock.Now;
 }

@@ -20,7 +20,7 @@ namespace AkkaKv.Core.Replication;
 /// <param name="seen">The stores that the previous inspection found; empty for the first.</param>
 internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
-    private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.Roster.Members[^1].Slot.Slot + 1];
+    private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.Roster.Members[^1].Ordinal.Ordinal + 1];
     private bool _hasReportedExclusion;
 
     /// <summary>
@@ -42,9 +42,9 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     public void Tick()
     {
         var mayBeOld = Voter is not null || HaveAllReplied;
-        foreach (var replica in settings.Roster.Slots)
+        foreach (var replica in settings.Roster.Ordinals)
         {
-            if (mayBeOld || _inspected[replica.Slot] is null) SendInspect(replica);
+            if (mayBeOld || _inspected[replica.Ordinal] is null) SendInspect(replica);
         }
 
         Advance();
@@ -54,11 +54,11 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     {
         if (settings.Roster.Find(from) is null) return;
         var isFirstVoter = inspected.Mode == StoreMode.Voter && Voter is null;
-        _inspected[from.Slot] = inspected;
+        _inspected[from.Ordinal] = inspected;
         if (isFirstVoter)
         {
             // Another leader has bootstrapped the cluster, and may have nominated the own store since it was inspected.
-            _inspected[settings.Self.Slot] = null;
+            _inspected[settings.Self.Ordinal] = null;
             SendInspect(settings.Self);
         }
 
@@ -68,8 +68,8 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     public void OnNominated(ReplicaId from, Message.Nominated nominated)
     {
         if (settings.Roster.Find(from) is null) return;
-        if (_inspected[from.Slot] is not { Mode: StoreMode.Blank } known || known.Store != nominated.Store) return;
-        _inspected[from.Slot] = known with { Cluster = nominated.Cluster };
+        if (_inspected[from.Ordinal] is not { Mode: StoreMode.Blank } known || known.Store != nominated.Store) return;
+        _inspected[from.Ordinal] = known with { Cluster = nominated.Cluster };
         Advance();
     }
 
@@ -78,7 +78,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
 
     private void Advance()
     {
-        if (_inspected[settings.Self.Slot] is not { Mode: StoreMode.Blank } own) return;
+        if (_inspected[settings.Self.Ordinal] is not { Mode: StoreMode.Blank } own) return;
         if (Voter is { } voter)
         {
             // The cluster exists. The own store may join it if it was nominated during the bootstrap; otherwise a leader must seed it.
@@ -104,9 +104,9 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
             ? new ClusterId(greatest)
             : proposal;
         var nominated = 0;
-        foreach (var replica in settings.Roster.Slots)
+        foreach (var replica in settings.Roster.Ordinals)
         {
-            var inspected = _inspected[replica.Slot]!;
+            var inspected = _inspected[replica.Ordinal]!;
             if (inspected.Cluster == cluster) nominated++;
             else ready.ToReplica(replica, new Message.Nominate(epoch, inspected.Store, cluster));
         }

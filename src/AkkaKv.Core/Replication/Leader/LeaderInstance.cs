@@ -48,7 +48,7 @@ internal sealed class LeaderInstance
         _clock = clock;
         _nonce = nonce;
         _proposal = newCluster;
-        _standby = new Standby(settings, rules, new Epoch(0, settings.Self.Slot, nonce), clock, Ready);
+        _standby = new Standby(settings, rules, new Epoch(0, settings.Self.Ordinal, nonce), clock, Ready);
     }
 
     /// <summary>The work for the host, which clears it afterwards.</summary>
@@ -87,7 +87,7 @@ internal sealed class LeaderInstance
     /// <summary>Processes a message.</summary>
     public void Step(ReplicaId from, Message message)
     {
-        if (from.Slot >= Limits.ReplicasMax || Phase == LeaderPhase.Stopped) return;
+        if (from.Ordinal >= Limits.ReplicasMax || Phase == LeaderPhase.Stopped) return;
         if (Phase == LeaderPhase.Dormant)
         {
             StepDormant(from, message);
@@ -176,7 +176,7 @@ internal sealed class LeaderInstance
             case Message.StandDown: _standby.InspectOwn(); break;
             case Message.HandOver handOver: _standby.OnHandOver(handOver); break;
 
-            // A reply to another server that has assumed this one's slot arrives here too, and says nothing about this one.
+            // A reply to another server that has assumed this one's ordinal arrives here too, and says nothing about this one.
             case Message.Misconfigured refusal when refusal.Epoch.Nonce == _nonce: OnMisconfigured(from, refusal); break;
             case Message.Inspected inspected when inspected.Epoch == _standby.Id:
                 var action = _standby.OnInspected(from, inspected);
@@ -193,7 +193,7 @@ internal sealed class LeaderInstance
     {
         Enter(phase);
         _round = Math.Max(_round, _standby.Round) + 1;
-        Epoch = new Epoch(_round, _settings.Self.Slot, _nonce);
+        Epoch = new Epoch(_round, _settings.Self.Ordinal, _nonce);
     }
 
     private void BecomeDormant(TimeSpan delay = default)

@@ -36,7 +36,7 @@ internal sealed class LeaderTerm
     /// <summary>The stores and the roster that the takeover has determined.</summary>
     private readonly StoreRegistry _stores;
 
-    /// <summary>The store of each slot according to this term's barrier.</summary>
+    /// <summary>The store of each ordinal according to this term's barrier.</summary>
     private StoreRegistry _recorded = StoreRegistry.Empty;
 
     /// <summary>The number of the last heartbeat that was sent.</summary>
@@ -98,7 +98,7 @@ internal sealed class LeaderTerm
     {
         var (stores, uninitialized) = (RecordStores(roster ?? _replicas.Roster), new StoreId[Limits.ReplicasMax]);
         foreach (var progress in _replicas.All.Where(static progress => progress.IsUninitialized))
-            uninitialized[progress.Id.Slot] = progress.Store;
+            uninitialized[progress.Id.Ordinal] = progress.Store;
         return new Succession(_term.Epoch, _leases.LeasesUntil(), roster is null ? stores : stores.With(roster), uninitialized);
     }
 
@@ -158,7 +158,7 @@ internal sealed class LeaderTerm
     }
 
     /// <summary>
-    /// Processes a promise that arrives after the majority. It counts only if it comes from the store recorded for the slot.
+    /// Processes a promise that arrives after the majority. It counts only if it comes from the store recorded for the ordinal.
     /// </summary>
     public void OnPromised(ReplicaId from, Message.Promised promised)
     {
@@ -282,10 +282,11 @@ internal sealed class LeaderTerm
     private StoreRegistry RecordStores(Roster roster)
     {
         var stores = _stores;
-        for (var slot = new ReplicaId(0); slot.Slot < Limits.ReplicasMax; slot = new ReplicaId((byte)(slot.Slot + 1)))
+        for (var ordinal = new ReplicaId(0); ordinal.Ordinal < Limits.ReplicasMax; ordinal = new ReplicaId((byte)(ordinal.Ordinal + 1)))
         {
-            if (!_rules.RecordsStore(roster, slot)) stores = stores.With(slot, StoreId.None);
-            else if (_replicas.Find(slot) is { } progress && progress.Store != StoreId.None) stores = stores.With(slot, progress.Store);
+            if (!_rules.RecordsStore(roster, ordinal)) stores = stores.With(ordinal, StoreId.None);
+            else if (_replicas.Find(ordinal) is { } progress && progress.Store != StoreId.None)
+                stores = stores.With(ordinal, progress.Store);
         }
 
         return stores;

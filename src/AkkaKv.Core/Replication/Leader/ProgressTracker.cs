@@ -11,7 +11,7 @@ internal sealed class ProgressTracker
     private readonly IClock _clock;
     private readonly TermLog _term;
     private readonly Instant _startedAt;
-    private readonly Progress?[] _bySlot;
+    private readonly Progress?[] _byOrdinal;
 
     /// <summary>See <see cref="Takeover.KnownUninitialized"/>.</summary>
     private ReplicaSet _knownUninitialized;
@@ -25,7 +25,7 @@ internal sealed class ProgressTracker
         (Roster, _knownUninitialized) = (takeover.Roster, takeover.KnownUninitialized);
         All =
         [
-            .. Roster.Members.Select(static member => member.Slot).Select(id => new Progress(id)
+            .. Roster.Members.Select(static member => member.Ordinal).Select(id => new Progress(id)
             {
                 Next = term.Log.Last.Index.Next,
                 HasPromised = takeover.HasPromised(id),
@@ -34,17 +34,17 @@ internal sealed class ProgressTracker
                 AckedAt = takeover.HasPromised(id) ? _startedAt : Instant.LongAgo,
             }),
         ];
-        _bySlot = new Progress?[All[^1].Id.Slot + 1];
-        foreach (var progress in All) _bySlot[progress.Id.Slot] = progress;
+        _byOrdinal = new Progress?[All[^1].Id.Ordinal + 1];
+        foreach (var progress in All) _byOrdinal[progress.Id.Ordinal] = progress;
     }
 
     public Roster Roster { get; }
 
-    /// <summary>The progress of each member, in slot order.</summary>
+    /// <summary>The progress of each member, sorted by ordinal.</summary>
     public Progress[] All { get; }
 
-    /// <summary>The length of an array that has an element for each member's slot.</summary>
-    public int SlotCount => _bySlot.Length;
+    /// <summary>The length of an array that has an element for each member's ordinal.</summary>
+    public int OrdinalCount => _byOrdinal.Length;
 
     public Progress Own => this[_settings.Self];
 
@@ -82,10 +82,10 @@ internal sealed class ProgressTracker
     private ReplicaSet Uninitialized => Where(static progress => progress.IsUninitialized);
 
     /// <summary>Returns the progress of a member.</summary>
-    public Progress this[ReplicaId member] => _bySlot[member.Slot]!;
+    public Progress this[ReplicaId member] => _byOrdinal[member.Ordinal]!;
 
     /// <summary>Returns the progress of a replica; null if it is not a member.</summary>
-    public Progress? Find(ReplicaId replica) => replica.Slot < _bySlot.Length ? _bySlot[replica.Slot] : null;
+    public Progress? Find(ReplicaId replica) => replica.Ordinal < _byOrdinal.Length ? _byOrdinal[replica.Ordinal] : null;
 
     public ReplicaSet Where(Func<Progress, bool> condition)
     {
@@ -109,9 +109,9 @@ internal sealed class ProgressTracker
     /// <summary>Returns the network's round trip to the nearest majority that responds; zero if there is none.</summary>
     public TimeSpan RoundTripToMajority(Instant now)
     {
-        Span<long> negated = stackalloc long[SlotCount];
+        Span<long> negated = stackalloc long[OrdinalCount];
         foreach (var progress in All)
-            negated[progress.Id.Slot] = IsAlive(progress, now) ? -progress.RoundTrip.Shortest.Ticks : -long.MaxValue;
+            negated[progress.Id.Ordinal] = IsAlive(progress, now) ? -progress.RoundTrip.Shortest.Ticks : -long.MaxValue;
         return -Roster.Quorum.Reached(negated) is var ticks and not long.MaxValue ? new TimeSpan(ticks) : TimeSpan.Zero;
     }
 
@@ -167,8 +167,8 @@ internal sealed class ProgressTracker
 
     private long Reached(Quorum quorum, Func<Progress, long> valueOf)
     {
-        Span<long> values = stackalloc long[SlotCount];
-        foreach (var progress in All) values[progress.Id.Slot] = valueOf(progress);
+        Span<long> values = stackalloc long[OrdinalCount];
+        foreach (var progress in All) values[progress.Id.Ordinal] = valueOf(progress);
         return quorum.Reached(values);
     }
 }

@@ -36,7 +36,7 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     public int Level => _promises.Max(static promise => promise?.Levels.Agreed ?? 1);
 
     /// <summary>The promise with the best log. There is one once the own replica has promised.</summary>
-    public Message.Promised Best => _promises[BestReplica.Slot]!;
+    public Message.Promised Best => _promises[BestReplica.Ordinal]!;
 
     public ReplicaId BestReplica { get; private set; }
 
@@ -53,30 +53,30 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     public ReplicaSet Awaited =>
         HasPromised(settings.Self) ? (CountingRoster.Voters | Roster.Voters) - _promised : ReplicaSet.Empty.With(settings.Self);
 
-    private Roster CountingRoster => rules.TakeoverStores(Best.Stores, _promises[settings.Self.Slot]!.Stores).Roster ?? settings.Roster;
+    private Roster CountingRoster => rules.TakeoverStores(Best.Stores, _promises[settings.Self.Ordinal]!.Stores).Roster ?? settings.Roster;
 
     /// <summary>Whether the best log ends in this leader's previous epoch. Any rival that has committed since would be in it.</summary>
     private bool IsSuccession => succession is not null && rules.ContinuesPlan(Best.Last.Epoch, succession.Previous);
 
     public bool HasPromised(ReplicaId replica) => _promised.Contains(replica);
 
-    public bool IsUninitialized(ReplicaId replica) => _uninitialized[replica.Slot] != StoreId.None && !HasPromised(replica);
+    public bool IsUninitialized(ReplicaId replica) => _uninitialized[replica.Ordinal] != StoreId.None && !HasPromised(replica);
 
     /// <summary>Returns the store that promised or reported that it is uninitialized.</summary>
-    public StoreId StoreOf(ReplicaId replica) => _promises[replica.Slot]?.Store ?? _uninitialized[replica.Slot];
+    public StoreId StoreOf(ReplicaId replica) => _promises[replica.Ordinal]?.Store ?? _uninitialized[replica.Ordinal];
 
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
     {
         if (HasPromised(from)) return;
-        (_promises[from.Slot], _receivedAt[from.Slot], _promised) = (promised, now, _promised.With(from));
+        (_promises[from.Ordinal], _receivedAt[from.Ordinal], _promised) = (promised, now, _promised.With(from));
         FindBest();
     }
 
     public void OnUninitialized(ReplicaId from, StoreId store)
     {
-        if (_uninitialized[from.Slot] == store) return;
+        if (_uninitialized[from.Ordinal] == store) return;
         KnownUninitialized = KnownUninitialized.Without(from);
-        _uninitialized[from.Slot] = store;
+        _uninitialized[from.Ordinal] = store;
     }
 
     /// <summary>
@@ -112,7 +112,7 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
             return new OldLeases(rules, holders, succession.LeasesUntil);
         var end = Instant.LongAgo;
         foreach (var replica in _promised)
-            end = Instant.Max(end, rules.LeasesEnd(_receivedAt[replica.Slot], _promises[replica.Slot]!.SinceAck, settings.LeaseWait));
+            end = Instant.Max(end, rules.LeasesEnd(_receivedAt[replica.Ordinal], _promises[replica.Ordinal]!.SinceAck, settings.LeaseWait));
         return new OldLeases(rules, holders, [.. Enumerable.Repeat(end, Limits.ReplicasMax)]);
     }
 
@@ -120,10 +120,10 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     {
         foreach (var replica in _promised)
         {
-            var (store, known) = (_promises[replica.Slot]!.Store, Best.Stores[replica]);
+            var (store, known) = (_promises[replica.Ordinal]!.Store, Best.Stores[replica]);
             if (known == StoreId.None || known == store) continue;
             rejected.Add(new Notice.StoreRejected(replica, store, known));
-            (_promises[replica.Slot], _promised) = (null, _promised.Without(replica));
+            (_promises[replica.Ordinal], _promised) = (null, _promised.Without(replica));
             IsOwnRejected |= replica == settings.Self;
             FindBest();
         }
@@ -132,7 +132,7 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     private bool FindTime(ReplicaSet voters, Instant now)
     {
         var readings = new List<ClockReading>();
-        foreach (var voter in _promised & voters) readings.Add(_promises[voter.Slot]!.Clocks.After(now - _receivedAt[voter.Slot]));
+        foreach (var voter in _promised & voters) readings.Add(_promises[voter.Ordinal]!.Clocks.After(now - _receivedAt[voter.Ordinal]));
         Time = ClusterClock.ChooseInitialTime(CollectionsMarshal.AsSpan(readings), voters.Count, Best.LastTimestamp, out var isCertain);
         return isCertain;
     }
@@ -142,10 +142,11 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
         Message.Promised? best = null;
         foreach (var replica in _promised)
         {
-            if (best is null || rules.IsBetter(_promises[replica.Slot]!, best)) (best, BestReplica) = (_promises[replica.Slot], replica);
+            if (best is null || rules.IsBetter(_promises[replica.Ordinal]!, best))
+                (best, BestReplica) = (_promises[replica.Ordinal], replica);
         }
 
         // Among equal logs the own one wins, because nothing has to be fetched.
-        if (_promises[settings.Self.Slot] is { } own && !rules.IsBetter(best!, own)) BestReplica = settings.Self;
+        if (_promises[settings.Self.Ordinal] is { } own && !rules.IsBetter(best!, own)) BestReplica = settings.Self;
     }
 }

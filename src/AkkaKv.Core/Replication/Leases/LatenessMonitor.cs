@@ -30,10 +30,10 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
     /// <summary>The moving average of the time until a majority has an entry.</summary>
     private TimeSpan _majorityTime;
 
-    public bool IsConsistentlyLate(ReplicaId replica) => ScoreMax <= _scores[replica.Slot];
+    public bool IsConsistentlyLate(ReplicaId replica) => ScoreMax <= _scores[replica.Ordinal];
 
     /// <summary>Returns the last time at which the replica was late with at least half of the limit as its score.</summary>
-    public Instant LastLateAt(ReplicaId replica) => _lateAt[replica.Slot];
+    public Instant LastLateAt(ReplicaId replica) => _lateAt[replica.Ordinal];
 
     /// <summary>Returns true if a round trip alone would make a replica late. Unlike the score, this needs no writes.</summary>
     public bool IsTooDistant(TimeSpan roundTrip, TimeSpan roundTripToMajority)
@@ -47,7 +47,7 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
     /// recovered, so its next late entry suspends it again.
     /// </summary>
     public void OnReadmitted(ReplicaId replica) =>
-        _scores[replica.Slot] = Clamp(_scores[replica.Slot], rules.ScoreAfterReadmission(ScoreMax - WeightMax));
+        _scores[replica.Ordinal] = Clamp(_scores[replica.Ordinal], rules.ScoreAfterReadmission(ScoreMax - WeightMax));
 
     /// <summary>Starts to time the last entry if it is new and no other is being timed.</summary>
     /// <param name="last">The end of the log.</param>
@@ -64,7 +64,7 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
 
     /// <summary>Records the replicas' progress, and scores the timed entry once all have it or its deadline has passed.</summary>
     /// <param name="agreed">The last entry that a majority has.</param>
-    /// <param name="held">The last entry that each replica has, by slot.</param>
+    /// <param name="held">The last entry that each replica has, by ordinal.</param>
     /// <param name="now">The current time.</param>
     public void OnProgress(LogIndex agreed, ReadOnlySpan<LogIndex> held, Instant now)
     {
@@ -78,14 +78,14 @@ internal sealed class LatenessMonitor(ProtocolRules rules, int replicas)
 
         if (now <= _deadline)
         {
-            for (var slot = 0; slot < replicas; slot++) _isOnTime[slot] = sample.Index <= held[slot];
+            for (var ordinal = 0; ordinal < replicas; ordinal++) _isOnTime[ordinal] = sample.Index <= held[ordinal];
             if (_isOnTime.AsSpan().Contains(false)) return;
         }
 
-        for (var slot = 0; slot < replicas; slot++)
+        for (var ordinal = 0; ordinal < replicas; ordinal++)
         {
-            _scores[slot] = Clamp(_scores[slot] + (_isOnTime[slot] ? -sample.Weight : sample.Weight), ScoreMax);
-            if (!_isOnTime[slot] && ScoreMax / 2 <= _scores[slot]) _lateAt[slot] = now;
+            _scores[ordinal] = Clamp(_scores[ordinal] + (_isOnTime[ordinal] ? -sample.Weight : sample.Weight), ScoreMax);
+            if (!_isOnTime[ordinal] && ScoreMax / 2 <= _scores[ordinal]) _lateAt[ordinal] = now;
         }
 
         (_sample, _deadline) = (null, null);

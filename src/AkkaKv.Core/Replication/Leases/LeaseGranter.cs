@@ -7,8 +7,8 @@ namespace AkkaKv.Core.Replication;
 internal sealed class LeaseGranter(
     ReplicationSettings settings, ProtocolRules rules, Ready ready, TermLog term, ProgressTracker replicas, OldLeases oldLeases)
 {
-    private readonly Holder[] _holders = [.. Enumerable.Range(0, replicas.SlotCount).Select(static _ => new Holder())];
-    private readonly LatenessMonitor _lateness = new(rules, replicas.SlotCount);
+    private readonly Holder[] _holders = [.. Enumerable.Range(0, replicas.OrdinalCount).Select(static _ => new Holder())];
+    private readonly LatenessMonitor _lateness = new(rules, replicas.OrdinalCount);
 
     /// <summary>The time since which a majority has had the next entry to commit; null if it does not have it.</summary>
     private Instant? _agreedAt;
@@ -21,10 +21,10 @@ internal sealed class LeaseGranter(
 
     private long _revocations;
 
-    public bool MayHoldLease(ReplicaId replica, Instant now) => now < _holders[replica.Slot].LeaseUntil;
+    public bool MayHoldLease(ReplicaId replica, Instant now) => now < _holders[replica.Ordinal].LeaseUntil;
 
     /// <summary>Returns true if the replica has lost its lease for slowness, and has not been readmitted (R10).</summary>
-    public bool IsSuspended(ReplicaId replica) => _holders[replica.Slot].IsSuspended;
+    public bool IsSuspended(ReplicaId replica) => _holders[replica.Ordinal].IsSuspended;
 
     /// <summary>Returns the next time at which a lease expires or a slow holder is due to be revoked.</summary>
     public Instant NextWake(Instant now)
@@ -40,9 +40,10 @@ internal sealed class LeaseGranter(
         return wake;
     }
 
-    /// <summary>Returns, for each slot, the time until which it may hold a lease of this term (M6).</summary>
+    /// <summary>Returns, for each ordinal, the time until which it may hold a lease of this term (M6).</summary>
     public Instant[] LeasesUntil() =>
-        [.. Enumerable.Range(0, Limits.ReplicasMax).Select(slot => slot < _holders.Length ? _holders[slot].LeaseUntil : Instant.LongAgo)];
+        [.. Enumerable.Range(0, Limits.ReplicasMax)
+            .Select(ordinal => ordinal < _holders.Length ? _holders[ordinal].LeaseUntil : Instant.LongAgo)];
 
     /// <summary>
     /// R5: lowers the majority's index to what every possible lease holder has. Returns zero while older leases may be valid.
@@ -54,7 +55,7 @@ internal sealed class LeaseGranter(
         foreach (var progress in replicas.All)
         {
             var held = replicas.Held(progress);
-            if (!rules.HolderAgrees(agreed, held, now, _holders[progress.Id.Slot].LeaseUntil)) agreed = LogIndex.Min(agreed, held);
+            if (!rules.HolderAgrees(agreed, held, now, _holders[progress.Id.Ordinal].LeaseUntil)) agreed = LogIndex.Min(agreed, held);
         }
 
         return agreed;
@@ -70,7 +71,7 @@ internal sealed class LeaseGranter(
     /// <summary>Makes an acknowledged heartbeat the candidate for the replica's next lease, unless it already has a candidate.</summary>
     public void OnHeartbeatAcknowledged(ReplicaId from, Message.HeartbeatAcknowledged acknowledged, ulong lastSent, Instant now)
     {
-        var holder = _holders[from.Slot];
+        var holder = _holders[from.Ordinal];
         if (!rules.MayHoldLease(replicas.Roster, from)) return;
         if (holder.Candidate is null && !holder.IsSuspended && acknowledged.Incarnation > holder.LeftIncarnation)
             holder.Candidate = new Candidate(acknowledged.Sequence, acknowledged.Incarnation, lastSent, now);
@@ -84,11 +85,11 @@ internal sealed class LeaseGranter(
     }
 
     /// <summary>Cancels the next grant. An earlier grant may still be in flight, so the assumed end of the lease does not change.</summary>
-    public void OnDeclineLease(ReplicaId from) => _holders[from.Slot].Candidate = null;
+    public void OnDeclineLease(ReplicaId from) => _holders[from.Ordinal].Candidate = null;
 
     public void OnRevoked(ReplicaId from, Message.Revoked revoked)
     {
-        var holder = _holders[from.Slot];
+        var holder = _holders[from.Ordinal];
 
         // A reply to an earlier revocation proves nothing about leases granted since.
         if (!holder.IsSuspended || holder.Revocation == 0 || revoked.Revocation != holder.Revocation) return;
@@ -99,7 +100,7 @@ internal sealed class LeaseGranter(
 
     public void OnLeave(ReplicaId from, Message.Leave leave)
     {
-        var holder = _holders[from.Slot];
+        var holder = _holders[from.Ordinal];
         if (leave.Incarnation < replicas[from].Incarnation) return; // The replica has already restarted.
         holder.LeftIncarnation = leave.Incarnation;
         holder.LeaseUntil = Instant.LongAgo;
@@ -109,7 +110,7 @@ internal sealed class LeaseGranter(
     /// <summary>R6: returns the grant for the heartbeat that is about to be sent. A suspended replica may be readmitted first.</summary>
     public LeaseGrant GrantFor(Progress progress, ulong acknowledgedByMajority, Instant now)
     {
-        var holder = _holders[progress.Id.Slot];
+        var holder = _holders[progress.Id.Ordinal];
         if (holder.IsSuspended) ConsiderReadmission(progress, holder, now);
         if (holder.Candidate is not { } candidate || settings.Reads != ReadMode.Lease) return default;
         if (candidate.Time + settings.Lease <= now)
@@ -140,7 +141,7 @@ internal sealed class LeaseGranter(
         MeasureLateness(now);
         foreach (var progress in replicas.All)
         {
-            var holder = _holders[progress.Id.Slot];
+            var holder = _holders[progress.Id.Ordinal];
             if (holder.IsSuspended || holder.LeaseUntil <= now) continue;
             if (_lateness.IsConsistentlyLate(progress.Id) || StallsWrite(progress, now)) Suspend(progress.Id, holder, now);
         }
@@ -154,7 +155,7 @@ internal sealed class LeaseGranter(
         held.Fill(LogIndex.End);
         foreach (var progress in replicas.All)
         {
-            if (IsSuspended(progress.Id) || MayHoldLease(progress.Id, now)) held[progress.Id.Slot] = replicas.Held(progress);
+            if (IsSuspended(progress.Id) || MayHoldLease(progress.Id, now)) held[progress.Id.Ordinal] = replicas.Held(progress);
         }
 
         _lateness.OnProgress(replicas.MatchedByMajority(), held, now);

@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Replication;
 /// <summary>The leases of older epochs, which a new leader waits out (R3). A replica gives up its own with its promise.</summary>
 /// <param name="rules">The protocol rules.</param>
 /// <param name="holders">The replicas that may hold such a lease.</param>
-/// <param name="until">For each slot, the time on the leader's clock by which its lease has expired.</param>
+/// <param name="until">For each ordinal, the time on the leader's clock by which its lease has expired.</param>
 internal sealed class OldLeases(ProtocolRules rules, ReplicaSet holders, Instant[] until)
 {
     /// <summary>Nothing commits before this time.</summary>
@@ -14,7 +14,7 @@ internal sealed class OldLeases(ProtocolRules rules, ReplicaSet holders, Instant
     {
         var end = Instant.LongAgo;
         if (!rules.AllPromised((released & holders).Count, holders.Count))
-            foreach (var holder in holders - released) end = Instant.Max(end, until[holder.Slot]);
+            foreach (var holder in holders - released) end = Instant.Max(end, until[holder.Ordinal]);
         End = Instant.Min(End, end);
     }
 }

@@ -4,7 +4,7 @@ using System.Text;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>A server that the cluster is to have.</summary>
-/// <param name="Id">The server's id. A member with this id keeps its slot and its store.</param>
+/// <param name="Id">The server's id. A member with this id keeps its ordinal and its store.</param>
 /// <param name="Address">See <see cref="RosterMember.Address"/>.</param>
 /// <param name="IsVoter">False for a read replica.</param>
 internal sealed record DesiredMember(int Id, string Address, bool IsVoter);
@@ -20,7 +20,7 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
     /// <summary>The most voters. Every write waits for a majority of them, and for all that hold a lease.</summary>
     public const int VotersMax = 7;
 
-    /// <summary>The most members. The other slots leave room for the servers that a change removes.</summary>
+    /// <summary>The most members. The other ordinals leave room for the servers that a change removes.</summary>
     public const int MembersMax = Limits.ReplicasMax / 2;
 
     /// <summary>The longest address. With it, a barrier still fits into the space that a full log reserves.</summary>
@@ -46,8 +46,8 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
     /// <summary>Returns why the change cannot be made now; null if it can.</summary>
     /// <param name="roster">The committed roster.</param>
     /// <param name="working">The members that respond and whose disks work.</param>
-    /// <param name="slots">See <see cref="ReplicationSettings.Slots"/>.</param>
-    public string? FindProblem(Roster roster, ReplicaSet working, int slots = Limits.ReplicasMax)
+    /// <param name="ordinals">See <see cref="ReplicationSettings.Ordinals"/>.</param>
+    public string? FindProblem(Roster roster, ReplicaSet working, int ordinals = Limits.ReplicasMax)
     {
         var voters = Members.Where(static desired => desired.IsVoter).ToList();
         if (FindInvalidList() is { } invalid) return invalid;
@@ -55,44 +55,44 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
         if (roster.IsJoint || !roster.Dismissed.IsEmpty) return "the previous change is not complete yet";
 
         // A server that does not vote yet counts as working, because the voters change only once it does.
-        var sick = roster.Members.Where(member => (roster.Voters - working).Contains(member.Slot))
+        var sick = roster.Members.Where(member => (roster.Voters - working).Contains(member.Ordinal))
             .Select(static member => member.Id).Intersect(voters.Select(static desired => desired.Id)).ToList();
         if (voters.Count - sick.Count < Quorum.Size(voters.Count))
             return $"the change would leave no working majority: of {voters.Count} voters, these do not work: {string.Join(", ", sick)}";
 
         var added = Members.Count(desired => !roster.Members.Any(member => member.Id == desired.Id));
-        return roster.Members.Length + added > slots ? "there are no free slots; remove servers first" : null;
+        return roster.Members.Length + added > ordinals ? "there are no free slots; remove servers first" : null;
     }
 
     /// <summary>Returns the first roster of a change that has no problem. Its voters are unchanged.</summary>
-    public Roster Begin(Roster roster, int slots = Limits.ReplicasMax)
+    public Roster Begin(Roster roster, int ordinals = Limits.ReplicasMax)
     {
-        var (members, last) = (roster.Members.ToList(), roster.LastSlot);
+        var (members, last) = (roster.Members.ToList(), roster.LastOrdinal);
         var (staying, voters) = (ReplicaSet.Empty, ReplicaSet.Empty);
         foreach (var desired in Members)
         {
-            var slot = members.Find(member => member.Id == desired.Id)?.Slot ?? (last = NextFreeSlot(members, last, slots));
-            members.RemoveAll(member => member.Slot == slot);
-            members.Add(new RosterMember(slot, desired.Id, desired.Address));
-            staying = staying.With(slot);
-            if (desired.IsVoter) voters = voters.With(slot);
+            var ordinal = members.Find(member => member.Id == desired.Id)?.Ordinal ?? (last = NextFreeOrdinal(members, last, ordinals));
+            members.RemoveAll(member => member.Ordinal == ordinal);
+            members.Add(new RosterMember(ordinal, desired.Id, desired.Address));
+            staying = staying.With(ordinal);
+            if (desired.IsVoter) voters = voters.With(ordinal);
         }
 
         return roster with
         {
             Version = roster.Version + 1,
-            Members = [.. members.OrderBy(static member => member.Slot)],
+            Members = [.. members.OrderBy(static member => member.Ordinal)],
             TargetVoters = voters,
-            Leaving = roster.Slots - staying,
-            Former = roster.Former.RemoveAll(former => staying.Contains(former.Slot)),
-            LastSlot = last,
+            Leaving = roster.Ordinals - staying,
+            Former = roster.Former.RemoveAll(former => staying.Contains(former.Ordinal)),
+            LastOrdinal = last,
         };
     }
 
-    private static ReplicaId NextFreeSlot(List<RosterMember> members, ReplicaId slot, int slots)
+    private static ReplicaId NextFreeOrdinal(List<RosterMember> members, ReplicaId ordinal, int ordinals)
     {
-        do slot = new ReplicaId((byte)((slot.Slot + 1) % slots));
-        while (members.Exists(member => member.Slot == slot));
-        return slot;
+        do ordinal = new ReplicaId((byte)((ordinal.Ordinal + 1) % ordinals));
+        while (members.Exists(member => member.Ordinal == ordinal));
+        return ordinal;
     }
 }

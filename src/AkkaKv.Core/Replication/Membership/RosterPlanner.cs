@@ -23,8 +23,8 @@ internal sealed class RosterPlanner(
         _committedAt ??= now;
         var (requested, working) = (_requested, health.Working(now));
         _requested = null;
-        if (requested is not null && Rules.At(level).HasRosters && requested.FindProblem(_roster, working, settings.Slots) is null)
-            return requested.Begin(_roster, settings.Slots);
+        if (requested is not null && Rules.At(level).HasRosters && requested.FindProblem(_roster, working, settings.Ordinals) is null)
+            return requested.Begin(_roster, settings.Ordinals);
         if (_roster.IsJoint) return LeaveJoint(working, now);
         if (!_roster.Dismissed.IsEmpty) return HaveDismissedLeft(now) ? _roster.DropDismissed() : null;
         if (_roster.IsStable) return null;

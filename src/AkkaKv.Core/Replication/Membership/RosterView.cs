@@ -20,10 +20,10 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
     /// Whether this empty server has only its configuration, although its leader has a logged roster (M9). It must not be seeded before it
     /// knows that roster: the snapshot may be older than its addition, and would make it believe that it was removed.
     /// </summary>
-    public bool LacksRoster => _hasMetLoggedRoster && IsSlotAssumed;
+    public bool LacksRoster => _hasMetLoggedRoster && IsOrdinalAssumed;
 
-    /// <summary>The slot of an empty server that has not joined is only its place in its configuration.</summary>
-    private bool IsSlotAssumed => acceptor.Mode == StoreMode.Blank && !Committed.IsLogged;
+    /// <summary>The ordinal of an empty server that has not joined is only its place in its configuration.</summary>
+    private bool IsOrdinalAssumed => acceptor.Mode == StoreMode.Blank && !Committed.IsLogged;
 
     /// <summary>Takes in the hash with which a leader has identified its configuration (R17).</summary>
     public void OnLeader(ulong configuration) => _hasMetLoggedRoster = configuration != settings.Configuration;
@@ -51,8 +51,8 @@ internal sealed class RosterView(ReplicationSettings settings, Ready ready, Acce
 
     public void OnAnnounced(Message.AnnounceRoster announced)
     {
-        // The cluster may list this server in another slot, or not yet.
-        if (IsSlotAssumed && announced.Roster.Excludes(_self) && !announced.Roster.HasRemoved(_self.Id)) return;
+        // The cluster may list this server under another ordinal, or not yet.
+        if (IsOrdinalAssumed && announced.Roster.Excludes(_self) && !announced.Roster.HasRemoved(_self.Id)) return;
         if (acceptor.Mode == StoreMode.Blank || announced.Cluster == acceptor.Cluster) Update(announced.Roster, Newest);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class PreVote(ReplicationSettings settings)
     public void OnReply(ReplicaId from, Message.Inspected reply, Instant now)
     {
         var isVote = StartsAt is not null && !reply.HasActiveLeader && reply.Cluster != ClusterId.None;
-        _votesUntil[from.Slot] = isVote ? now + Interval + settings.HeartbeatInterval : Instant.LongAgo;
+        _votesUntil[from.Ordinal] = isVote ? now + Interval + settings.HeartbeatInterval : Instant.LongAgo;
     }
 
     /// <summary>Returns true if this server is a voter (M7), and the other replicas' votes and its own make a majority.</summary>
@@ -48,7 +48,7 @@ internal sealed class PreVote(ReplicationSettings settings)
         var votes = ReplicaSet.Empty.With(settings.Self);
         foreach (var voter in quorum.Voters)
         {
-            if (now < _votesUntil[voter.Slot]) votes = votes.With(voter);
+            if (now < _votesUntil[voter.Ordinal]) votes = votes.With(voter);
         }
 
         return quorum.IsMetBy(votes);

@@ -93,7 +93,7 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         if (election.Eligibility == Eligibility.Leaving) return StandbyAction.Wait;
         if (own.Mode != StoreMode.Voter)
         {
-            // A leader that has reached the replica has confirmed its slot.
+            // A leader that has reached the replica has confirmed its ordinal.
             var mayBeStranger = !_roster.IsLogged && own.Cluster == ClusterId.None && !election.LacksRoster;
             if (settings.Bootstrap == BootstrapMode.Joining && own.DeclinesBootstrap && mayBeStranger) return StandbyAction.Wait;
             if (IsSingleton && rules.MayBootstrap(_roster)) return StandbyAction.Bootstrap;
@@ -146,6 +146,6 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
         {
             RosterVersion = _committedVersion,
         };
-        foreach (var member in _roster.Slots.Without(settings.Self)) ready.ToReplica(member, inspect);
+        foreach (var member in _roster.Ordinals.Without(settings.Self)) ready.ToReplica(member, inspect);
     }
 }

@@ -119,7 +119,7 @@ public sealed record ReplicaStatus
     /// <summary>The limit and policy of the configuration files, without what CONFIG SET has changed.</summary>
     internal MemoryLimit ConfiguredMemoryLimit { get; init; }
 
-    /// <summary>The leader's last report on every member, in slot order; empty while no leader is known.</summary>
+    /// <summary>The leader's last report on every member, sorted by ordinal; empty while no leader is known.</summary>
     public required ImmutableArray<PeerStatus> Peers { get; init; }
 
     /// <summary>The primary in the leader's last report (rule R33); null without a report, and below feature level 6.</summary>

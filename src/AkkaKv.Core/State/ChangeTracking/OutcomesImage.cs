@@ -32,7 +32,7 @@ internal sealed record OutcomesImage(
             var buffer = output.GetSpan(EpochBytes);
             BinaryPrimitives.WriteInt64LittleEndian(buffer, index.Value);
             BinaryPrimitives.WriteUInt64LittleEndian(buffer[8..], epoch.Round);
-            buffer[16] = epoch.Slot;
+            buffer[16] = epoch.Ordinal;
             BinaryPrimitives.WriteUInt64LittleEndian(buffer[17..], epoch.Nonce);
             output.Advance(EpochBytes);
         }

@@ -35,7 +35,7 @@ internal sealed class CollectionItem(
     public int HeapIndex { get; set; } = -1;
 
     public override long MemoryBytes =>
-        HeapSize.Slot + HeapSize.CollectionItem + HeapSize.OfBytes(key.Length) + HeapSize.OfTree(elements.Bytes)
+        HeapSize.TableCell + HeapSize.CollectionItem + HeapSize.OfBytes(key.Length) + HeapSize.OfTree(elements.Bytes)
         + (index?.MemoryBytes ?? 0);
 
     public override long DueAt => Math.Min(expireAt, Times?.Soonest ?? NoExpiry);

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.State;
 internal static class HeapSize
 {
     /// <summary>One item's share of a hash table that is between three eighths and three quarters full.</summary>
-    public const int Slot = 16;
+    public const int TableCell = 16;
 
     /// <summary>A <see cref="State.KeyPartition"/> and the header of its array.</summary>
     public const int Partition = 56;

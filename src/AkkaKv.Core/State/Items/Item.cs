@@ -54,7 +54,7 @@ public abstract class Item
     public virtual long DueAt => ExpireAt;
 
     /// <summary>
-    /// The heap bytes of the item, including its key, value, table slot and expiry index entry. The estimate depends only on the contents,
+    /// The heap bytes of the item, including its key, value, table cell and expiry index entry. The estimate depends only on the contents,
     /// so all replicas agree. Memory shared by two items counts for both, because loading a snapshot would duplicate it.
     /// </summary>
     public abstract long MemoryBytes { get; }
@@ -158,7 +158,8 @@ internal class LargeItem(byte[] key, ulong hash, byte[] value, int length, LogIn
 
     public sealed override ReadOnlySpan<byte> Value => value.AsSpan(0, value.Length - _spare);
 
-    public override long MemoryBytes => HeapSize.Slot + HeapSize.LargeItem + HeapSize.OfBytes(key.Length) + HeapSize.OfBytes(Value.Length);
+    public override long MemoryBytes =>
+        HeapSize.TableCell + HeapSize.LargeItem + HeapSize.OfBytes(key.Length) + HeapSize.OfBytes(Value.Length);
 
     internal sealed override long SnapshotBytes => (long)SnapshotFormat.ItemHeaderBytes + key.Length + Value.Length;
 

@@ -224,7 +224,7 @@ internal sealed class SmallItem<TBytes> : SmallItem
 
     public override ReadOnlySpan<byte> Value => MemoryMarshal.AsBytes(new ReadOnlySpan<TBytes>(in _bytes)).Slice(_keyLength, _valueLength);
 
-    public override long MemoryBytes => HeapSize.Slot + HeapSize.SmallItem + Unsafe.SizeOf<TBytes>();
+    public override long MemoryBytes => HeapSize.TableCell + HeapSize.SmallItem + Unsafe.SizeOf<TBytes>();
 
     internal override long SnapshotBytes => SnapshotFormat.ItemHeaderBytes + Unsafe.SizeOf<TBytes>();
 

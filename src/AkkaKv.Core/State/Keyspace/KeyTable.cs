@@ -10,16 +10,16 @@ namespace AkkaKv.Core.State;
 /// Concurrent lookups are safe under the .NET memory model for these reasons:
 /// <list type="number">
 /// <item>
-/// Items, slot arrays and partitions are fully initialized before <c>Volatile.Write</c> (release) publishes them, and readers load every
+/// Items, cell arrays and partitions are fully initialized before <c>Volatile.Write</c> (release) publishes them, and readers load every
 /// reference with <c>Volatile.Read</c> (acquire). A reader that sees a reference also sees everything the writer did before storing it.
 /// </item>
 /// <item>The key and the hash of an item never change.</item>
 /// <item>
-/// An item never moves within a slot array, and a removal never empties a slot on the probe path of another item. A key that is present
+/// An item never moves within a cell array, and a removal never empties a cell on the probe path of another item. A key that is present
 /// throughout a probe is therefore found; a key can be missed only if it was absent at some instant during the probe.
 /// </item>
 /// <item>
-/// The writer does not modify a slot array after a resize, or the partitions after a flush. A reader that still holds them sees the
+/// The writer does not modify a cell array after a resize, or the partitions after a flush. A reader that still holds them sees the
 /// contents at the time of the replacement, which happened during its lookup.
 /// </item>
 /// </list>
@@ -71,7 +71,7 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
 
     public long CountIn(SlotSet slots) => Count == 0 ? 0 : slots.Sum(slot => (long)CountIn(slot));
 
-    /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the slot.</summary>
+    /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the cell.</summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
     /// <summary>

@@ -26,13 +26,13 @@ internal enum RequestOutcome : byte
 
 /// <summary>
 /// The sessions of the servers, with the results that a retry may still need. This part of the replicated state makes a request that is
-/// logged twice take effect once. Only the last four sessions of each slot are retained, because older incarnations of a server have no
+/// logged twice take effect once. Only the last four sessions of each ordinal are retained, because older incarnations of a server have no
 /// requests in flight.
 /// </summary>
 internal sealed class SessionTable
 {
-    /// <summary>The number of sessions retained per replica slot.</summary>
-    public const int SessionsPerSlot = 4;
+    /// <summary>The number of sessions retained per replica ordinal.</summary>
+    public const int SessionsPerOrdinal = 4;
 
     private readonly Dictionary<long, Session> _byId = [];
     private long _memoryBytes;
@@ -46,21 +46,21 @@ internal sealed class SessionTable
     public long MemoryBytes => Volatile.Read(ref _memoryBytes) + Uploads.MemoryBytes;
 
     /// <summary>Returns the session id of a server incarnation, and creates the session if necessary.</summary>
-    public long Open(ReplicaId slot, long incarnation)
+    public long Open(ReplicaId ordinal, long incarnation)
     {
         var oldest = long.MaxValue;
         var count = 0;
         foreach (var session in _byId.Values)
         {
-            if (session.Slot != slot) continue;
+            if (session.Ordinal != ordinal) continue;
             if (session.Incarnation == incarnation) return session.Id;
             oldest = Math.Min(oldest, session.Id);
             count++;
         }
 
-        if (count >= SessionsPerSlot) Close(oldest);
+        if (count >= SessionsPerOrdinal) Close(oldest);
         LastId++;
-        _byId.Add(LastId, new Session(this, LastId, slot, incarnation));
+        _byId.Add(LastId, new Session(this, LastId, ordinal, incarnation));
         return LastId;
     }
 
@@ -75,7 +75,7 @@ internal sealed class SessionTable
     /// <summary>Closes the sessions of servers that are no longer members (M10). The order does not affect the result.</summary>
     public void CloseAllExcept(ReplicaSet members)
     {
-        foreach (var session in _byId.Values.Where(session => !members.Contains(session.Slot)).ToList()) Close(session.Id);
+        foreach (var session in _byId.Values.Where(session => !members.Contains(session.Ordinal)).ToList()) Close(session.Id);
     }
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);
@@ -97,13 +97,13 @@ internal sealed class SessionTable
 }
 
 /// <summary>The session of one incarnation of one server.</summary>
-internal sealed class Session(SessionTable table, long id, ReplicaId slot, long incarnation)
+internal sealed class Session(SessionTable table, long id, ReplicaId ordinal, long incarnation)
 {
     private readonly Dictionary<long, ReadOnlyMemory<byte>> _results = [];
 
     public long Id { get; } = id;
 
-    public ReplicaId Slot { get; } = slot;
+    public ReplicaId Ordinal { get; } = ordinal;
 
     public long Incarnation { get; } = incarnation;
 
@@ -117,7 +117,7 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
 
     public static Session From(SessionTable table, SessionImage image)
     {
-        var session = new Session(table, image.Id, image.Slot, image.Incarnation) { Low = image.Low };
+        var session = new Session(table, image.Id, image.Ordinal, image.Incarnation) { Low = image.Low };
         foreach (var (sequence, results) in image.Results) session.Record(sequence, results);
         return session;
     }
@@ -159,9 +159,9 @@ internal sealed class Session(SessionTable table, long id, ReplicaId slot, long 
     }
 
     public SessionImage ToImage() => new(
-        Id, Slot, Incarnation, Low, [.. _results.OrderBy(static pair => pair.Key).Select(static pair => (pair.Key, pair.Value))]);
+        Id, Ordinal, Incarnation, Low, [.. _results.OrderBy(static pair => pair.Key).Select(static pair => (pair.Key, pair.Value))]);
 }
 
 /// <summary>An immutable copy of a session, with its results ordered by sequence number.</summary>
 internal sealed record SessionImage(
-    long Id, ReplicaId Slot, long Incarnation, long Low, IReadOnlyList<(long Sequence, ReadOnlyMemory<byte> Results)> Results);
+    long Id, ReplicaId Ordinal, long Incarnation, long Low, IReadOnlyList<(long Sequence, ReadOnlyMemory<byte> Results)> Results);

@@ -71,10 +71,10 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         var cluster = new ClusterId(new Guid(payload[..16], bigEndian: true));
         payload = payload[16..];
         var round = (ulong)payload.TakeInt64();
-        var slot = payload.TakeByte();
+        var ordinal = payload.TakeByte();
         var nonce = (ulong)payload.TakeInt64();
         var index = new LogIndex(payload.TakeInt64());
-        _position = new LogPosition(new Epoch(round, slot, nonce), index);
+        _position = new LogPosition(new Epoch(round, ordinal, nonce), index);
         _timestamp = payload.TakeInt64();
         _itemsExpected = payload.TakeInt64();
         _lastSessionId = payload.TakeInt64();
@@ -119,16 +119,16 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     {
         if (_sessionsRestored || !State.Rules.HasLargeCommands) throw Damaged("an upload is out of order");
         if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
-        var slot = payload.TakeByte();
+        var ordinal = payload.TakeByte();
         var (session, id, deadline) = (payload.TakeInt64(), payload.TakeInt64(), payload.TakeInt64());
         var length = payload.TakeInt32();
-        if (slot >= Limits.ReplicasMax || length < payload.Length || length > Limits.UploadBytesMax)
+        if (ordinal >= Limits.ReplicasMax || length < payload.Length || length > Limits.UploadBytesMax)
             throw Damaged("an upload holds an invalid number");
-        digest?.AddUpload(new ReplicaId(slot), session, id, deadline, length, payload);
+        digest?.AddUpload(new ReplicaId(ordinal), session, id, deadline, length, payload);
         if (!loadsItems) return;
         var buffer = GC.AllocateUninitializedArray<byte>(length);
         payload.CopyTo(buffer);
-        if (!State.Uploads.TryRestore(new Upload(new ReplicaId(slot), session, id, buffer, payload.Length, deadline)))
+        if (!State.Uploads.TryRestore(new Upload(new ReplicaId(ordinal), session, id, buffer, payload.Length, deadline)))
             throw Damaged("a server has two uploads");
     }
 
@@ -143,15 +143,15 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (_sessionsRestored || _results.Count != _resultsExpected) throw Damaged("a session is out of order");
         if (payload.Length != SnapshotFormat.SessionBytes) throw Damaged("a session has the wrong length");
         var id = payload.TakeInt64();
-        var slot = payload.TakeByte();
+        var ordinal = payload.TakeByte();
         var incarnation = payload.TakeInt64();
         var low = payload.TakeInt64();
         _resultsExpected = payload.TakeInt64();
         var previous = _sessions.Count == 0 ? 0 : _sessions[^1].Id;
-        if (id <= previous || id > _lastSessionId || slot >= Limits.ReplicasMax || low < 0 || _resultsExpected < 0)
+        if (id <= previous || id > _lastSessionId || ordinal >= Limits.ReplicasMax || low < 0 || _resultsExpected < 0)
             throw Damaged("a session holds an invalid number");
         _results = [];
-        _sessions.Add(new SessionImage(id, new ReplicaId(slot), incarnation, low, _results));
+        _sessions.Add(new SessionImage(id, new ReplicaId(ordinal), incarnation, low, _results));
     }
 
     private void ReadResults(ReadOnlySpan<byte> payload)

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.State;
 /// preamble   "AKKV-SNP", format version u32
 /// block...   kind u8, payload length i32, checksum of these five bytes u32, payload, checksum of the payload u32
 ///
-/// Header     cluster id, epoch (round u64, slot u8, nonce u64), index i64, timestamp i64, items i64, last session id i64,
+/// Header     cluster id, epoch (round u64, ordinal u8, nonce u64), index i64, timestamp i64, items i64, last session id i64,
 ///            sessions i32, store registry up to the end                      exactly one, first
 /// Level      feature level i32                                               second, if the level is above 1
 /// Checksum   <see cref="StateChecksum"/> u64                                 third, from level 3 on
@@ -20,12 +20,12 @@ namespace AkkaKv.Core.State;
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
-/// Upload     slot u8, session i64, id i64, deadline i64, length i32, the bytes received so far
+/// Upload     ordinal u8, session i64, id i64, deadline i64, length i32, the bytes received so far
 ///                                                                            before the sessions, one per open upload (level 3)
 /// Outcomes   <see cref="Outcomes"/>: first i64, last change (index i64, number i32), epochs i32, the first entry of each epoch
-///            (index i64, round u64, slot u8, nonce u64)..., then (index i64, ranges i32, (begin i32, end i32)...)...
+///            (index i64, round u64, ordinal u8, nonce u64)..., then (index i64, ranges i32, (begin i32, end i32)...)...
 ///                                                                            at most one, before the items
-/// Session    id i64, slot u8, incarnation i64, low i64, results i64          one per session, in ascending order of ids
+/// Session    id i64, ordinal u8, incarnation i64, low i64, results i64          one per session, in ascending order of ids
 /// Results    (sequence i64, length i32, bytes)...                            for the preceding session, in ascending order
 /// Items      (type u8, version i64, expiry i64, key length i32, value length i32, key, value)...
 /// Database   number u8                                                       for the following items, ascending; omitted for 0;

@@ -149,7 +149,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
         view.Cluster.Value.TryWriteBytes(_block.GetSpan(16), bigEndian: true, out _);
         _block.Advance(16);
         PutInt64((long)view.Position.Epoch.Round);
-        PutByte(view.Position.Epoch.Slot);
+        PutByte(view.Position.Epoch.Ordinal);
         PutInt64((long)view.Position.Epoch.Nonce);
         PutInt64(view.Position.Index.Value);
         PutInt64(view.Timestamp);
@@ -161,7 +161,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
     private void FillUpload(Upload upload)
     {
-        PutByte(upload.Slot.Slot);
+        PutByte(upload.Ordinal.Ordinal);
         PutInt64(upload.Session);
         PutInt64(upload.Id);
         PutInt64(upload.Deadline);
@@ -178,7 +178,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
         {
             _sessionBegun = true;
             PutInt64(session.Id);
-            PutByte(session.Slot.Slot);
+            PutByte(session.Ordinal.Ordinal);
             PutInt64(session.Incarnation);
             PutInt64(session.Low);
             PutInt64(session.Results.Count);

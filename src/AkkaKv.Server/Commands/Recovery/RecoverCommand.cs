@@ -38,11 +38,11 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
         using var store = StoppedStore.Open(files);
         var data = SurvivingData.Read(store, directory, output);
-        var slot = store.Identity.Server;
+        var ordinal = store.Identity.Server;
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
-        var self = address.Resolve(slot, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Slot == slot));
+        var self = address.Resolve(ordinal, old?.Members.Concat(old.Former).FirstOrDefault(member => member.Ordinal == ordinal));
         if (Detaches && data.State.Shard is null)
             throw new IOException($"--detach: {directory} does not hold a shard of a deployment. Nothing was changed.");
         Report(data, old, self);
@@ -60,10 +60,10 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         var self = roster.Members[0];
         var folder = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
         var cluster = new ClusterId(Guid.NewGuid());
-        var stores = StoreRegistry.Empty.With(self.Slot, new StoreId(Guid.NewGuid())).With(roster);
+        var stores = StoreRegistry.Empty.With(self.Ordinal, new StoreId(Guid.NewGuid())).With(roster);
         var (lastEpoch, lastIndex) = state.Applied;
         var position = new LogPosition(
-            new Epoch(lastEpoch.Round + 1, self.Slot.Slot, (ulong)Random.Shared.NextInt64()), lastIndex + Limits.RecoveryIndexGap);
+            new Epoch(lastEpoch.Round + 1, self.Ordinal.Ordinal, (ulong)Random.Shared.NextInt64()), lastIndex + Limits.RecoveryIndexGap);
         output.WriteLine("Writing the new store...");
 
         // The new store will not show which release wrote the data.
@@ -73,17 +73,19 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
         output.WriteLine($"The old files are in {Path.Combine(directory, folder)}. Delete them when you no longer need them.");
     }
 
-    /// <summary>The rotation of slots continues, so that a server of the old cluster is not mistaken for one that is added later.</summary>
+    /// <summary>
+    /// The rotation of ordinals continues, so that a server of the old cluster is not mistaken for one that is added later.
+    /// </summary>
     private static Roster RosterOfOne(RosterMember self, Roster? old)
     {
-        var voters = ReplicaSet.Empty.With(self.Slot);
+        var voters = ReplicaSet.Empty.With(self.Ordinal);
         return new Roster
         {
             Version = (old?.Version ?? 0) + 1,
             Members = [self],
             Quorum = new Quorum(voters, voters),
             TargetVoters = voters,
-            LastSlot = old?.LastSlot ?? new ReplicaId(MembershipChange.VotersMax - 1),
+            LastOrdinal = old?.LastOrdinal ?? new ReplicaId(MembershipChange.VotersMax - 1),
         };
     }
 
@@ -92,7 +94,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     private void Report(SurvivingData data, Roster? old, RosterMember self)
     {
         var state = data.State;
-        var others = old?.Members.Where(member => member.Slot != self.Slot).Select(Describe).ToList();
+        var others = old?.Members.Where(member => member.Ordinal != self.Ordinal).Select(Describe).ToList();
         output.WriteLine($"Server {Describe(self)} of cluster {state.Cluster} has {state.Count:N0} keys.");
         output.WriteLine(
             $"Its log ends with {PointInTimeBackup.Describe(state.AppliedIndex, state.Timestamp)}, epoch {state.Applied.Epoch.Round}.");
@@ -101,7 +103,7 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
             output.WriteLine($"- Up to {uncertain} of the last entries may never have been committed. Their writes will take effect.");
         if (old?.Excludes(self) == true)
             output.WriteLine("- This server was removed from the cluster, so it has received no writes since.");
-        else if (old?.Voters.Contains(self.Slot) == false)
+        else if (old?.Voters.Contains(self.Ordinal) == false)
             output.WriteLine("- This server has no vote, so no write has waited for it.");
         if (state.Staging.IsRestoring)
             output.WriteLine("- A restore or an import was in progress, and must be run again.");

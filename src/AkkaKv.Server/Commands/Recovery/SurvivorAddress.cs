@@ -10,10 +10,10 @@ namespace AkkaKv.Server.Commands.Recovery;
 internal sealed record SurvivorAddress(int? Id, IReadOnlyDictionary<string, string> Changes)
 {
     /// <summary>Returns the only member of the new cluster.</summary>
-    /// <param name="slot">The slot of the server's store.</param>
+    /// <param name="ordinal">The ordinal of the server's store.</param>
     /// <param name="known">The server according to its data or configuration; null if neither lists it.</param>
     /// <exception cref="ConfigurationProblemException">The id or the address is missing or invalid.</exception>
-    public RosterMember Resolve(ReplicaId slot, RosterMember? known)
+    public RosterMember Resolve(ReplicaId ordinal, RosterMember? known)
     {
         if (known is not null && Id is { } other && other != known.Id)
             throw new ConfigurationProblemException($"--server is {other}, but the data belongs to server {known.Id}");
@@ -28,7 +28,7 @@ internal sealed record SurvivorAddress(int? Id, IReadOnlyDictionary<string, stri
         var kept = (known?.Address ?? "").Split(' ').Where(pair => !Changes.ContainsKey(pair.Split('=')[0]));
         var address = string.Join(' ', kept.Concat(Changes.Select(static change => $"{change.Key}={change.Value}")));
         return RosterAddress.Parse(id, address, out var problem) is { } endpoint
-            ? new RosterMember(slot, id, RosterAddress.Format(endpoint))
+            ? new RosterMember(ordinal, id, RosterAddress.Format(endpoint))
             : throw new ConfigurationProblemException(problem!);
     }
 }

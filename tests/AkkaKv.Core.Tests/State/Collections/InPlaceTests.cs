@@ -141,7 +141,7 @@ public sealed class InPlaceTests
             "a script" => log.Do("EVAL", "return redis.call('HSET', 'k', 'other', 1)", "1", "k"),
             "several fields" => log.Do("HSET", "k", "one", "1", "two", "2"),
             "an expiry" => log.Do("EXPIRE", "k", "100"),
-            _ => (object)((log = new TestLog(Restored(static () => { }))).Session = log.OpenSession(slot: 0, incarnation: 2)),
+            _ => (object)((log = new TestLog(Restored(static () => { }))).Session = log.OpenSession(ordinal: 0, incarnation: 2)),
         };
         var page = PageOfField();
 

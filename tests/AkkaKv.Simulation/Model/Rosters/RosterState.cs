@@ -104,7 +104,7 @@ internal readonly ref struct RosterState(byte[] bytes)
         for (var number = 1; number <= Latest; number++)
         {
             var epoch = Epochs[number];
-            lines.Add($"e{number}: {epoch.Voters}, log [{ModelStep.Slots(epoch.Log)}]{(epoch.IsCommitted ? ", committed" : "")}");
+            lines.Add($"e{number}: {epoch.Voters}, log [{ModelStep.Ordinals(epoch.Log)}]{(epoch.IsCommitted ? ", committed" : "")}");
         }
 
         return string.Join('\n', lines);

@@ -26,5 +26,5 @@ internal readonly record struct Voters(int Bits)
     public bool HaveMajority(int servers) => AreEnough(servers & Old, Old) && AreEnough(servers & New, New);
 
     public override string ToString() =>
-        IsJoint ? $"voters {{{ModelStep.Slots(Old)}}} and {{{ModelStep.Slots(New)}}}" : $"voters {{{ModelStep.Slots(Old)}}}";
+        IsJoint ? $"voters {{{ModelStep.Ordinals(Old)}}} and {{{ModelStep.Ordinals(New)}}}" : $"voters {{{ModelStep.Ordinals(Old)}}}";
 }
