@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>The bounds of a search. Delays, duplicates, message loss, reordering and the number of ticks are unbounded.</summary>
@@ -10,10 +12,10 @@ internal sealed record Bounds
     public int Replicas { get; init; } = 3;
 
     /// <summary>The server of each leader instance, in the order of epochs (not of time). By symmetry the first is 0.</summary>
-    public IReadOnlyList<int> Owners { get; init; } = [0, 1];
+    public ImmutableArray<int> Owners { get; init; } = [0, 1];
 
     /// <summary>The number of heartbeats of each leader instance, at most 7.</summary>
-    public IReadOnlyList<int> Heartbeats { get; init; } = [3, 1];
+    public ImmutableArray<int> Heartbeats { get; init; } = [3, 1];
 
     /// <summary>The total number of client writes.</summary>
     public int Writes { get; init; } = 1;
@@ -44,7 +46,7 @@ internal sealed record Bounds
     /// <summary>Whether to distinguish equivalent states. This is slow, and serves to check the normalization.</summary>
     public bool Verbatim { get; init; }
 
-    public int Epochs => Owners.Count;
+    public int Epochs => Owners.Length;
 
     /// <summary>Whether leases exist. Without heartbeats there are none, so the model needs no clock.</summary>
     public bool HasLeases => Heartbeats.Any(count => count > 0);
@@ -61,7 +63,7 @@ internal sealed record Bounds
         if (Epochs is < 1 or > 7) throw new ArgumentException("The number of leaders must be 1 to 7.");
         if (Owners.Any(owner => owner < 0 || owner >= Replicas))
             throw new ArgumentException("Each owner must be the ordinal of a replica.");
-        if (Heartbeats.Count != Epochs) throw new ArgumentException("Specify one heartbeat count per leader.");
+        if (Heartbeats.Length != Epochs) throw new ArgumentException("Specify one heartbeat count per leader.");
         if (Heartbeats.Any(count => count is < 0 or > 7)) throw new ArgumentException("Each heartbeat count must be 0 to 7.");
         if (Writes < 0 || PackedLog.LengthMax < Epochs + Writes)
             throw new ArgumentException($"Leaders plus writes must not exceed {PackedLog.LengthMax}.");

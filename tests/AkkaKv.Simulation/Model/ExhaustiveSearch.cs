@@ -79,7 +79,7 @@ internal sealed class ExhaustiveSearch(IModel model, SearchLimits limits, Action
     /// <summary>Takes every enabled step. If a successor violates an invariant, it is left in <paramref name="next"/>.</summary>
     private string? Expand(int id, byte[] current, byte[] next)
     {
-        current.CopyTo(next, 0);
+        current.AsSpan().CopyTo(next);
         foreach (var step in model.StepsFrom(current))
         {
             if (!model.TryStep(next, step)) continue;
@@ -90,7 +90,7 @@ internal sealed class ExhaustiveSearch(IModel model, SearchLimits limits, Action
                 _frontier.Push(next);
             }
 
-            current.CopyTo(next, 0);
+            current.AsSpan().CopyTo(next);
         }
 
         return null;

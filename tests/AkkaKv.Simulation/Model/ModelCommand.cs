@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 
 namespace AkkaKv.Simulation.Model;
@@ -123,6 +124,6 @@ public static class ModelCommand
 
         private static int Number(string value) => int.Parse(value, CultureInfo.InvariantCulture);
 
-        private static int[] Numbers(string value) => [.. value.Split(',').Select(Number)];
+        private static ImmutableArray<int> Numbers(string value) => [.. value.Split(',').Select(Number)];
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 
 namespace AkkaKv.Simulation.Model;
@@ -174,7 +175,8 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         return bounds;
     }
 
-    private static int[] Numbers(string text) => [.. text.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
+    private static ImmutableArray<int> Numbers(string text) =>
+        [.. text.Split(',').Select(number => int.Parse(number, CultureInfo.InvariantCulture))];
 
     private SearchResult Search(Bounds bounds) => Print(new ExhaustiveSearch(new Protocol(bounds), SearchLimits.None).Run());
 

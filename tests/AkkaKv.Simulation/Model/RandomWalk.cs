@@ -43,10 +43,11 @@ internal sealed class RandomWalk(Bounds bounds, ulong seed, int length, long ste
     {
         _enabled.Clear();
         var kinds = 0u;
+        state.CopyTo(scratch, 0);
         foreach (var step in _protocol.Steps)
         {
-            state.CopyTo(scratch, 0);
             if (!_protocol.Try(_protocol.View(scratch), step)) continue;
+            state.CopyTo(scratch, 0);
             _enabled.Add(step);
             kinds |= 1u << (int)step.Kind;
         }

@@ -14,12 +14,12 @@ internal sealed class StateSet
 
     private readonly List<UInt128[]> _fingerprints = [];
     private readonly List<int[]> _parents = [];
-    private int[] _table = new int[1 << 16];
+    private Cell[] _table = new Cell[1 << 16];
 
     public int Count { get; private set; }
 
     /// <summary>The memory in use, excluding the frontier of the search.</summary>
-    public long Bytes => (_table.LongLength * sizeof(int)) + ((long)_parents.Count * ChunkSize * (16 + sizeof(int)));
+    public long Bytes => (_table.LongLength * 2 * sizeof(int)) + ((long)_parents.Count * ChunkSize * (16 + sizeof(int)));
 
     public static UInt128 Fingerprint(ReadOnlySpan<byte> state)
     {
@@ -42,13 +42,13 @@ internal sealed class StateSet
     /// <returns>Whether the state is new. Its number is then the previous <see cref="Count"/>.</returns>
     public bool Add(UInt128 fingerprint, int parent)
     {
-        var mask = _table.Length - 1;
+        var (mask, tag) = (_table.Length - 1, TagOf(fingerprint));
         for (var cell = (int)(ulong)fingerprint & mask; ; cell = (cell + 1) & mask)
         {
-            var id = _table[cell] - 1;
-            if (id >= 0 && this[id] != fingerprint) continue;
+            var id = _table[cell].IdPlusOne - 1;
+            if (id >= 0 && (_table[cell].Tag != tag || this[id] != fingerprint)) continue;
             if (id >= 0) return false;
-            _table[cell] = Append(fingerprint, parent) + 1;
+            _table[cell] = new Cell(Append(fingerprint, parent) + 1, tag);
             if (_table.Length * 0.7 < Count) Grow();
             return true;
         }
@@ -69,17 +69,19 @@ internal sealed class StateSet
 
     private void Grow()
     {
-        var table = new int[_table.Length * 2];
+        var table = new Cell[_table.Length * 2];
         var mask = table.Length - 1;
         for (var id = 0; id < Count; id++)
         {
             var cell = (int)(ulong)this[id] & mask;
-            while (table[cell] != 0) cell = (cell + 1) & mask;
-            table[cell] = id + 1;
+            while (table[cell].IdPlusOne != 0) cell = (cell + 1) & mask;
+            table[cell] = new Cell(id + 1, TagOf(this[id]));
         }
 
         _table = table;
     }
+
+    private static int TagOf(UInt128 fingerprint) => (int)(fingerprint >> 64);
 
     private static ulong Mix(ulong bits)
     {
@@ -87,4 +89,9 @@ internal sealed class StateSet
         bits = (bits ^ (bits >> 27)) * 0x94D049BB133111EB;
         return bits ^ (bits >> 31);
     }
+
+    /// <summary>An entry of the hash table.</summary>
+    /// <param name="IdPlusOne">0 for an empty cell.</param>
+    /// <param name="Tag">Part of the fingerprint. It lets a probe pass other states without a cache miss for each.</param>
+    private readonly record struct Cell(int IdPlusOne, int Tag);
 }

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace AkkaKv.Simulation.Model;
 
 /// <summary>The bounds of a search of <see cref="RosterModel"/>. A set of servers is written as digits, such as "013".</summary>
@@ -16,7 +18,7 @@ internal sealed record RosterBounds
     public string? Targets { get; init; }
 
     /// <summary>The server that leads each of the first epochs. Any voter may lead the others.</summary>
-    public IReadOnlyList<int> Owners { get; init; } = [0];
+    public ImmutableArray<int> Owners { get; init; } = [0];
 
     /// <summary>The number of first epochs that commit before the next one begins.</summary>
     public int Settled { get; init; } = 1;
@@ -38,5 +40,5 @@ internal sealed record RosterBounds
 
     public override string ToString() =>
         $"mutant {(int)Mutant} {Mutant}: {Epochs} epochs, voters {FirstVoters}, targets {Targets ?? "all"}, "
-        + $"leaders on {string.Join(',', Owners)}{(Owners.Count < Epochs ? ", then any" : "")}, {Settled} settled";
+        + $"leaders on {string.Join(',', Owners)}{(Owners.Length < Epochs ? ", then any" : "")}, {Settled} settled";
 }

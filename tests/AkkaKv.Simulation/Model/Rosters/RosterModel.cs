@@ -58,7 +58,7 @@ internal sealed class RosterModel : IModel
         var mayBegin = latest < _bounds.Epochs && (latest > _bounds.Settled || view.Epochs[latest].IsCommitted);
         for (var owner = 0; owner < RosterState.ServerCount && mayBegin; owner++)
         {
-            if (latest >= _bounds.Owners.Count || _bounds.Owners[latest] == owner) AddTakeovers(view, latest + 1, owner);
+            if (latest >= _bounds.Owners.Length || _bounds.Owners[latest] == owner) AddTakeovers(view, latest + 1, owner);
         }
 
         return CollectionsMarshal.AsSpan(_steps);
