@@ -16,7 +16,7 @@ public sealed class MutantTests
     {
         var mutant = MutantCatalog.All.Single(mutant => mutant.Name == name);
 
-        var (_, failure) = Schedules.FindCatchingSeed(mutant);
+        var (_, failure) = Schedules.FindCatchingSeed(mutant, mutant.FirstSeed);
 
         Assert.NotNull(failure);
         Assert.True(failure is SafetyViolationException or InvariantException, failure.ToString());

@@ -72,9 +72,10 @@ internal static class Schedules
     }
 
     /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
-    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant)
+    /// <param name="first">The seed to try before the others.</param>
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant, ulong first = 1)
     {
-        for (var seed = 1UL; seed <= SeedsPerMutant; seed++)
+        foreach (var seed in Enumerable.Sequence(1UL, SeedsPerMutant, 1UL).Prepend(first).Distinct())
         {
             if (Run(Create(seed, new() { Mutant = mutant })) is { } failure) return (seed, failure);
         }

@@ -51,4 +51,7 @@ internal sealed record Mutant(string Name)
 
     /// <summary>Adjusts the plan so that the bug is likely to show.</summary>
     public Func<Plan, Plan> AdjustPlan { get; init; } = static plan => plan;
+
+    /// <summary>The seed that the test tries first, to shorten a long search. <c>--mutants</c> prints the current one.</summary>
+    public ulong FirstSeed { get; init; } = 1;
 }

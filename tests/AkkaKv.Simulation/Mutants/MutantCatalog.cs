@@ -63,6 +63,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { KeepsUnloadedEntries = true },
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders) with { LogTailBytes = Plan.LogTailBytesToCrash },
+            FirstSeed = 151,
         },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("13b read with a read index ignores pending entries",
@@ -143,6 +144,7 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { EntriesPerSnapshot = 10 },
+            FirstSeed = 79,
         },
         new("a Lua function costs one more step on one replica")
         {
@@ -204,6 +206,7 @@ internal static class MutantCatalog
         {
             Operations = new OperationSet(OperationTable.All, FeatureLevel.V5),
             AdjustPlan = static plan => Intensify(plan, Faults.Kill | Faults.CrashInside) with { Restores = true, UsesAllCommands = true },
+            FirstSeed = 45,
         },
         new("snapshots do not store the cluster settings")
         {

@@ -16,7 +16,7 @@ internal static class StandbyMutants
         Changing("a stalled leader is still followed", static message =>
             message is Message.Heartbeat heartbeat ? heartbeat with { IsStalled = false } : message),
         Changing("the leader counts a hung disk as working", static message =>
-            message is Message.HeartbeatAcknowledged reply ? reply with { Health = default } : message),
+            message is Message.HeartbeatAcknowledged reply ? reply with { Health = default } : message) with { FirstSeed = 74 },
         Changing("a hand-over ignores which servers answer the singleton", static message =>
             message is Message.RequestHandOver request ? request with { Answering = new ReplicaSet(uint.MaxValue) } : message),
         Changing("a standby never hands over", static message => message is Message.HandOver ? null : message),

@@ -35,23 +35,37 @@ internal sealed record DeploymentMutant(string Name, string Violation)
             Tamper = OwnAtOnce,
             Scenario = DeploymentScenarios.KeysExpireWhileTheyMoveToALateClock,
         },
-        new("stale directory is believed", "I1[67]") { InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)) },
+        new("stale directory is believed", "I1[67]")
+        {
+            InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)),
+            FirstSeed = 3,
+        },
         new("writes accepted while frozen", "I17")
         {
             InShards = Replacing(
                 Variant.Of<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant.Of<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
+            FirstSeed = 5,
         },
         new("deleted key is not sent", "I17")
         {
             InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
+            FirstSeed = 4,
         },
-        new("patch is not applied", "I17") { InShards = Replacing(Variant.Of<ShardAppend>(AppendWithoutPatches)) },
+        new("patch is not applied", "I17")
+        {
+            InShards = Replacing(Variant.Of<ShardAppend>(AppendWithoutPatches)),
+            FirstSeed = 3,
+        },
         new("removed shard accepts moves", "I17: shard 2 has left")
         {
             InShards = Replacing(Variant.Of<ShardImport>(ImportAsMember)),
             Scenario = DeploymentScenarios.SourceMissesTheRemovalOfItsTarget,
         },
-        new("late definitions are applied", "I18") { InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)) },
+        new("late definitions are applied", "I18")
+        {
+            InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)),
+            FirstSeed = 4,
+        },
         new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
         new("silent shard counts as confirmed", "I20")
         {
@@ -124,6 +138,9 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     /// <summary>Drives the stores to where the bug shows; null if random schedules find it.</summary>
     public Action<SimulatedDeployment>? Scenario { get; init; }
+
+    /// <inheritdoc cref="Mutant.FirstSeed"/>
+    public ulong FirstSeed { get; init; } = 1;
 
     private static OwnedRequest ConfirmSealAtOnce(OwnedRequest request, Action<RespValue?> onReply)
     {

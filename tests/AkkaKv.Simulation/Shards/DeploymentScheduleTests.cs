@@ -38,7 +38,7 @@ public sealed class DeploymentScheduleTests
     {
         var mutant = DeploymentMutant.All.Single(mutant => mutant.Name == name);
 
-        var (_, failure) = DeploymentSchedules.FindCatchingSeed(mutant);
+        var (_, failure) = DeploymentSchedules.FindCatchingSeed(mutant, mutant.FirstSeed);
 
         Assert.Matches($"^{mutant.Violation}", Assert.IsType<SafetyViolationException>(failure).Message);
         if (mutant.Scenario is not null) RunScenario(1, mutant.Plan, mutant.Scenario);

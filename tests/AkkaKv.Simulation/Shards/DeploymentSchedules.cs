@@ -24,9 +24,10 @@ internal static class DeploymentSchedules
     }
 
     /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
-    public static (ulong Seed, Exception? Failure) FindCatchingSeed(DeploymentMutant mutant)
+    /// <param name="first">The seed to try before the others.</param>
+    public static (ulong Seed, Exception? Failure) FindCatchingSeed(DeploymentMutant mutant, ulong first = 1)
     {
-        for (var seed = 1UL; seed <= SeedsPerMutant; seed++)
+        foreach (var seed in Enumerable.Sequence(1UL, SeedsPerMutant, 1UL).Prepend(first).Distinct())
         {
             if (Run(new SimulatedDeployment(seed, mutant)) is { } failure) return (seed, failure);
         }
