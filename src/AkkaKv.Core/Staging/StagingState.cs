@@ -102,12 +102,16 @@ internal sealed class StagingState(Databases live) : IStatePart
     }
 
     /// <summary>Encodes a <see cref="StagingImage"/>. The staged items and pending bytes have blocks of their own.</summary>
-    public ReadOnlyMemory<byte> Save(Rules rules)
+    public PartEncoder? Capture()
     {
-        if (Area is null && LastCommit == StagingCommit.None) return default;
-        var output = new ArrayBufferWriter<byte>();
-        new StagingImage(LastCommit, Area?.ToImage()).WriteTo(output, rules);
-        return output.WrittenMemory;
+        if (Area is null && LastCommit == StagingCommit.None) return null;
+        var image = new StagingImage(LastCommit, Area?.ToImage());
+        return rules =>
+        {
+            var output = new ArrayBufferWriter<byte>();
+            image.WriteTo(output, rules);
+            return output.WrittenMemory;
+        };
     }
 
     public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)

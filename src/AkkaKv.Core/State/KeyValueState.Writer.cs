@@ -270,7 +270,7 @@ public sealed partial class KeyValueState
             Rules = Rules,
             Shard = Shard,
             Checksum = _executor.Checksum,
-            Parts = isWhole ? Parts.Save(Rules) : [],
+            Parts = isWhole ? Parts.Capture() : [],
             StagedBytes = isWhole ? Staging.Area?.Pending.ToArray() ?? [] : [],
             Uploads = isWhole ? Uploads.ToImages() : [],
             Sessions = isWhole ? _sessions.ToImages() : [],
@@ -299,7 +299,7 @@ public sealed partial class KeyValueState
             Stores = stores,
             Rules = rules,
             Shard = Shard,
-            Parts = Parts.Save(rules).FindAll(part => part.Block != Removals.Block && (part.Block != Staging.Block || import is not null)),
+            Parts = Parts.Capture().FindAll(part => part.Block != Removals.Block && (part.Block != Staging.Block || import is not null)),
             StagedBytes = import?.Pending.ToArray() ?? [],
             LastSessionId = _sessions.LastId,
         };

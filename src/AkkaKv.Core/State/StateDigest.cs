@@ -41,7 +41,7 @@ internal sealed class StateDigest
         Add("feature level", [], view.Rules.Level, view.Rules.HasChecksum ? (long)view.Checksum.Value : 0);
         Add("servers", view.Stores.Encode());
         Add("command outcomes", Encode(view.Outcomes ?? OutcomesImage.After(view.Position)));
-        foreach (var part in view.Parts) Add(part.Name, part.Digested.Span);
+        foreach (var part in view.Parts) Add(part.Name, part.Encode(Rules.Current).Span);
         foreach (var bytes in view.StagedBytes) AddStagedBytes(bytes);
         foreach (var (ordinal, session, id, buffer, received, deadline) in view.Uploads)
             AddUpload(ordinal, session, id, deadline, buffer.Length, buffer.AsSpan(0, received));

@@ -60,7 +60,7 @@ public sealed class WatchConditionTests
     public void A_truncated_history_is_refused_or_ends_between_buckets()
     {
         RunAndAdvanceTime("SET k 1; DEL k");
-        var bytes = _log.State.Removals.Save(Rules.Current);
+        var bytes = _log.State.Removals.Capture()!(Rules.Current);
         var accepted = Enumerable.Range(0, bytes.Length + 1)
             .Where(length => new RemovalHistory().TryLoad(bytes.Span[..length], Rules.Current, _log.State.AppliedIndex));
         Assert.Equal([Limits.DatabasesMax, bytes.Length], accepted);
@@ -73,7 +73,7 @@ public sealed class WatchConditionTests
         var log = AtLevel(FeatureLevel.V2);
         log.Do("SET", "k", "1");
         log.Do("DEL", "k");
-        Assert.True(log.State.Removals.Save(Rules.Current).IsEmpty);
+        Assert.Null(log.State.Removals.Capture());
         var request = log.RequestBytes(log.Session, 9, 9, writer => Write(writer, "k", Watch("k")));
         Assert.False(RequestCodec.Validate(request.Span, new OperationReader(), Rules.V2));
     }

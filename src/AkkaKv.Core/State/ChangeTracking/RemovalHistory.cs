@@ -59,9 +59,9 @@ internal sealed class RemovalHistory : IWriteObserver, IStatePart
     /// Encodes the history for a snapshot, as varints: the last replacement of each database, then tag, version and the version of other
     /// keys for each used bucket. The result is empty if nothing was recorded.
     /// </summary>
-    public ReadOnlyMemory<byte> Save(Rules rules)
+    public PartEncoder? Capture()
     {
-        if (_buckets is null && !_replacedAt.AsSpan().ContainsAnyExcept(0)) return default;
+        if (_buckets is null && !_replacedAt.AsSpan().ContainsAnyExcept(0)) return null;
         var output = new ArrayBufferWriter<byte>();
         foreach (var index in _replacedAt) Write(index);
         foreach (var bucket in _buckets ?? [])
@@ -72,7 +72,7 @@ internal sealed class RemovalHistory : IWriteObserver, IStatePart
             Write(bucket.OthersVersion);
         }
 
-        return output.WrittenMemory;
+        return _ => output.WrittenMemory;
 
         void Write(long number) => output.Advance(Varint.Write(output.GetSpan(Varint.BytesMax), (ulong)number));
     }

@@ -2,6 +2,7 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Sees every write to the databases while an entry is applied, on the thread that applies it. A rollback arrives as the opposite writes.
+/// Removing the leftover keys of a slot that has moved away is not a write.
 /// </summary>
 internal interface IWriteObserver
 {

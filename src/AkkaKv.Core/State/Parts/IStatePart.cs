@@ -11,20 +11,21 @@ internal interface IStatePart
     /// <summary>What errors call the part.</summary>
     string Name { get; }
 
-    /// <summary>
-    /// Encodes the part in the format of a feature level; empty if it is as in a new state. The format of <see cref="Rules.Current"/>
-    /// must lose nothing, because the digest is computed from it.
-    /// </summary>
-    ReadOnlyMemory<byte> Save(Rules rules);
+    /// <summary>Returns an encoder of the part as it is now, for any thread; null if it is as in a new state.</summary>
+    PartEncoder? Capture();
 
     /// <summary>Fills the part of a new state from a snapshot. Returns false if the bytes are malformed, or the level lacks it.</summary>
-    /// <param name="bytes">The result of <see cref="Save"/>.</param>
+    /// <param name="bytes">The result of a <see cref="PartEncoder"/>.</param>
     /// <param name="rules">The rules of the snapshot's level.</param>
     /// <param name="last">The last entry of the snapshot.</param>
     bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last);
 }
 
+/// <summary>
+/// Encodes a part in the format of a feature level. The format of <see cref="Rules.Current"/> must lose nothing, because the digest is
+/// computed from it.
+/// </summary>
+internal delegate ReadOnlyMemory<byte> PartEncoder(Rules rules);
+
 /// <summary>An immutable copy of an <see cref="IStatePart"/>.</summary>
-/// <param name="Stored">The bytes for the snapshot.</param>
-/// <param name="Digested">The bytes for the <see cref="StateDigest"/>.</param>
-internal sealed record SavedPart(SnapshotBlock Block, string Name, ReadOnlyMemory<byte> Stored, ReadOnlyMemory<byte> Digested);
+internal sealed record CapturedPart(SnapshotBlock Block, string Name, PartEncoder Encode);

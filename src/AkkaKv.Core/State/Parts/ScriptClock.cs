@@ -21,11 +21,11 @@ internal sealed class ScriptClock : IStatePart
     public long Next(long timestamp, Rules rules) =>
         rules.HasUniqueScriptTime ? Last = Math.Max(timestamp * 1000, Last + 1) : timestamp * 1000;
 
-    public ReadOnlyMemory<byte> Save(Rules rules)
+    public PartEncoder? Capture()
     {
         var bytes = new byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(bytes, Last);
-        return Last == 0 ? default : bytes;
+        return Last == 0 ? null : _ => bytes;
     }
 
     public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)

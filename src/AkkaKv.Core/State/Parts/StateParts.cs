@@ -31,18 +31,12 @@ internal sealed class StateParts
     public IStatePart? Find(SnapshotBlock block) => Array.Find(_all, part => part.Block == block);
 
     /// <summary>Returns copies of the parts that differ from those of a new state.</summary>
-    public List<SavedPart> Save(Rules rules)
+    public List<CapturedPart> Capture()
     {
-        var saved = new List<SavedPart>();
+        var captured = new List<CapturedPart>();
         foreach (var part in _all)
-        {
-            var stored = part.Save(rules);
-            if (stored.IsEmpty) continue;
-            var digested = rules.Level == FeatureLevel.Current ? stored : part.Save(Rules.Current);
-            saved.Add(new SavedPart(part.Block, part.Name, stored, digested));
-        }
-
-        return saved;
+            if (part.Capture() is { } encoder) captured.Add(new CapturedPart(part.Block, part.Name, encoder));
+        return captured;
     }
 
     /// <summary>Makes the changes of a request visible to other threads, before the request is answered.</summary>

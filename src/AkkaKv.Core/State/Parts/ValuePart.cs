@@ -42,7 +42,7 @@ internal abstract class ValuePart<T>(SnapshotBlock block, string name, UndoLog? 
     /// <summary>Sets and publishes the value outside any entry.</summary>
     public void Reset(T? value) => _value = _published = value;
 
-    public ReadOnlyMemory<byte> Save(Rules rules) => _value is null ? default : Encode(_value, rules);
+    public PartEncoder? Capture() => _value is { } value ? rules => Encode(value, rules) : null;
 
     public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
     {
@@ -74,8 +74,8 @@ internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>
 }
 
 /// <summary>
-/// A transaction or script can only raise the version of the shard's definitions. That is not rolled back: the other shards then receive
-/// the same definitions again.
+/// The store's place in a deployment: its slots, its moves and the directory of shards. It needs no rollback, because a transaction or
+/// script can only raise the version of the definitions, and the other shards then receive the same definitions again.
 /// </summary>
 internal sealed class ShardPart(StagingState staging) : ValuePart<ShardState>(SnapshotBlock.Shard, "shard state", undoLog: null)
 {

@@ -44,7 +44,7 @@ internal sealed class PointInTimeView : IDisposable
     public StateChecksum Checksum { get; init; }
 
     /// <summary>The small parts of the state. Like the members up to <see cref="Outcomes"/>, it is empty for a single database.</summary>
-    public IReadOnlyList<SavedPart> Parts { get; init; } = [];
+    public IReadOnlyList<CapturedPart> Parts { get; init; } = [];
 
     /// <summary>The pieces of an incomplete record in the staging area.</summary>
     public IReadOnlyList<byte[]> StagedBytes { get; init; } = [];

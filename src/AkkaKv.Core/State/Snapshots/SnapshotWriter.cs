@@ -87,7 +87,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
 
                 foreach (var part in view.Parts)
                 {
-                    _block.Write(part.Stored.Span);
+                    _block.Write(part.Encode(view.Rules).Span);
                     WriteBlock(output, part.Block);
                 }
 
