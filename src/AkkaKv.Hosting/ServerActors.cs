@@ -42,7 +42,7 @@ internal sealed class ServerActors
         var gateway = GatewaySettingsFor(store) with { ShardLinks = shards.Links };
         _gateway = system.ActorOf(TcpGatewayActor.Props(gateway, store.View, _keyValue), "akkakv-gateway");
         shards.Start(_keyValue);
-        store.Startup.OnStarted(new StoreActors(_keyValue, _gateway, shards.Links));
+        store.Startup.OnStarted(new StoreActors(_keyValue, _gateway, shards.Links, system.WhenTerminated));
         RegisterShutdownSteps(new PrimaryHandOver(store.View, shards.Links, store.Options.ServerId, LogOf(system)));
         _ = StopAfterRemovalAsync(removed.Task);
         _ = AddressPublisher.RunAsync(store, LogOf(system), system.WhenTerminated);

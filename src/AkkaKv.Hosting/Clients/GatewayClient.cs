@@ -46,7 +46,7 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();
-            var connection = _idle.TryDequeue(out var idle) ? idle : await ConnectAsync(actors.Gateway, cancellation).ConfigureAwait(false);
+            var connection = _idle.TryDequeue(out var idle) ? idle : await ConnectAsync(actors, cancellation).ConfigureAwait(false);
             if (await ExchangeAsync(connection, request, stopping, cancellation).ConfigureAwait(false) is { } reply)
                 return reply;
 
@@ -76,14 +76,15 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
         ? "UNCERTAIN the server closed the in-process connection; the command may or may not take effect"
         : "TRYAGAIN the server closed the in-process connection; the command had no effect");
 
-    private async Task<InProcessTransport> ConnectAsync(IActorRef gateway, CancellationToken cancellation)
+    private async Task<InProcessTransport> ConnectAsync(StoreActors actors, CancellationToken cancellation)
     {
         var connection = new InProcessTransport();
         try
         {
-            var reply = await gateway.Ask<GatewayMessage>(new GatewayMessage.Connect(connection), connectTimeout, cancellation)
-                .ConfigureAwait(false);
-            return reply is GatewayMessage.NotBound notBound
+            var reply = actors.Gateway.Ask<GatewayMessage>(new GatewayMessage.Connect(connection), connectTimeout, cancellation);
+            if (await Task.WhenAny(reply, actors.Terminated).ConfigureAwait(false) != reply)
+                throw new OperationCanceledException();
+            return await reply.ConfigureAwait(false) is GatewayMessage.NotBound notBound
                 ? throw new KeyValueStoreException($"ERR the gateway {notBound.Reason}")
                 : connection;
         }

@@ -6,7 +6,8 @@ using AkkaKv.Actors;
 namespace AkkaKv.Hosting;
 
 /// <summary>The actors and links that serve the application's calls.</summary>
-internal sealed record StoreActors(IActorRef Replica, IActorRef Gateway, ShardLinks Links);
+/// <param name="Terminated">Completes when their actor system has terminated, after which they never reply.</param>
+internal sealed record StoreActors(IActorRef Replica, IActorRef Gateway, ShardLinks Links, Task Terminated);
 
 /// <summary>
 /// Delays the application's calls until the server has been ready once in its current actor system, and tells them when it stops.

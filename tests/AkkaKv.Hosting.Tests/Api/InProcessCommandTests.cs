@@ -150,6 +150,21 @@ public sealed class InProcessCommandTests(ApplicationFixture application)
         Assert.True((await Assert.ThrowsAsync<KeyValueStoreException>(() => store.IncrementAsync("starts"))).IsTransient);
     }
 
+    /// <summary>A lock that is disposed just after the host has stopped makes such a call.</summary>
+    [Fact]
+    public async Task Call_that_finds_a_terminated_gateway_does_not_wait_for_it()
+    {
+        await using var servers = new EmbeddedServers();
+        await servers.StartAsync(EmbeddedServers.OptionsFor(servers.Folder.Root), number: 1);
+        var startup = servers[1].Startup;
+        var actors = await startup.EnterAsync(CancellationToken.None);
+        await servers.StopAsync(1);
+
+        var call = new GatewayClient(startup, connectTimeout: TimeSpan.FromDays(1)).SendAsync(actors, "PING", [], CancellationToken.None);
+
+        Assert.True((await Assert.ThrowsAsync<KeyValueStoreException>(() => call.WaitAsync(Wait.Timeout))).IsTransient);
+    }
+
     [Fact]
     public async Task Wait_for_startup_is_cancellable()
     {

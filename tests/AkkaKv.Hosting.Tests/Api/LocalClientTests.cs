@@ -15,7 +15,7 @@ public sealed class LocalClientTests
     {
         var view = new ReplicaView(new ReplicaId(0));
         var client = new LocalClient(new StartupGate(view, TimeSpan.Zero), new KeyValueStoreOptions { Servers = [] }, view);
-        var actors = new StoreActors(ActorRefs.Nobody, ActorRefs.Nobody, Links: null!);
+        var actors = new StoreActors(ActorRefs.Nobody, ActorRefs.Nobody, Links: null!, Task.CompletedTask);
 
         var failure = await Assert.ThrowsAsync<KeyValueStoreException>(
             () => client.SendAsync(actors, "set", [new byte[keyBytes], new byte[valueBytes]], CancellationToken.None));
