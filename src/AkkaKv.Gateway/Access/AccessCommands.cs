@@ -163,7 +163,8 @@ internal static class AccessCommands
         replies.Set(user.NeedsNoPassword ? 2 : 1);
         replies.Bulk(user.IsEnabled ? "on"u8 : "off"u8);
         if (user.NeedsNoPassword)
-            replies.Field("nopass", "passwords");
+            replies.Bulk("nopass"u8);
+        replies.Bulk("passwords"u8);
         WriteLines(context, user.Passwords);
         Describe(replies, user.Selectors[0]);
         replies.Bulk("selectors"u8);
