@@ -31,12 +31,12 @@ internal sealed class GatewayContext
 
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
-    private volatile bool _hasCaughtUp;
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
         (View, KeyValue) = (view, keyValue);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
+        CatchUp = new CatchUpProgress(view);
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
         ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax);
         Runtime = new RuntimeSettings(settings);
@@ -69,21 +69,7 @@ internal sealed class GatewayContext
 
     public ClientRegistry Clients { get; } = new();
 
-    /// <summary>
-    /// True once the replica has applied what the cluster had committed when it started; see <see cref="CatchUpGate"/>. Being ready is
-    /// not enough, because it tolerates a backlog.
-    /// </summary>
-    public bool HasCaughtUp
-    {
-        get
-        {
-            if (!_hasCaughtUp && View.Status.Ready && View.State.AppliedIndex >= View.State.ReplayedUpTo)
-                _hasCaughtUp = true;
-            return _hasCaughtUp;
-        }
-
-        set => _hasCaughtUp = value;
-    }
+    public CatchUpProgress CatchUp { get; }
 
     public RequestBudget RequestBudget { get; }
 

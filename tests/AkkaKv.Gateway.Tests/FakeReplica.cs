@@ -79,6 +79,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public bool AreDisksFull { get; set; }
 
+    public StoreStage Stage { get; set; } = StoreStage.Initialized;
+
     /// <summary>The result that the replica reports for SCRIPT KILL.</summary>
     public (int Killed, int Left) ScriptsToKill { get; set; }
 
@@ -146,6 +148,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Peers = Peers,
         Primary = Primary,
         Roster = Roster,
+        Stage = Stage,
     };
 
     public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0)
@@ -232,6 +235,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
                 Sender.Tell(level);
             });
             Receive<KillScripts>(kill => kill.Done(replica.ScriptsToKill.Killed, replica.ScriptsToKill.Left));
+            Receive<InitStore>(init => init.Done("this server has data already"));
             Receive<ChangeMembers>(
                 request => request.Done(request.Change.FindProblem(replica.Roster!, ReplicaSet.Empty.With(replica.Status.Id))));
             Receive<SubscribeToBroadcasts>(_ => replica.Gateway = Sender);

@@ -21,7 +21,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>
     /// True if <see cref="User"/> was looked up before the server had caught up, perhaps among outdated users. It is set first.
     /// </summary>
-    public bool IsProvisional { get; private set; } = !gateway.HasCaughtUp;
+    public bool IsProvisional { get; private set; } = !gateway.CatchUp.IsComplete;
 
     /// <summary>The authenticated user, which determines the permissions; null before authentication.</summary>
     public User? User { get; private set; } = gateway.ImplicitUser;
@@ -54,7 +54,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>Marks the user as stale if the users have changed, or a change is in the log.</summary>
     public void InvalidateIfChanged()
     {
-        if ((IsProvisional && gateway.HasCaughtUp) || !IsCurrent || gateway.View.State.AreUsersChanging)
+        if ((IsProvisional && gateway.CatchUp.IsComplete) || !IsCurrent || gateway.View.State.AreUsersChanging)
             _users = null;
     }
 
@@ -65,7 +65,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     public bool TryRefresh()
     {
         var (wasOfDeployment, wasProvisional) = (_isOfDeployment, IsProvisional);
-        IsProvisional = !gateway.HasCaughtUp;
+        IsProvisional = !gateway.CatchUp.IsComplete;
         _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
         _users = gateway.Users;
         if (_isPermanent || User is not { } user)

@@ -15,6 +15,10 @@ internal static class ConnectionCommands
     private const CommandFlags HandshakeFlags = BaseFlags | CommandFlags.NoScript | CommandFlags.NoAuth;
     private const CommandFlags TeardownFlags = HandshakeFlags | CommandFlags.WhileSubscribed | CommandFlags.Immediate;
 
+    /// <summary>Replaces the error of a failed login, after which clients would not retry.</summary>
+    private const string UsersUnknown =
+        "LOADING the login failed, but this server is still recovering or catching up, and may not know the user or password yet";
+
     private static readonly User DummyUser = new("");
 
     public static readonly LocalCommand[] Commands =
@@ -131,9 +135,12 @@ internal static class ConnectionCommands
     {
         if (arguments.Count > 2)
             return arguments.Count == 3 ? Authenticate(context, arguments[1], arguments[2]) : Errors.Syntax;
-        return context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword
-            ? "ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?"
-            : Authenticate(context, "default"u8, arguments[1]);
+        if (!context.Gateway.Users.Find(User.DefaultName)!.NeedsNoPassword)
+            return Authenticate(context, "default"u8, arguments[1]);
+        return context.Gateway.CatchUp.MayLackUsers
+            ? UsersUnknown
+            : "ERR AUTH <password> called without any password configured for the default user. "
+                + "Are you sure your configuration is correct?";
     }
 
     /// <summary>Checks a password. An unknown user takes the same time, so that timing does not reveal user names.</summary>
@@ -148,7 +155,7 @@ internal static class ConnectionCommands
         }
 
         context.Gateway.Denials.Add(null, name, context);
-        return "WRONGPASS invalid username-password pair or user is disabled.";
+        return context.Gateway.CatchUp.MayLackUsers ? UsersUnknown : "WRONGPASS invalid username-password pair or user is disabled.";
     }
 
     private static void Select(CommandContext context, RequestArguments arguments)

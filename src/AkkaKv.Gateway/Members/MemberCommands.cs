@@ -19,7 +19,8 @@ internal static class MemberCommands
 
     public static readonly LocalCommand[] Commands =
     [
-        new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List),
+        new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List)
+        { ReportsStatus = true },
         ReplicaVerdict.Declare(
             "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
             Request, "UNCERTAIN the replica is busy; the request may still reach the leader"),

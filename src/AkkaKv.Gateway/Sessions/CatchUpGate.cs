@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
 
@@ -20,13 +21,14 @@ internal sealed class CatchUpGate(GatewayContext gateway)
     public string? Error { get; private set; }
 
     /// <summary>Returns true if the command must wait until the replica can serve a read.</summary>
-    public bool Holds(CommandSpec command, RequestArguments arguments) => !gateway.HasCaughtUp && DependsOnState(command, arguments);
+    public bool Holds(CommandSpec command, RequestArguments arguments) =>
+        !gateway.CatchUp.IsComplete && (DependsOnState(command, arguments) || (IsPrivileged(command) && gateway.CatchUp.AwaitsUsers));
 
     /// <summary>Records the outcome of the read.</summary>
     public void OnRead(ReplyStatus status)
     {
         if (status == ReplyStatus.Committed)
-            gateway.HasCaughtUp = true;
+            gateway.CatchUp.Complete();
         else
             Error = StatusErrors.For(status, gateway.View);
     }
@@ -34,10 +36,13 @@ internal sealed class CatchUpGate(GatewayContext gateway)
     public void OnReceived() => Error = null;
 
     /// <summary>The other commands stay available, because operators need them most on a server that cannot catch up.</summary>
-    private static bool DependsOnState(CommandSpec command, RequestArguments arguments) => command switch
-    {
-        Operation => true,
-        LocalCommand { Compose: not null } => command.Name != "config|set" || ConfigCommands.SetsReplicatedState(arguments),
-        _ => command == CommandTable.Watch || command.Name == "acl|save",
-    };
+    private static bool DependsOnState(CommandSpec command, RequestArguments arguments) =>
+        command is not LocalCommand local || (local.NeedsCatchUp?.Invoke(arguments) ?? local.Compose is not null);
+
+    /// <summary>
+    /// Subscribing is not privileged, because clients that subscribe again after a restart do not retry an error. A subscriber's login is
+    /// checked again before it gets a message.
+    /// </summary>
+    private static bool IsPrivileged(CommandSpec command) =>
+        (command.Is(CommandFlags.Admin) && command is not LocalCommand { ReportsStatus: true }) || PubSubCommands.IsPublish(command);
 }

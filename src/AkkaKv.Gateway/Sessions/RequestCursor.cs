@@ -142,9 +142,9 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     private void ChooseLimits(bool isAuthenticated)
     {
         var settings = isAuthenticated ? gateway.Settings : null;
-        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.HasCaughtUp
+        _unknownLevelError = settings is null || ReferenceEquals(settings, gateway.NewestSettings) || gateway.CatchUp.IsComplete
             ? null
-            : StatusErrors.ForUnknownLevel(gateway.View);
+            : StatusErrors.For(ReplyStatus.Loading, gateway.View);
         if (_unknownLevelError is not null)
             settings = gateway.NewestSettings;
         if (ReferenceEquals(settings, _limitedBy))

@@ -47,9 +47,10 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         var request = new Request(OperationTable.Named(command), arguments, ValueBytesMax);
         if (request.Operation.Validate(request.Arguments, options.MaxKeySize, ValueBytesMax, view.State.Rules) is { } error)
         {
-            throw StatusErrors.ForUnknownLevel(view) is { } loading
+            // A server that is not ready may not have applied the entry that raised the feature level.
+            throw !view.Status.Ready
                 && request.Operation.Validate(request.Arguments, options.MaxKeySize, options.MaxValueSize, Rules.Current) is null
-                ? KeyValueStoreException.FromError(loading)
+                ? KeyValueStoreException.FromError(StatusErrors.For(ReplyStatus.Loading, view))
                 : new KeyValueStoreException(error);
         }
 

@@ -1,0 +1,203 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Gateway.Tests.Connections;
+
+/// <summary>Commands and logins at a server that has restarted, and does not know the current level, users and settings yet.</summary>
+public sealed class CatchUpTests
+{
+    [Theory]
+    [InlineData("INCREX k", "1")]
+    [InlineData("WATCH k", "OK")]
+    [InlineData("ACL SETUSER app on", "OK")]
+    [InlineData("ACL SAVE", "-ERR This server is not configured to use an ACL file")]
+    [InlineData("CONFIG SET maxmemory-policy noeviction", "OK")]
+    [InlineData("CONFIG SET requirepass secret", "OK")]
+    [InlineData("EVAL \"return 7\" 0", "7")]
+    public void Restarting_server_catches_up_before_it_examines_a_command(string command, string reply)
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+
+        CatchUpDuring(fixture, client, command);
+
+        Assert.Contains(reply, client.Read().ToString(), StringComparison.Ordinal);
+        var reads = fixture.Replica.ReadsReceived;
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+        Assert.Equal(reads, fixture.Replica.ReadsReceived);
+    }
+
+    /// <summary>Under the old level, the script would be logged without its user, and refused.</summary>
+    [Fact]
+    public void Script_of_a_restricted_user_waits_for_the_level_that_logs_its_permissions()
+    {
+        Assert.Null(UserList.Read("user app on >secret ~app:* +@all", out var users));
+        using var fixture = new GatewayFixture(settings => settings with { Users = users }, level: FeatureLevel.V2);
+        fixture.Replica.IsReady = false;
+        var client = fixture.Connect();
+        Assert.Equal("OK", client.Do("AUTH", "app", "secret"));
+
+        CatchUpDuring(fixture, client, "EVAL \"return redis.call('SET', KEYS[1], 1)\" 1 app:k");
+
+        Assert.Equal("OK", client.Read().ToString());
+    }
+
+    [Fact]
+    public void Transaction_at_a_restarting_server_has_the_limits_of_the_current_level()
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        Assert.Equal("OK", client.Do("MULTI"));
+        CatchUpDuring(fixture, client, "INCR n");
+        Assert.Equal("QUEUED", client.Read().ToString());
+
+        var oldLimit = Transaction.CommandsMaxAt(Rules.V2);
+        for (var queued = 1; queued <= oldLimit; queued++)
+            Assert.Equal("QUEUED", client.Do("INCR", "n"));
+
+        Assert.EndsWith($", {oldLimit + 1}]", client.Do("EXEC"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Ready_server_has_not_caught_up_before_it_has_applied_its_backlog()
+    {
+        using var fixture = Restarting();
+        fixture.Replica.State.ReplayedUpTo = new LogIndex(1000);
+        fixture.Replica.IsReady = true;
+        var client = fixture.Connect();
+
+        CatchUpDuring(fixture, client, "INCREX k");
+
+        Assert.Contains("1", client.Read().ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("CONFIG GET maxmemory", false)]
+    [InlineData("ACL LIST", false)]
+    [InlineData("CLIENT PAUSE 1", false)]
+    [InlineData("MONITOR", false)]
+    [InlineData("PUBLISH news hello", false)]
+    [InlineData("SUBSCRIBE news", true)]
+    [InlineData("CLIENT SETNAME app", true)]
+    [InlineData("INFO persistence", true)]
+    [InlineData("ROLE", true)]
+    public void Privileged_commands_wait_until_the_server_has_read_its_users(string command, bool isServedAtOnce)
+    {
+        using var fixture = Restarting();
+        (fixture.Replica.Stage, fixture.Replica.RejectWith) = (StoreStage.Loading, ReplyStatus.Loading);
+        var early = fixture.Connect().Do(command.Split(' '));
+
+        fixture.Replica.Stage = StoreStage.Initialized;
+        var late = fixture.Connect().Do(command.Split(' '));
+
+        Assert.Equal(isServedAtOnce, !early.StartsWith("-LOADING ", StringComparison.Ordinal));
+        Assert.False(late.StartsWith('-'), late);
+    }
+
+    /// <summary>Clients retry after LOADING, but give up after a wrong password.</summary>
+    [Theory]
+    [InlineData("AUTH app secret", "-WRONGPASS ")]
+    [InlineData("HELLO 3 AUTH app secret", "-WRONGPASS ")]
+    [InlineData("AUTH secret", "-ERR AUTH <password> called without any password")]
+    public void Failed_login_gets_LOADING_while_the_server_may_lack_users(string login, string error)
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        Assert.StartsWith("-LOADING ", client.Do(login.Split(' ')), StringComparison.Ordinal);
+
+        fixture.Replica.IsReady = true;
+        Assert.StartsWith(error, client.Do(login.Split(' ')), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Server_that_cannot_catch_up_refuses_a_pipeline_after_one_wait_and_serves_its_operator()
+    {
+        using var fixture = Restarting();
+        fixture.Replica.RejectWith = ReplyStatus.Loading;
+        var client = fixture.Connect();
+
+        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCONFIG SET slowlog-max-len 5\r\nCONFIG SET maxmemory 0\r\n");
+        foreach (var start in new[] { "-LOADING ", "PONG", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
+            Assert.StartsWith(start, client.Read().ToString(), StringComparison.Ordinal);
+        Assert.Equal(1, fixture.Replica.ReadsReceived);
+        Assert.Empty(fixture.Replica.Submissions);
+
+        fixture.Replica.RejectWith = null;
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+    }
+
+    /// <summary>The administrator's commands stand for the entries that a restarting server has yet to apply.</summary>
+    [Theory]
+    [InlineData(">secret", false)]
+    [InlineData("off", false)]
+    [InlineData("-flushall", true)]
+    public void Login_at_a_restarting_server_is_checked_again_under_the_users_of_the_log(string rule, bool stays)
+    {
+        using var fixture = new GatewayFixture();
+        fixture.Replica.IsReady = false;
+        var early = fixture.Connect();
+        Assert.Equal("PONG", early.Do("PING"));
+
+        fixture.Replica.IsReady = true;
+        var admin = fixture.Connect();
+        Assert.Equal("OK", admin.Do("ACL", "SETUSER", "default", rule));
+        Assert.Equal("OK", admin.Do("SET", "k", "v"));
+
+        early.SendInline("GET k", "QUIT");
+        Assert.Equal(stays ? "$1\r\nv\r\n+OK\r\n" : "", early.ReadToEnd());
+    }
+
+    [Fact]
+    public void Client_that_connected_early_may_set_a_password_once_the_server_has_caught_up()
+    {
+        using var fixture = new GatewayFixture();
+        fixture.Replica.IsReady = false;
+        var client = fixture.Connect();
+
+        Assert.Equal("OK", client.Do("CONFIG", "SET", "requirepass", "secret"));
+        Assert.Equal("OK", client.Do("SET", "k", "v"));
+    }
+
+    /// <summary>Clients do not retry a protocol error.</summary>
+    [Fact]
+    public void Request_beyond_the_limits_of_an_old_level_gets_LOADING_until_the_server_has_caught_up()
+    {
+        using var fixture = Restarting();
+        var client = fixture.Connect();
+        var longValue = new string('v', Limits.ValueBytesDefault + 1);
+        Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
+
+        // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
+        client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
+        client.Expect("+PONG\r\n");
+        fixture.Replica.IsReady = true;
+        client.Send($"${longValue.Length}\r\n{longValue}\r\n");
+        Assert.StartsWith("-LOADING ", client.Read().ToString(), StringComparison.Ordinal);
+
+        Assert.StartsWith("-ERR ", client.Do(["RPUSH", "list", .. Enumerable.Repeat("e", 40_000)]), StringComparison.Ordinal);
+        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${longValue.Length}\r\n");
+        Assert.StartsWith("-ERR Protocol error: argument longer", client.Read().ToString(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Sends a command, checks that it waits for a read, and raises the feature level before that read is served.</summary>
+    private static void CatchUpDuring(GatewayFixture fixture, RawClient client, string command)
+    {
+        fixture.Replica.HoldReads();
+        client.Send(command + "\r\n");
+        Assert.True(SpinWait.SpinUntil(() => fixture.Replica.ReadsHeld == 1, RawClient.Timeout));
+        Assert.Empty(fixture.Replica.Submissions);
+
+        fixture.Replica.RaiseLevel(FeatureLevel.Current);
+        fixture.Replica.ReleaseReads();
+    }
+
+    /// <summary>Returns a server that has not yet applied the entry which raised the feature level.</summary>
+    private static GatewayFixture Restarting()
+    {
+        var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
+        fixture.Replica.IsReady = false;
+        return fixture;
+    }
+}
