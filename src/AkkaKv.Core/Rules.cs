@@ -14,6 +14,7 @@ internal sealed record Rules
         ScriptPrices = LuaPrices.Flat,
         ValueBytesMax = Limits.ValueBytesMax,
         ScriptBytesMax = Limits.OrdinaryScriptBytesMax,
+        UsesLegacyErrors = true,
     };
 
     public static readonly Rules V2 = V1 with { Level = FeatureLevel.V2, ScriptPrices = LuaPrices.ByTime };
@@ -61,7 +62,8 @@ internal sealed record Rules
         HasUniqueScriptTime = true,
         OrdersAllMessages = true,
         HasPrimary = true,
-        HasRewordedErrors = true,
+        TellsScriptsOfFullDisks = true,
+        UsesLegacyErrors = false,
     };
 
     /// <summary>The rules of the highest level that this build supports.</summary>
@@ -171,8 +173,11 @@ internal sealed record Rules
     /// <summary>The leader chooses a primary (rule R33).</summary>
     public bool HasPrimary { get; private init; }
 
-    /// <summary>No command replies with one of the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
-    public bool HasRewordedErrors { get; private init; }
+    /// <summary>A script can be logged under <see cref="Operations.Shortage.Disk"/>. Otherwise full disks count as full memory.</summary>
+    public bool TellsScriptsOfFullDisks { get; private init; }
+
+    /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
+    public bool UsesLegacyErrors { get; private init; }
 
     /// <summary>
     /// Returns the rules of a level. A level above this build's, which another server may report, has at least the current rules.

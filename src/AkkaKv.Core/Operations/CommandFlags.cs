@@ -11,6 +11,8 @@ internal enum CommandFlags
 
     /// <summary>The command reads data and changes none.</summary>
     ReadOnly = 1 << 1,
+
+    /// <summary>The command is refused while memory or the disks are full.</summary>
     DenyOutOfMemory = 1 << 2,
     Admin = 1 << 3,
     PubSub = 1 << 4,
@@ -70,6 +72,12 @@ internal enum CommandFlags
 
     /// <summary>The command acts on the staging area (rule R26), which transactions cannot roll back.</summary>
     Staging = 1 << 25,
+
+    /// <summary>
+    /// The command can add data, although Redis allows it while memory is full. It is refused while the disks are full, because data that
+    /// outgrows them can no longer be snapshotted (rule R19).
+    /// </summary>
+    DenyDiskFull = 1 << 26,
 
     /// <summary>The reply reveals nothing of the keys' contents except sizes, so the command needs no read permission.</summary>
     HidesContents = 1 << 28,

@@ -92,25 +92,27 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
     /// <summary>Adds a command, or its error reply if it is invalid.</summary>
     /// <param name="rules">The rules of the committed feature level. Syntax of a later level must not enter the log.</param>
-    /// <param name="rejection">The error for commands that need memory; null if they are allowed.</param>
+    /// <param name="shortage">Null if commands may add data.</param>
     /// <param name="database">The command's database.</param>
     /// <param name="isSuppressed">True if CLIENT REPLY suppresses the reply.</param>
     /// <param name="user">The client's user, whose permissions limit a script.</param>
     public void Add(
-        Operation operation, RequestArguments arguments, Rules rules, string? rejection, int database, bool isSuppressed, User user)
+        Operation operation, RequestArguments arguments, Rules rules, Shortage? shortage, int database, bool isSuppressed, User user)
     {
         var settings = gateway.Settings;
         var error = operation.Validate(arguments, settings.KeyBytesMax, settings.ValueBytesMax, rules);
-        if (operation.Is(CommandFlags.DenyOutOfMemory))
-            error ??= rejection;
+        if (shortage?.Refuses(operation) == true)
+            error ??= StatusErrors.For(shortage.Status);
         if (error is not null)
         {
             AddReply(ImmediateReply.Error(error), isSuppressed);
             return;
         }
 
-        var mayGrow = rejection is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State);
-        var valueBytesMax = mayGrow ? settings.ValueBytesMax : 0; // A script may still delete.
+        // During a shortage a script may still delete.
+        var valueBytesMax = shortage is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
+            ? settings.ValueBytesMax
+            : shortage.ScriptLimitAt(rules);
         HasScripts |= operation is ScriptOperation;
         if (operation is ScriptOperation)
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);

@@ -55,15 +55,4 @@ internal static class StatusErrors
     public static string ForNoSlots(IReplicaView replica) => replica.Status.Ready
         ? "CLUSTERDOWN Hash slot not served: with redis-cluster = shard, this store has no slots until 'akkakv shard add' adds it"
         : For(ReplyStatus.Loading, replica);
-
-    /// <summary>
-    /// Returns the error that replaces one which a higher feature level would avoid; null if the cluster's level is known. A server that is
-    /// not ready may not have applied the entry that raised the level.
-    /// </summary>
-    public static string? ForUnknownLevel(IReplicaView replica) =>
-        replica.State.Level < FeatureLevel.Current && !replica.Status.Ready ? For(ReplyStatus.Loading, replica) : null;
-
-    /// <summary>Returns the error for commands that need memory while disk or memory is full; otherwise null.</summary>
-    public static string? ForGrowth(ReplicaStatus status) =>
-        status.RefusesGrowth ? For(ReplyStatus.DiskFull) : status.IsOutOfMemory ? For(ReplyStatus.OutOfMemory) : null;
 }

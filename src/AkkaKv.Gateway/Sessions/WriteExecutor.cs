@@ -46,8 +46,8 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
     private (TransactionQueue? Queue, int Bytes) _reservation;
     private bool _isBufferReserved;
 
-    /// <summary>The error for commands of this batch that need memory; null if they are allowed.</summary>
-    private string? _growthError;
+    /// <summary>The shortage when this batch began; null if its commands may add data.</summary>
+    private Shortage? _shortage;
 
     public WriteBatch Batch { get; } = new(context.Gateway, recorder.CountBatchedError, recorder.CountBatchedLookup);
 
@@ -76,17 +76,17 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         if (Admit(requestBytes) is { } obstacle)
             return obstacle;
         if (Batch.IsEmpty)
-            _growthError = StatusErrors.ForGrowth(_gateway.View.Status);
+            _shortage = _gateway.View.Status.Shortage;
         Batch.Add(
-            operation, arguments, _gateway.View.State.Rules, _growthError, _client.Database, _client.TakeReplySuppression(), _client.User!);
+            operation, arguments, _gateway.View.State.Rules, _shortage, _client.Database, _client.TakeReplySuppression(), _client.User!);
         return WriteOutcome.Added;
     }
 
     /// <summary>Makes an attempt of a blocked command the only command of the batch. Returns an error if it is not allowed now.</summary>
     public string? AddAttempt(Operation operation, RequestArguments arguments)
     {
-        if (operation.Is(CommandFlags.DenyOutOfMemory) && StatusErrors.ForGrowth(_gateway.View.Status) is { } rejection)
-            return rejection;
+        if (_gateway.View.Status.Shortage is { } shortage && shortage.Refuses(operation))
+            return StatusErrors.For(shortage.Status);
         Batch.Add(operation, arguments, _gateway.View.State.Rules, null, _client.Database, isSuppressed: false, _client.User!);
         return null;
     }

@@ -34,6 +34,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private readonly OperationWriter _commands = new();
     private long _localBytes;
     private int _expensiveCommands;
+
+    /// <summary>The union of the flags of the queued data commands.</summary>
+    private CommandFlags _flags;
     private bool _hasMessages;
     private bool _changesSubscriptions;
 
@@ -58,9 +61,6 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="ClientPause.IsWrite"/>.</summary>
     public bool Writes { get; private set; }
-
-    /// <summary>True if a queued command can be rejected when memory or disk is full.</summary>
-    public bool NeedsMemory { get; private set; }
 
     /// <summary>The queued connection and server commands; null if there are none.</summary>
     public List<QueuedCommand>? LocalCommands { get; private set; }
@@ -144,7 +144,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             HasScripts |= operation is ScriptOperation;
             OnlyReads &= operation.IsReadOnly(arguments);
             Writes |= ClientPause.IsWrite(operation, arguments);
-            NeedsMemory |= operation.Is(CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue);
+            _flags |= operation.Flags;
             return;
         }
 
@@ -182,8 +182,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             return ImmediateReply.Error(denial.ToError(user.Name));
         if (Watched.IsViolated)
             return ImmediateReply.NullArray;
-        if (NeedsMemory && StatusErrors.ForGrowth(gateway.View.Status) is { } rejection)
-            return ImmediateReply.Error(rejection);
+        if (gateway.View.Status.Shortage is { } shortage && (_flags & (shortage.RefusedFlags | CommandFlags.GrowsValue)) != 0)
+            return ImmediateReply.Error(StatusErrors.For(shortage.Status));
         return TryPrepare(user) ? null : TooLargeWithContext;
     }
 

@@ -74,7 +74,7 @@ public sealed class ScriptCommandTests : ClientTestBase
     {
         Client.Do("SET", "k", "v");
         Fixture.Replica.AreDisksFull = true;
-        Assert.StartsWith("-OOM", Client.Do("EVAL", "return redis.call('set', KEYS[1], 'w')", "1", "k"), StringComparison.Ordinal);
+        Assert.StartsWith("-MISCONF ", Client.Do("EVAL", "return redis.call('set', KEYS[1], 'w')", "1", "k"), StringComparison.Ordinal);
         Assert.Equal("1", Client.Do("EVAL", "return redis.call('del', KEYS[1])", "1", "k"));
     }
 

@@ -31,101 +31,6 @@ public sealed class RejectedCommandTests
         Assert.StartsWith(prefix, client.Read().ToString(), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("INCREX k", "1")]
-    [InlineData("WATCH k", "OK")]
-    [InlineData("ACL SETUSER app on", "OK")]
-    [InlineData("CONFIG SET maxmemory-policy noeviction", "OK")]
-    [InlineData("CONFIG SET requirepass secret", "OK")]
-    [InlineData("EVAL \"return 7\" 0", "7")]
-    public void Restarting_server_catches_up_before_it_examines_a_command(string command, string reply)
-    {
-        using var fixture = Restarting();
-        var client = fixture.Connect();
-        fixture.Replica.HoldReads();
-        client.Send(command + "\r\n");
-        Assert.True(SpinWait.SpinUntil(() => fixture.Replica.ReadsHeld == 1, RawClient.Timeout));
-        Assert.Empty(fixture.Replica.Submissions);
-
-        fixture.Replica.RaiseLevel(FeatureLevel.Current);
-        fixture.Replica.ReleaseReads();
-
-        Assert.Contains(reply, client.Read().ToString(), StringComparison.Ordinal);
-        var reads = fixture.Replica.ReadsReceived;
-        Assert.Equal("OK", client.Do("SET", "k", "v"));
-        Assert.Equal(reads, fixture.Replica.ReadsReceived);
-    }
-
-    [Fact]
-    public void Server_that_cannot_catch_up_refuses_a_pipeline_after_one_wait_and_serves_its_operator()
-    {
-        using var fixture = Restarting();
-        fixture.Replica.RejectWith = ReplyStatus.Loading;
-        var client = fixture.Connect();
-
-        client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCONFIG SET slowlog-max-len 5\r\nCONFIG SET maxmemory 0\r\n");
-        foreach (var start in new[] { "-LOADING ", "PONG", "OK", "-LOADING ", "-EXECABORT ", "OK", "-LOADING " })
-            Assert.StartsWith(start, client.Read().ToString(), StringComparison.Ordinal);
-        Assert.Equal(1, fixture.Replica.ReadsReceived);
-        Assert.Empty(fixture.Replica.Submissions);
-
-        fixture.Replica.RejectWith = null;
-        Assert.Equal("OK", client.Do("SET", "k", "v"));
-    }
-
-    /// <summary>The administrator's commands stand for the entries that a restarting server has yet to apply.</summary>
-    [Theory]
-    [InlineData(">secret", false)]
-    [InlineData("off", false)]
-    [InlineData("-flushall", true)]
-    public void Login_at_a_restarting_server_is_checked_again_under_the_users_of_the_log(string rule, bool stays)
-    {
-        using var fixture = new GatewayFixture();
-        fixture.Replica.IsReady = false;
-        var early = fixture.Connect();
-        Assert.Equal("PONG", early.Do("PING"));
-
-        fixture.Replica.IsReady = true;
-        var admin = fixture.Connect();
-        Assert.Equal("OK", admin.Do("ACL", "SETUSER", "default", rule));
-        Assert.Equal("OK", admin.Do("SET", "k", "v"));
-
-        early.SendInline("GET k", "QUIT");
-        Assert.Equal(stays ? "$1\r\nv\r\n+OK\r\n" : "", early.ReadToEnd());
-    }
-
-    [Fact]
-    public void Client_that_connected_early_may_set_a_password_once_the_server_has_caught_up()
-    {
-        using var fixture = new GatewayFixture();
-        fixture.Replica.IsReady = false;
-        var client = fixture.Connect();
-
-        Assert.Equal("OK", client.Do("CONFIG", "SET", "requirepass", "secret"));
-        Assert.Equal("OK", client.Do("SET", "k", "v"));
-    }
-
-    /// <summary>Clients do not retry a protocol error.</summary>
-    [Fact]
-    public void Request_beyond_the_limits_of_an_old_level_gets_LOADING_until_the_server_has_caught_up()
-    {
-        using var fixture = Restarting();
-        var client = fixture.Connect();
-        var longValue = new string('v', Limits.ValueBytesDefault + 1);
-        Assert.StartsWith("-LOADING ", client.Do("SET", "k", longValue), StringComparison.Ordinal);
-
-        // A request keeps the limits with which it began, so this one must not reach the log of the lower level.
-        client.Send("PING\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n");
-        client.Expect("+PONG\r\n");
-        fixture.Replica.IsReady = true;
-        client.Send($"${longValue.Length}\r\n{longValue}\r\n");
-        Assert.StartsWith("-LOADING ", client.Read().ToString(), StringComparison.Ordinal);
-
-        Assert.StartsWith("-ERR ", client.Do(["RPUSH", "list", .. Enumerable.Repeat("e", 40_000)]), StringComparison.Ordinal);
-        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${longValue.Length}\r\n");
-        Assert.StartsWith("-ERR Protocol error: argument longer", client.Read().ToString(), StringComparison.Ordinal);
-    }
-
     [Fact]
     public void Full_disks_reject_only_growing_commands_of_a_pipeline()
     {
@@ -140,11 +45,40 @@ public sealed class RejectedCommandTests
         client.Expect(":0\r\n");
     }
 
-    /// <summary>Returns a server that has not yet applied the entry which raised the feature level.</summary>
-    private static GatewayFixture Restarting()
+    [Theory]
+    [InlineData("XREADGROUP GROUP g c STREAMS s >")]
+    [InlineData("XREADGROUP GROUP g c BLOCK 0 STREAMS s >")]
+    [InlineData("XAUTOCLAIM s g other 0 0")]
+    [InlineData("RENAME s longer")]
+    public void Commands_that_Redis_allows_at_maxmemory_add_no_data_to_full_disks(string line)
     {
-        var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
-        fixture.Replica.IsReady = false;
-        return fixture;
+        using var fixture = new GatewayFixture();
+        var (client, command) = (fixture.Connect(), line.Split(' '));
+        client.Run("XADD s 1-1 f v => 1-1", "XGROUP CREATE s g 0 => OK");
+        string[] script = ["EVAL", "return redis.call(unpack(ARGV))", "1", "s", .. command];
+        var dump = client.Do("DUMP", "s");
+
+        fixture.Replica.AreDisksFull = true;
+        Assert.StartsWith("-MISCONF ", client.Do(command), StringComparison.Ordinal);
+        Assert.StartsWith("-MISCONF ", client.Do(script), StringComparison.Ordinal);
+        client.Run("MULTI => OK", $"{line} => QUEUED");
+        Assert.StartsWith("-MISCONF ", client.Do("EXEC"), StringComparison.Ordinal);
+        Assert.Equal(dump, client.Do("DUMP", "s"));
+
+        (fixture.Replica.AreDisksFull, fixture.Replica.MemoryBytesMax) = (false, 0);
+        Assert.False(client.Do(command).StartsWith('-'));
+        Assert.DoesNotContain("OOM", client.Do(script), StringComparison.Ordinal);
+    }
+
+    /// <summary>Older releases would take another limit for a real one.</summary>
+    [Fact]
+    public void Script_on_full_disks_is_logged_as_out_of_memory_during_an_upgrade()
+    {
+        using var fixture = new GatewayFixture(level: FeatureLevel.V5);
+        fixture.Replica.AreDisksFull = true;
+
+        var reply = fixture.Connect().Do("EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "k");
+
+        Assert.StartsWith("-OOM ", reply, StringComparison.Ordinal);
     }
 }

@@ -28,7 +28,7 @@ internal sealed class HGetDel() : Operation(
 /// <summary>Without an option, the expiry times are preserved.</summary>
 internal sealed class HGetEx() : Operation(
     170, "hash", "HGETEX key [" + ExpiryOption.Syntax + "|PERSIST] FIELDS numfields field [field ...]",
-    "Returns the values of fields and sets their expiry.", CommandFlags.Write | CommandFlags.Fast, KeySpec.One)
+    "Returns the values of fields and sets their expiry.", CommandFlags.Write | CommandFlags.DenyDiskFull | CommandFlags.Fast, KeySpec.One)
 {
     private protected override string EventName => "hexpire";
 

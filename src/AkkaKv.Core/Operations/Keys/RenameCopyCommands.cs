@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Operations.Keys;
 
 /// <summary>The expiry is preserved.</summary>
 internal sealed class Rename() : Operation(
-    40, "generic", "RENAME key newkey", "Renames a key.", CommandFlags.Write, KeySpec.SourceAndDestination)
+    40, "generic", "RENAME key newkey", "Renames a key.", CommandFlags.Write | CommandFlags.DenyDiskFull, KeySpec.SourceAndDestination)
 {
     private protected override string EventName => "rename_to";
 
@@ -18,7 +18,7 @@ internal sealed class Rename() : Operation(
 
 internal sealed class RenameNx() : Operation(
     41, "generic", "RENAMENX key newkey", "Renames a key unless the new name exists.",
-    CommandFlags.Write | CommandFlags.Fast, KeySpec.SourceAndDestination)
+    CommandFlags.Write | CommandFlags.DenyDiskFull | CommandFlags.Fast, KeySpec.SourceAndDestination)
 {
     private protected override string EventName => "rename_to";
 

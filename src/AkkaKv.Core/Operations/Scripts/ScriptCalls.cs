@@ -153,10 +153,10 @@ internal sealed class ScriptCalls
         if (Slots.Check(command, arguments) is { } foreign) return foreign;
         if (command is not Operation operation) return ((ConnectionCommand)command).Validate(arguments);
 
-        var mayGrow = Context.ValueBytesMax > 0;
-        if (!mayGrow && operation.Is(CommandFlags.DenyOutOfMemory)) return "OOM command not allowed when used memory > 'maxmemory'.";
-        return operation.Validate(
-            arguments, Limits.KeyBytesMax, mayGrow ? Context.ValueBytesMax : Limits.ValueBytesMax, Context.Rules);
+        var shortage = Shortage.OfScript(Context.ValueBytesMax);
+        if (shortage?.Refuses(operation) == true) return shortage.ScriptError;
+        var valueBytesMax = shortage is null ? Context.ValueBytesMax : Limits.ValueBytesMax;
+        return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Rules);
     }
 
     /// <summary>Returns true if a command accesses only keys that the script declares.</summary>

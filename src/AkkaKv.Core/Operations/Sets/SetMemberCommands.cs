@@ -32,8 +32,8 @@ internal sealed class SRem() : Operation(
 }
 
 internal sealed class SMove() : Operation(
-    182, "set", "SMOVE source destination member", "Moves a member from one set to another.", CommandFlags.Write | CommandFlags.Fast,
-    KeySpec.SourceAndDestination)
+    182, "set", "SMOVE source destination member", "Moves a member from one set to another.",
+    CommandFlags.Write | CommandFlags.DenyDiskFull | CommandFlags.Fast, KeySpec.SourceAndDestination)
 {
     internal override void Run(ref Execution x)
     {

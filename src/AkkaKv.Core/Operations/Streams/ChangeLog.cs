@@ -45,7 +45,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
 
     /// <summary>Returns the error for a write to the change log.</summary>
     public static string ReadOnlyError(Rules rules) =>
-        rules.HasRewordedErrors ? "ERR akkakv:changes is the stream of all changes, and is read-only" : LegacyErrors.ChangeLogIsReadOnly;
+        rules.UsesLegacyErrors ? LegacyErrors.ChangeLogIsReadOnly : "ERR akkakv:changes is the stream of all changes, and is read-only";
 
     /// <summary>Returns true if the request reads the change log. It must then run on a thread that may read files.</summary>
     public static bool IsReadBy(CommandSpec command, RequestArguments arguments) =>

@@ -229,7 +229,7 @@ internal sealed class XAutoClaim() : ClaimOperation(
 }
 
 internal abstract class ClaimOperation(int code, string syntax, string summary) : Operation(
-    code, "stream", syntax, summary, CommandFlags.WriteOnly | CommandFlags.Fast, KeySpec.One)
+    code, "stream", syntax, summary, CommandFlags.WriteOnly | CommandFlags.DenyDiskFull | CommandFlags.Fast, KeySpec.One)
 {
     /// <summary>Redis sends no keyspace notification for these commands.</summary>
     private protected sealed override KeyEvents EventKind => KeyEvents.None;

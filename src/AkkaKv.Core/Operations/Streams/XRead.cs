@@ -99,7 +99,7 @@ internal sealed class XRead() : Operation(
         {
             if (x[i].SequenceEqual(ChangeLog.Name))
             {
-                x.Reply.Error(x.Rules.HasRewordedErrors ? ChangeLog.UnsupportedRead : LegacyErrors.ChangeLogRead);
+                x.Reply.Error(x.Rules.UsesLegacyErrors ? LegacyErrors.ChangeLogRead : ChangeLog.UnsupportedRead);
                 return;
             }
 

@@ -12,7 +12,7 @@ internal sealed class XReadGroup() : Operation(
     318, "stream",
     "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] STREAMS key [key ...] id [id ...]",
     "Returns new or pending entries to a consumer of a group.",
-    CommandFlags.Write | CommandFlags.MovableKeys | CommandFlags.Blocking, StreamKeys), IBlockingCommand
+    CommandFlags.Write | CommandFlags.DenyDiskFull | CommandFlags.MovableKeys | CommandFlags.Blocking, StreamKeys), IBlockingCommand
 {
     /// <summary>The search for STREAMS starts after the group and consumer names, which could themselves be "STREAMS".</summary>
     public static readonly KeySpec StreamKeys = KeySpec.AfterKeyword("STREAMS", 4);

@@ -36,7 +36,7 @@ internal sealed class ClientService(
     /// <summary>Takes the limits from a heartbeat, before the <see cref="LeaderView"/> records it.</summary>
     public void OnHeartbeat(Message.Heartbeat heartbeat)
     {
-        if (heartbeat.DiskFull && leader.AreDisksFull != true) forwarder.RefuseUnsent(CommandFlags.DenyOutOfMemory, ReplyStatus.DiskFull);
+        if (heartbeat.DiskFull && leader.AreDisksFull != true) forwarder.RefuseUnsent(Shortage.Disk.RefusedFlags, ReplyStatus.DiskFull);
         forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
     }
 

@@ -66,15 +66,14 @@ internal sealed class RequestAdmission(
 
     private bool TryRefuse(ClientRequest request, ReplyStatus? refusal)
     {
-        if (refusal is null && (RefusesGrowth || IsOutOfMemory || IsStagingOutOfMemory(request))
-            && _commands.AnyIs(request.Commands.Span, CommandFlags.DenyOutOfMemory))
-        {
-            refusal = RefusesGrowth ? ReplyStatus.DiskFull : ReplyStatus.OutOfMemory;
-        }
-
+        if (refusal is null && ShortageFor(request) is { } shortage && _commands.AnyIs(request.Commands.Span, shortage.RefusedFlags))
+            refusal = shortage.Status;
         if (refusal is { } status) request.Sink.OnReply(new ClientReply(status, default));
         return refusal is not null;
     }
+
+    private Shortage? ShortageFor(ClientRequest request) =>
+        RefusesGrowth ? Shortage.Disk : IsOutOfMemory || IsStagingOutOfMemory(request) ? Shortage.Memory : null;
 
     private bool IsStagingOutOfMemory(ClientRequest request) =>
         memory.IsFullForStaging(State, clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);

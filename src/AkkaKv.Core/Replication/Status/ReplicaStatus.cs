@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core;
@@ -109,6 +110,9 @@ public sealed record ReplicaStatus
 
     /// <summary>True if commands that need memory are rejected because the memory limit is reached (rule R23).</summary>
     public bool IsOutOfMemory { get; init; }
+
+    /// <summary>The reason why commands that add data are rejected; null if they are not.</summary>
+    internal Shortage? Shortage => RefusesGrowth ? Shortage.Disk : IsOutOfMemory ? Shortage.Memory : null;
 
     /// <summary>The peak memory of the data since the server started, in bytes.</summary>
     public long MemoryPeak { get; init; }

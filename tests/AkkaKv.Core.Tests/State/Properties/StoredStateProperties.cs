@@ -55,6 +55,30 @@ public sealed class StoredStateProperties
         Assert.True(offset > 0);
     }
 
+    /// <summary>Rule R19. Setting or removing an expiry changes a key's estimate by a few bytes, and must stay possible.</summary>
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Commands_that_are_allowed_on_full_disks_add_no_data(string group)
+    {
+        string[] expiring = ["expire", "pexpire", "expireat", "pexpireat", "getex", "persist"];
+        var (log, commands) = (TestLog.AtLevel(FeatureLevel.Current), new RandomCommands(new Random(2), group));
+        var growing = new SortedSet<string>();
+        for (var step = 0; step < SeedCount * 400; step++)
+        {
+            var command = step % 200 == 0 ? ["FLUSHALL"] : commands.Next();
+            var (operation, before) = (RandomCommands.Find(command)!, ItemBytes());
+            log.RunEvenIfLarge(writer => RandomCommands.Write(writer, command, database: 0));
+
+            // A script's commands are checked one by one.
+            if (ItemBytes() > before && !Shortage.Disk.Refuses(operation) && !operation.Is(CommandFlags.Script))
+                growing.Add(operation.Name);
+        }
+
+        Assert.Empty(growing.Except(expiring));
+
+        long ItemBytes() => Enumerable.Range(0, Limits.DatabasesMax).Sum(database => log.State.TableOf(database)?.SnapshotBytes ?? 0);
+    }
+
     /// <summary>Until every server is upgraded, snapshots have the format of the last release.</summary>
     [Theory]
     [InlineData(1)]
