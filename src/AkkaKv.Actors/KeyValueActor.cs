@@ -21,12 +21,12 @@ internal sealed class KeyValueActor : ReplicationShell
     private readonly RosterFollower _rosters;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
-    /// <summary>The last claim that has arrived while the store was being recovered.</summary>
+    /// <summary>The last claim that has arrived while the storage was being recovered.</summary>
     private Claim? _earlyClaim;
 
-    // Null until the store is recovered.
+    // Null until the storage is recovered.
     private Replica? _replica;
-    private DurableStore? _store;
+    private ReplicaStorage? _storage;
     private LogWriter? _writer;
     private SnapshotFiles? _snapshots;
     private SnapshotTransfer? _lastRejectedTransfer;
@@ -73,7 +73,7 @@ internal sealed class KeyValueActor : ReplicationShell
         }
 
         var settings = Options.Replication with { ListeningSince = Options.Clock.Now };
-        Options.Store.Take((store, recovered) => CreateReplica(settings, store, recovered))
+        Options.Storage.Take((storage, recovered) => CreateReplica(settings, storage, recovered))
             .PipeTo(Self, success: recovered => recovered, failure: failure => new Failed(failure));
     }
 
@@ -231,24 +231,24 @@ internal sealed class KeyValueActor : ReplicationShell
         }
     }
 
-    private Replica CreateReplica(ReplicationSettings settings, DurableStore store, RecoveredReplica recovered) =>
-        new(settings, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = store.Log };
+    private Replica CreateReplica(ReplicationSettings settings, ReplicaStorage storage, RecoveredReplica recovered) =>
+        new(settings, recovered, RandomNonce(), Options.Clock) { Changes = Options.View.Changes, Log = storage.Log };
 
     private void OnRecovered(RecoveryResult recovered)
     {
         if (_stopped)
             return;
 
-        var (store, state) = (recovered.Store, recovered.Replica.State);
-        if (store.DiscardedInto is { } folder)
+        var (storage, state) = (recovered.Storage, recovered.Replica.State);
+        if (storage.DiscardedInto is { } folder)
             Log.Warning("Moved damaged data to {0}; this server will be refilled from the other servers", folder);
         Log.Info(
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
-        _store = store;
+        _storage = storage;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
-        _schedule.OnRecovered(store.Log.Base.Index, store.SnapshotLength, recovered.Replica.RecoveredBytes);
-        _snapshots = new SnapshotFiles(_store);
+        _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes);
+        _snapshots = new SnapshotFiles(_storage);
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);
@@ -262,7 +262,7 @@ internal sealed class KeyValueActor : ReplicationShell
     {
         var refusal = replica.Init(init.IsForced);
         ExecuteReady(replica);
-        Options.Store.Origins.Attempted.ContinueWith(_ => init.Done(refusal), TaskScheduler.Default);
+        Options.Storage.Origins.Attempted.ContinueWith(_ => init.Done(refusal), TaskScheduler.Default);
     }
 
     private void OnStop(Replica replica)
@@ -285,9 +285,9 @@ internal sealed class KeyValueActor : ReplicationShell
             if (_rosters.TryFollow(ready.Notices))
                 _schedule.Members = Options.Peers.Roster.Ordinals;
             if (ready.Notices.FindLast(static notice => notice is Notice.OriginChanged) is Notice.OriginChanged changed)
-                Options.Store.Origins.Write(changed.Origin, Log);
+                Options.Storage.Origins.Write(changed.Origin, Log);
             if (ready.Notices.FindLast(static notice => notice is Notice.ProofChanged) is Notice.ProofChanged proof)
-                Options.Store.Proofs.Write(proof.Members, Log);
+                Options.Storage.Proofs.Write(proof.Members, Log);
             Send(ready.Send);
             foreach (var effect in ready.Effects)
                 Start(effect);
@@ -347,11 +347,11 @@ internal sealed class KeyValueActor : ReplicationShell
 
     private void Start(Effect effect)
     {
-        var (work, store) = (_snapshots!, _store!);
+        var (work, storage) = (_snapshots!, _storage!);
         switch (effect)
         {
             case Effect.ReadLog e:
-                Run(() => LogRead.From(store, e), read => read);
+                Run(() => LogRead.From(storage, e), read => read);
                 break;
             case Effect.OpenSnapshot e:
                 OpenSnapshot(e);
@@ -405,7 +405,7 @@ internal sealed class KeyValueActor : ReplicationShell
     /// <summary>Opens the latest snapshot for a transfer. If it is too old, a new one is taken first.</summary>
     private void OpenSnapshot(Effect.OpenSnapshot effect)
     {
-        var (work, position) = (_snapshots!, _store!.Log.Base);
+        var (work, position) = (_snapshots!, _storage!.Log.Base);
         if (position == LogPosition.Start || position.Index < effect.AtLeast)
         {
             _waitingForSnapshot.Add(effect);
@@ -446,8 +446,8 @@ internal sealed class KeyValueActor : ReplicationShell
 
         _stopped = true;
         Options.View.Clear();
-        if (failure is StoreRolledBackException back && _store is { } store)
-            failure = store.MarkDistrusted(back.Message);
+        if (failure is StorageRolledBackException back && _storage is { } storage)
+            failure = storage.MarkDistrusted(back.Message);
         base.Fail(failure);
     }
 

@@ -31,8 +31,8 @@ internal sealed record ReplicaOptions
     /// <summary>Takes over the connections from other shards; null for a server that cannot be part of a deployment.</summary>
     public IncomingLinks? Links { get; init; }
 
-    /// <summary>This server's durable store. The caller owns it, and disposes it after the actors have stopped.</summary>
-    public required StoreLoader Store { get; init; }
+    /// <summary>This server's durable storage. The caller owns it, and disposes it after the actors have stopped.</summary>
+    public required StorageLoader Storage { get; init; }
 
     /// <summary>The bytes of entries after which a snapshot is due, unless the last snapshot was larger.</summary>
     public required long SnapshotAfter { get; init; }

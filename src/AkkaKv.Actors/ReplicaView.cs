@@ -52,7 +52,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         new(WatchedThread.Replication, _thread?.BusyFor ?? TimeSpan.Zero),
         new(WatchedThread.LogWriter, _writer?.BlockedFor ?? TimeSpan.Zero));
 
-    /// <summary>False while the store is being recovered, and after the replica has stopped.</summary>
+    /// <summary>False while the storage is being recovered, and after the replica has stopped.</summary>
     internal bool HasReplica => _replica is not null;
 
     /// <inheritdoc cref="ReplicaStatus.IsSnapshotUnreadable"/>

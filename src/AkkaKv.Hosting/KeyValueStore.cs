@@ -47,7 +47,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private StoreLoader? _opening;
+    private StorageLoader? _opening;
     private volatile ServerList _servers;
 
     /// <summary>Creates a server without starting it.</summary>
@@ -149,10 +149,10 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         PortGuard.InspectData();
         if (_opening is not null) return;
         var files = LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
-        StartingRoster.AssignEmptyStore(files, Options.Self.Ordinal);
-        _opening = StoreLoader.Begin(
+        StartingRoster.AssignEmptyStorage(files, Options.Self.Ordinal);
+        _opening = StorageLoader.Begin(
             files,
-            new StoreOptions
+            new StorageOptions
             {
                 Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
@@ -271,8 +271,8 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         return CommandReply.From(await client.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
     }
 
-    /// <summary>Opens the store for the actors of one system, and closes it when that system terminates.</summary>
-    internal StoreLoader OpenFor(ActorSystem system)
+    /// <summary>Opens the storage for the actors of one system, and closes it when that system terminates.</summary>
+    internal StorageLoader OpenFor(ActorSystem system)
     {
         Open();
         var opening = _opening!;

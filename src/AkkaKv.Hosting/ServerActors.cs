@@ -85,7 +85,7 @@ internal sealed class ServerActors
             OwnAddress = RosterAddress.Format(options.Self),
             OnRosterCommitted = store.OnRosterCommitted,
             Certificate = store.PeerCertificate,
-            Store = store.OpenFor(system),
+            Storage = store.OpenFor(system),
             SnapshotAfter = options.SnapshotAfter,
             Clock = new BootClock(),
             View = store.View,

@@ -11,7 +11,7 @@ internal interface IFileSystem
     string Root { get; }
 
     /// <summary>Locks the directory until the result is disposed, creating the lock file if needed.</summary>
-    /// <exception cref="StoreRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
+    /// <exception cref="StorageRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
     IDisposable Lock(string name);
 
     /// <summary>Returns the names of the files directly in the directory, in ordinal order.</summary>

@@ -12,8 +12,8 @@ internal static class InsecureClusterExemption
     /// <summary>The magic and the format version that only that release's snapshots start with.</summary>
     private static ReadOnlySpan<byte> FirstSnapshotPreamble => "AKKV-SNP\u0001\0\0\0"u8;
 
-    /// <summary>Returns whether the directory is exempt, and makes that durable. The store must not be open.</summary>
-    /// <exception cref="StoreRefusedException">Another process uses the directory.</exception>
+    /// <summary>Returns whether the directory is exempt, and makes that durable. The storage must not be open.</summary>
+    /// <exception cref="StorageRefusedException">Another process uses the directory.</exception>
     public static bool TryClaim(IFileSystem files)
     {
         var names = files.List();
@@ -21,8 +21,8 @@ internal static class InsecureClusterExemption
         if (!names.Contains(FileNames.Identity)) return false;
         try
         {
-            using var store = StoppedStore.Open(files);
-            return TryClaim(files, store);
+            using var storage = OfflineStorage.Open(files);
+            return TryClaim(files, storage);
         }
         catch (DamagedDataException)
         {
@@ -30,10 +30,10 @@ internal static class InsecureClusterExemption
         }
     }
 
-    /// <summary>Marks the directory as exempt if its store was last written by that release, and returns whether it was.</summary>
-    public static bool TryClaim(IFileSystem files, StoppedStore store)
+    /// <summary>Marks the directory as exempt if its storage was last written by that release, and returns whether it was.</summary>
+    public static bool TryClaim(IFileSystem files, OfflineStorage storage)
     {
-        if (!WasLastWrittenByFirstRelease(store)) return false;
+        if (!WasLastWrittenByFirstRelease(storage)) return false;
         files.Replace(FileNames.InsecureCluster, "This data predates akkakv.insecure-cluster: its server may start without TLS.\n"u8);
         return true;
     }
@@ -46,17 +46,17 @@ internal static class InsecureClusterExemption
         files.SyncDirectory();
     }
 
-    private static bool WasLastWrittenByFirstRelease(StoppedStore store)
+    private static bool WasLastWrittenByFirstRelease(OfflineStorage storage)
     {
         var hasRequests = false;
-        foreach (var entry in store.ReadAfter(store.Snapshot.Index))
+        foreach (var entry in storage.ReadAfter(storage.Snapshot.Index))
         {
             if (entry.Kind is not (EntryKind.Barrier or EntryKind.UnboundedRequests)) return false;
             hasRequests |= entry.Kind == EntryKind.UnboundedRequests;
         }
 
         if (hasRequests) return true;
-        using var snapshot = store.OpenSnapshot();
+        using var snapshot = storage.OpenSnapshot();
         if (snapshot is null) return false;
         Span<byte> preamble = stackalloc byte[FirstSnapshotPreamble.Length];
         snapshot.OpenContent().ReadExactly(preamble);

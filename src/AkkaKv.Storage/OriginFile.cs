@@ -7,7 +7,7 @@ namespace AkkaKv.Storage;
 
 /// <summary>
 /// The text file <c>unconfirmed</c>, which holds a <see cref="StoreOrigin"/>. A store without it is confirmed, as are all stores of
-/// releases that do not know the file. It names its store, so that it does not pass to another one in the same directory.
+/// releases that do not know the file. It names its storage, so that it does not pass to another one in the same directory.
 /// <code>
 /// store ID
 /// yielded member|shard CLUSTER CLAIMANT     (only if the store has yielded)
@@ -19,7 +19,7 @@ internal static class OriginFile
 
     /// <summary>Replaces or deletes the file durably. The caller must hold the directory's lock.</summary>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
-    public static void Write(IFileSystem files, StoreId store, StoreOrigin origin)
+    public static void Write(IFileSystem files, StoreId storage, StoreOrigin origin)
     {
         if (origin.IsConfirmed)
         {
@@ -32,32 +32,32 @@ internal static class OriginFile
         var yielded = origin.YieldedTo is { } claim
             ? $"yielded {(claim.Kind == ClaimKind.Shard ? "shard" : "member")} {claim.Cluster} {claim.Claimant}\n"
             : "";
-        files.Replace(FileNames.Origin, Encoding.UTF8.GetBytes($"store {store}\n{yielded}"));
+        files.Replace(FileNames.Origin, Encoding.UTF8.GetBytes($"store {storage}\n{yielded}"));
     }
 
-    /// <summary>Returns a store's origin. A damaged claim is dropped, because its claimant repeats it.</summary>
+    /// <summary>Returns the storage's origin. A damaged claim is dropped, because its claimant repeats it.</summary>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
-    public static StoreOrigin Read(IFileSystem files, StoreId store)
+    public static StoreOrigin Read(IFileSystem files, StoreId storage)
     {
         if (!files.List().Contains(FileNames.Origin)) return StoreOrigin.Confirmed;
         using var file = files.Open(FileNames.Origin);
         var buffer = new byte[FileBytesMax];
         var lines = Encoding.UTF8.GetString(buffer, 0, file.Read(0, buffer)).Split('\n');
-        return lines[0] == $"store {store}"
+        return lines[0] == $"store {storage}"
             ? new StoreOrigin(IsConfirmed: false, lines.Length > 1 ? ParseClaim(lines[1]) : null)
             : StoreOrigin.Confirmed;
     }
 
-    /// <summary>Returns the origin with which a store starts. That of an empty store is decided anew at each start.</summary>
+    /// <summary>Returns the origin with which storage starts. That of empty storage is decided anew at each start.</summary>
     /// <param name="files">The data directory.</param>
-    /// <param name="store">The store's id.</param>
-    /// <param name="mode">Whether the store is empty.</param>
-    /// <param name="mayBootstrapItself">Whether an empty store may bootstrap without an operator. It is marked before it can.</param>
-    public static StoreOrigin Prepare(IFileSystem files, StoreId store, StoreMode mode, bool mayBootstrapItself)
+    /// <param name="storage">The storage's id.</param>
+    /// <param name="mode">Whether the storage is empty.</param>
+    /// <param name="mayBootstrapItself">Whether empty storage may bootstrap without an operator. It is marked before it can.</param>
+    public static StoreOrigin Prepare(IFileSystem files, StoreId storage, StoreMode mode, bool mayBootstrapItself)
     {
-        if (mode == StoreMode.Voter) return Read(files, store);
+        if (mode == StoreMode.Voter) return Read(files, storage);
         var origin = mayBootstrapItself ? StoreOrigin.Unconfirmed : StoreOrigin.Confirmed;
-        if (Read(files, store) != origin) Write(files, store, origin);
+        if (Read(files, storage) != origin) Write(files, storage, origin);
         return origin;
     }
 

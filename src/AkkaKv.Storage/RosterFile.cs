@@ -31,7 +31,7 @@ internal static class RosterFile
         files.Replace(FileNames.Roster, bytes);
     }
 
-    /// <summary>Deletes the file of an empty store. The caller must hold the directory's lock.</summary>
+    /// <summary>Deletes the file of empty storage. The caller must hold the directory's lock.</summary>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     public static void Delete(IFileSystem files)
     {

@@ -56,9 +56,9 @@ public sealed class CoverageTests : IDisposable
     [MemberData(nameof(Releases))]
     public void Snapshot_of_the_server_holds_a_roster_settings_and_an_open_staging_area(string release)
     {
-        using var store = StoppedStore.Open(LocalFiles.In(Fixture.ExtractMaintenance(release, _folder.Root).DataDirectory));
+        using var storage = OfflineStorage.Open(LocalFiles.In(Fixture.ExtractMaintenance(release, _folder.Root).DataDirectory));
 
-        var state = store.LoadSnapshot();
+        var state = storage.LoadSnapshot();
 
         Assert.NotNull(state.Stores.Roster);
         Assert.NotEmpty(state.Settings.ToString());
@@ -88,8 +88,8 @@ public sealed class CoverageTests : IDisposable
     private static HashSet<Operation> OperationsIn(Fixture fixture)
     {
         var found = new HashSet<Operation>();
-        using var store = StoppedStore.Open(LocalFiles.In(fixture.DataDirectory));
-        foreach (var entry in store.ReadAfter(default))
+        using var storage = OfflineStorage.Open(LocalFiles.In(fixture.DataDirectory));
+        foreach (var entry in storage.ReadAfter(default))
         {
             for (var payload = KeyValueState.RequestsOf(entry).Span; RequestCodec.TryRead(ref payload, out var request);)
                 Collect(request.Commands, found);

@@ -22,9 +22,9 @@ internal sealed class LogReplayer : IResultSink
     /// <param name="onApplied">Is called after each entry.</param>
     public static LogReplayer Replay(string dataDirectory, KeyValueState? start = null, Action<KeyValueState>? onApplied = null)
     {
-        using var store = StoppedStore.Open(LocalFiles.In(dataDirectory));
-        var replayer = new LogReplayer(start ?? new KeyValueState(store.Identity.ClusterId));
-        foreach (var entry in store.ReadAfter(replayer.State.AppliedIndex))
+        using var storage = OfflineStorage.Open(LocalFiles.In(dataDirectory));
+        var replayer = new LogReplayer(start ?? new KeyValueState(storage.Identity.ClusterId));
+        foreach (var entry in storage.ReadAfter(replayer.State.AppliedIndex))
         {
             replayer._index = entry.Index.Value;
             replayer.State.Apply(entry, replayer);

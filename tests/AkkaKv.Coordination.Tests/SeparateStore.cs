@@ -19,7 +19,7 @@ public sealed class SeparateStore : IAsyncLifetime, IDisposable
         var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, Clients = true };
         _servers =
         [
-            .. TestNode.StoreOptions(_certificates.At("data"))
+            .. TestNode.StorageOptions(_certificates.At("data"))
                 .Select(options => new KeyValueStore(options with { Tls = tls, Requirepass = "secret" })),
         ];
         _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));

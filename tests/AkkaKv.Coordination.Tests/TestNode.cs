@@ -23,7 +23,7 @@ internal sealed class TestNode(IHost host) : IAsyncDisposable
     }
 
     /// <summary>Returns the options of the three servers of a store.</summary>
-    public static KeyValueStoreOptions[] StoreOptions(string folder)
+    public static KeyValueStoreOptions[] StorageOptions(string folder)
     {
         var options = new KeyValueStoreOptions
         {

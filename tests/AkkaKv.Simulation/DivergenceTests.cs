@@ -104,8 +104,8 @@ public sealed class DivergenceTests
         var driver = Begin(ScenarioPlan(), static servers => servers[2].Build = 2);
         Diverge(driver, Leader);
         var state = driver.Servers[Leader].Replica!.State;
-        var store = MutantCatalog.DatabasesOf(state).First;
-        store.Write(store.LookupForWrite("expired"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, state.Timestamp + 1);
+        var keyspace = MutantCatalog.DatabasesOf(state).First;
+        keyspace.Write(keyspace.LookupForWrite("expired"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, state.Timestamp + 1);
         var visible = driver.Cluster.Checks.Visible;
 
         driver.RunUntil(() => driver.Servers[Leader].Leader!.Phase == LeaderPhase.Dormant, "the leader steps down", 10_000);
@@ -114,13 +114,13 @@ public sealed class DivergenceTests
     }
 
     [Fact]
-    public void An_empty_store_is_not_filled_from_a_diverged_leader()
+    public void Empty_storage_is_not_filled_from_a_diverged_leader()
     {
         var driver = Begin(ScenarioPlan(servers: 5), static servers => servers[2].Build = 2);
         Diverge(driver, Leader);
 
         driver.LoseDisk(4);
-        driver.RunUntil(() => StatusOf(driver, 4).Ready, "the empty store is seeded");
+        driver.RunUntil(() => StatusOf(driver, 4).Ready, "the empty storage is seeded");
 
         Assert.False(driver.Cluster.Corruption.HasSpread);
     }
@@ -155,7 +155,7 @@ public sealed class DivergenceTests
         driver.Run(100);
 
         driver.LoseDisk(2);
-        driver.RunUntil(() => StatusOf(driver, 2).Ready, "the empty store is seeded");
+        driver.RunUntil(() => StatusOf(driver, 2).Ready, "the empty storage is seeded");
         driver.Run(3_000);
 
         Assert.True(driver.Cluster.Corruption is { HasSpread: true, IsDisputed: true, Alarms: 0 });

@@ -21,10 +21,10 @@ public sealed class ScenarioTests
         ["3 evidence not later than the anchor"] = (LeaseScenarios.GrantOnOldEvidence, Plan.ForScenario(3), "I6"),
         ["5 commit counts entries of old epochs"] = (LeaderScenarios.Figure8, Figure8Plan, "I4"),
         ["6 best log chosen by latest promise"] = (LeaderScenarios.LatePromiseWithOldLog, Plan.ForScenario(3), "I4"),
-        ["identity is written before the log is synced"] = (DiskScenarios.NewStoreAtEveryCall, Plan.ForScenario(3), "r1 refuses"),
+        ["identity is written before the log is synced"] = (DiskScenarios.NewStorageAtEveryCall, Plan.ForScenario(3), "r1 refuses"),
         ["11b leader expires leases 5% early"] = (LeaseScenarios.DriftAtTheBound, Plan.ForScenario(3), "I6"),
         ["12 restart forgets the last acknowledgement"] = (LeaseScenarios.TakeoverAfterRestarts, Plan.ForScenario(3), "I6"),
-        ["17 uninitialized store seeded with only a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.ForScenario(5), "I4"),
+        ["17 uninitialized storage seeded with only a majority"] = (LeaderScenarios.PromiseFromBeforeTheLoss, Plan.ForScenario(5), "I4"),
         ["19 reads confirmed by old heartbeats"] =
             (LeaderScenarios.ReadAtDeposedLeader, Plan.ForScenario(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
         ["19b read ids reused after a restart"] =
@@ -36,7 +36,7 @@ public sealed class ScenarioTests
             (MembershipScenarios.ReadAtLeaderWithReadReplicas, ChangingPlan(3) with { ReadMode = ReadMode.ReadIndex }, "stale read"),
         ["a takeover counts by the leader's own roster"] = (MembershipScenarios.TakeoverWithStaleRoster, ChangingPlan(3), "I15"),
         ["leaving voters get leases in the joint epoch"] = (MembershipScenarios.TakeoverAfterTheJointEpoch, ChangingPlan(3), "I6"),
-        ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStoresAfterAJoin, ChangingPlan(1), "M9"),
+        ["a joining server may bootstrap"] = (MembershipScenarios.EmptyStorageAfterAJoin, ChangingPlan(1), "M9"),
         ["an empty server bootstraps without listening"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
         ["an empty server bootstraps despite a claim"] = (BootstrapScenarios.ClaimedAtTheStart, ChangingPlan(1), "R15: an empty"),
         ["matching ordinals hide a claim"] = (BootstrapScenarios.ReachedWithMatchingOrdinals, GuardedPlan, "R15: an empty"),
@@ -119,8 +119,8 @@ public sealed class ScenarioTests
     public void Restart_that_forgets_the_last_acknowledgement_is_caught() => AssertCaught("12 restart forgets the last acknowledgement");
 
     [Fact]
-    public void Seeding_an_uninitialized_store_with_only_a_majority_of_promises_is_caught() =>
-        AssertCaught("17 uninitialized store seeded with only a majority");
+    public void Seeding_uninitialized_storage_with_only_a_majority_of_promises_is_caught() =>
+        AssertCaught("17 uninitialized storage seeded with only a majority");
 
     [Fact]
     public void Read_confirmed_by_earlier_heartbeats_is_caught() => AssertCaught("19 reads confirmed by old heartbeats");
@@ -152,17 +152,17 @@ public sealed class ScenarioTests
         AssertCaught("identity is written before the log is synced");
 
     [Fact]
-    public void Store_rolled_back_within_the_same_epoch_does_not_vote() =>
+    public void Storage_rolled_back_within_the_same_epoch_does_not_vote() =>
         Run(Mutant.None, DiskScenarios.BackupOfTheSameEpoch, Plan.ForScenario(3));
 
     [Fact]
-    public void Store_rolled_back_to_an_older_epoch_does_not_vote() =>
+    public void Storage_rolled_back_to_an_older_epoch_does_not_vote() =>
         Run(Mutant.None, DiskScenarios.BackupOfAnOlderEpoch, Plan.ForScenario(3));
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Copy_of_a_replaced_store_is_rejected(bool leads) =>
+    public void Copy_of_replaced_storage_is_rejected(bool leads) =>
         Run(Mutant.None, driver => DiskScenarios.CopyFromBeforeTheLoss(driver, leads), Plan.ForScenario(3));
 
     [Fact]
@@ -221,7 +221,7 @@ public sealed class ScenarioTests
         Run(Mutant.None, LeaderScenarios.StaleBootstrapObservation, Plan.ForScenario(3));
 
     [Fact]
-    public void Leader_forgets_which_store_was_uninitialized_after_another_server_has_led() =>
+    public void Leader_forgets_which_storage_was_uninitialized_after_another_server_has_led() =>
         Run(Mutant.None, DiskScenarios.LossesUnderTwoLeaders, Plan.ForScenario(3));
 
     [Theory]
@@ -229,7 +229,7 @@ public sealed class ScenarioTests
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(false, false)]
-    public void Uninitialized_store_is_seeded_and_writes_resume_once_a_full_disk_has_space(bool leaderIsFull, bool restarts) =>
+    public void Uninitialized_storage_is_seeded_and_writes_resume_once_a_full_disk_has_space(bool leaderIsFull, bool restarts) =>
         Run(Mutant.None, driver => DiskScenarios.RejoinBesideFullDisk(driver, leaderIsFull, restarts), Plan.ForScenario(3));
 
     [Fact]

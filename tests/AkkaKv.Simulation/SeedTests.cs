@@ -19,7 +19,7 @@ public sealed class SeedTests
     /// </summary>
     public static TheoryData<ulong, string> RegressionSeedsWithoutFileFaults => new()
     {
-        { 351, "a store was quarantined while the disk had no space for a new one" },
+        { 351, "storage was quarantined while the disk had no space for new storage" },
         { 2774, "with option R, a snapshot was activated while the disk still had conflicting entries" },
         { 49217, "a read index requested before a restart was used for a later read" },
     };
@@ -28,8 +28,8 @@ public sealed class SeedTests
     public static TheoryData<ulong, string> RegressionSeeds => new()
     {
         { 1942, "two servers sent snapshots to a third, and each restarted the other's transfer" },
-        { 395, "a disk was rolled back to a replaced store, and its server was not notified" },
-        { 6156, "a rolled-back store lost a promise, and waited for heartbeats of an unknown epoch" },
+        { 395, "a disk was rolled back to replaced storage, and its server was not notified" },
+        { 6156, "rolled-back storage lost a promise, and waited for heartbeats of an unknown epoch" },
         { 26388, "a leader fetched entries of an older epoch from a follower and replicated them as its own" },
         { 30102279, "the checker mistook the time a paused leader sent an entry for the time it was created" },
     };

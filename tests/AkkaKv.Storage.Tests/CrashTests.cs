@@ -2,7 +2,7 @@ using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Injects a crash or an error at every file system call in turn, then reopens the store.</summary>
+/// <summary>Injects a crash or an error at every file system call in turn, then reopens the storage.</summary>
 public sealed class CrashTests
 {
     /// <summary>
@@ -75,7 +75,7 @@ public sealed class CrashTests
         disk.Inject = null;
         disk.Kill();
 
-        using (var store = Records.Open(disk)) store.WriteAll(Records.Promise(1));
+        using (var storage = Records.Open(disk)) storage.WriteAll(Records.Promise(1));
         disk.LosePower(PowerLoss.LosesAll);
 
         using var again = Records.Open(disk);
@@ -103,7 +103,7 @@ public sealed class CrashTests
         }
     }
 
-    private static StoreWorkload CreateWorkload(SimulatedFileSystem disk, int seed) =>
+    private static StorageWorkload CreateWorkload(SimulatedFileSystem disk, int seed) =>
         new(disk, (ulong)seed, seed < FirstLargeSeed ? 450 : 4_000);
 
     private static int Steps(int seed) => seed < FirstLargeSeed ? 25 : 12;
@@ -127,7 +127,7 @@ public sealed class CrashTests
         catch (StorageFailureException)
         {
         }
-        catch (StoreRefusedException refused) when (refused.Message.Contains("is full", StringComparison.Ordinal))
+        catch (StorageRefusedException refused) when (refused.Message.Contains("is full", StringComparison.Ordinal))
         {
         }
         catch (DamagedDataException damaged) when (damaged.Message.Contains("failed with an I/O error", StringComparison.Ordinal))

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>After corruption or truncation, the store must either recover all acknowledged data or be rejected as damaged.</summary>
+/// <summary>After corruption or truncation, the storage must either recover all acknowledged data or be rejected as damaged.</summary>
 public sealed class DamageTests
 {
     private const string FirstSegment = "log-0000000000000001.wal";
@@ -80,7 +80,7 @@ public sealed class DamageTests
         var without = new SimulatedFileSystem();
         foreach (var remaining in disk.Names.Where(other => other != name)) without.Put(remaining, disk.Content(remaining));
 
-        // Without its last segment, the store looks like an older valid one. Only the leader can detect that (hazard H33).
+        // Without its last segment, the storage looks like an older valid one. Only the leader can detect that (hazard H33).
         if (name != SecondSegment) Assert.True(IsRefused(without, expected));
     }
 
@@ -107,8 +107,8 @@ public sealed class DamageTests
             var content = torn.Content(FirstSegment);
             written.AsSpan(0, length).CopyTo(content.AsSpan(start));
             torn.Put(FirstSegment, content);
-            using var store = Records.Open(torn);
-            var found = StoreModel.Describe(store);
+            using var storage = Records.Open(torn);
+            var found = StorageModel.Describe(storage);
             Assert.True(found == before || (found == after && written.AsSpan(length).IndexOfAnyExcept((byte)0) < 0), $"{length}: {found}");
         }
     }
@@ -122,77 +122,77 @@ public sealed class DamageTests
         disk.Put(FirstSegment, content);
 
         string expected;
-        using (var store = Records.Open(disk))
+        using (var storage = Records.Open(disk))
         {
-            Assert.Equal(before, StoreModel.Describe(store));
-            store.WriteAll(Records.Append(9, store.Log.Last.Value + 1));
+            Assert.Equal(before, StorageModel.Describe(storage));
+            storage.WriteAll(Records.Append(9, storage.Log.Last.Value + 1));
             expected = $"{before} e9.1.0007/4";
         }
 
         using var again = Records.Open(disk);
-        Assert.StartsWith(expected, StoreModel.Describe(again), StringComparison.Ordinal);
+        Assert.StartsWith(expected, StorageModel.Describe(again), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Damaged_files_are_quarantined_and_the_store_starts_uninitialized()
+    public void Damaged_files_are_quarantined_and_the_storage_starts_uninitialized()
     {
         var (disk, _) = Prepare();
         var original = disk.Content(FirstSegment);
         disk.FlipBit(FirstSegment, 520 * 8);
         var newId = new StoreId(new Guid("99999999-0000-4000-8000-000000000000"));
 
-        using var store = DurableStore.Open(disk, Records.Options with { NewStoreId = newId, DiscardDamagedInto = "damaged-1" });
+        using var storage = ReplicaStorage.Open(disk, Records.Options with { NewStoreId = newId, DiscardDamagedInto = "damaged-1" });
 
-        Assert.Equal("damaged-1", store.DiscardedInto);
-        Assert.Equal(newId, store.Identity.StoreId);
-        Assert.Equal(StoreMode.Blank, store.Log.Mode);
-        Assert.Equal(1, store.Log.Incarnation);
+        Assert.Equal("damaged-1", storage.DiscardedInto);
+        Assert.Equal(newId, storage.Identity.StoreId);
+        Assert.Equal(StoreMode.Blank, storage.Log.Mode);
+        Assert.Equal(1, storage.Log.Incarnation);
         Assert.Contains("damaged-1/identity", disk.Names);
         Assert.Contains($"damaged-1/{SnapshotName}", disk.Names);
         Assert.Equal(original.Length, disk.Content($"damaged-1/{FirstSegment}").Length);
     }
 
     [Fact]
-    public void Intact_store_is_not_discarded()
+    public void Intact_storage_is_not_discarded()
     {
         var (disk, expected) = Prepare();
-        using var store = DurableStore.Open(disk, Records.Options with { DiscardDamagedInto = "damaged-1" });
-        Assert.Null(store.DiscardedInto);
-        Assert.Equal(expected, StoreModel.Describe(store));
+        using var storage = ReplicaStorage.Open(disk, Records.Options with { DiscardDamagedInto = "damaged-1" });
+        Assert.Null(storage.DiscardedInto);
+        Assert.Equal(expected, StorageModel.Describe(storage));
     }
 
     [Fact]
-    public void A_segment_of_another_store_is_refused()
+    public void A_segment_of_other_storage_is_refused()
     {
         var (disk, expected) = Prepare();
         var other = new SimulatedFileSystem();
-        using (var store = DurableStore.Open(other, Records.Options with { NewStoreId = new StoreId(Guid.Empty) }))
-            store.WriteAll(Records.Appends(1, 1, 10));
+        using (var storage = ReplicaStorage.Open(other, Records.Options with { NewStoreId = new StoreId(Guid.Empty) }))
+            storage.WriteAll(Records.Appends(1, 1, 10));
         disk.Put(FirstSegment, other.Content(FirstSegment));
         Assert.True(IsRefused(disk, expected));
     }
 
-    /// <summary>Creates a cleanly stopped store with two segments and a snapshot, all of it acknowledged.</summary>
+    /// <summary>Creates cleanly stopped storage with two segments and a snapshot, all of it acknowledged.</summary>
     private static (SimulatedFileSystem Disk, string Expected) Prepare(bool isNamed = true)
     {
         var disk = new SimulatedFileSystem();
-        var model = new StoreModel();
-        using (var store = Records.Open(disk))
+        var model = new StorageModel();
+        using (var storage = Records.Open(disk))
         {
-            WriteBatches(store, ref model, [Records.Join(), Records.Promise(1)], Records.Appends(1, 1, 4, 300));
+            WriteBatches(storage, ref model, [Records.Join(), Records.Promise(1)], Records.Appends(1, 1, 4, 300));
             WriteBatches(
-                store, ref model, Records.Appends(1, 5, 8, 400),
+                storage, ref model, Records.Appends(1, 5, 8, 400),
                 [Records.Promise(2), Records.Truncate(8), .. Records.Appends(2, 8, 9)]);
-            store.WriteSnapshot(Records.At(1, 6));
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 6)));
+            storage.WriteSnapshot(Records.At(1, 6));
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 6)));
             model = model.WithCheckpoint(Records.At(1, 6));
-            store.CleanUp();
-            while (store.Log.Summary.Segments < 2)
-                WriteBatches(store, ref model, Records.Appends(2, model.Last.Value + 1, model.Last.Value + 3, 500));
+            storage.CleanUp();
+            while (storage.Log.Summary.Segments < 2)
+                WriteBatches(storage, ref model, Records.Appends(2, model.Last.Value + 1, model.Last.Value + 3, 500));
             Assert.Contains(SecondSegment, disk.Names);
-            WriteBatches(store, ref model, [Records.Promise(3)], Records.Appends(3, model.Last.Value + 1, model.Last.Value + 2));
-            store.CleanUp();
-            store.Log.MarkDurable();
+            WriteBatches(storage, ref model, [Records.Promise(3)], Records.Appends(3, model.Last.Value + 1, model.Last.Value + 2));
+            storage.CleanUp();
+            storage.Log.MarkDurable();
         }
 
         if (!isNamed)
@@ -206,11 +206,11 @@ public sealed class DamageTests
         return (disk.Copy(), model.ToString());
     }
 
-    private static void WriteBatches(DurableStore store, ref StoreModel model, params Core.Replication.DurableRecord[][] batches)
+    private static void WriteBatches(ReplicaStorage storage, ref StorageModel model, params Core.Replication.DurableRecord[][] batches)
     {
         foreach (var batch in batches)
         {
-            store.WriteAll(batch);
+            storage.WriteAll(batch);
             model = model.With(batch);
         }
     }
@@ -218,14 +218,14 @@ public sealed class DamageTests
     private static (SimulatedFileSystem Disk, string Before, string After, int Start, byte[] Written) PrepareTornWrite()
     {
         var disk = new SimulatedFileSystem();
-        var model = new StoreModel().With([Records.Join(), .. Records.Appends(1, 1, 3)]);
+        var model = new StorageModel().With([Records.Join(), .. Records.Appends(1, 1, 3)]);
         byte[] content;
         byte[] longer;
-        using (var store = Records.Open(disk))
+        using (var storage = Records.Open(disk))
         {
-            store.WriteAll([Records.Join(), .. Records.Appends(1, 1, 3)]);
+            storage.WriteAll([Records.Join(), .. Records.Appends(1, 1, 3)]);
             content = disk.Content(FirstSegment);
-            store.WriteAll(Records.Appends(1, 4, 7, 333));
+            storage.WriteAll(Records.Appends(1, 4, 7, 333));
             longer = disk.Content(FirstSegment);
         }
 
@@ -247,8 +247,8 @@ public sealed class DamageTests
     {
         try
         {
-            using var store = Records.Open(disk);
-            Assert.Equal(expected, StoreModel.Describe(store));
+            using var storage = Records.Open(disk);
+            Assert.Equal(expected, StorageModel.Describe(storage));
             return false;
         }
         catch (DamagedDataException damage)

@@ -2,7 +2,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>The disk reserve lets a store free space on a full disk. Segments are 16 KiB in these tests.</summary>
+/// <summary>The disk reserve lets storage free space on a full disk. Segments are 16 KiB in these tests.</summary>
 public sealed class DiskReserveTests
 {
     private readonly SimulatedFileSystem _disk = new();
@@ -10,35 +10,35 @@ public sealed class DiskReserveTests
     [Fact]
     public void Snapshot_is_written_and_frees_the_log_on_a_full_disk()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 360));
-        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 360));
+        Assert.Equal(DiskRoom.Enough, storage.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
         // These entries stand for deletions, which need another segment.
-        var segments = store.Log.Summary.Segments;
-        store.WriteAll(Records.Appends(1, 361, 420));
-        Assert.Equal(segments + 1, store.Log.Summary.Segments);
-        Assert.Equal(DiskRoom.Short, store.CleanUp());
-        store.WriteSnapshot(Records.At(1, 420), 20_000);
-        Assert.True(store.Log.TryCheckpoint(Records.At(1, 420)));
+        var segments = storage.Log.Summary.Segments;
+        storage.WriteAll(Records.Appends(1, 361, 420));
+        Assert.Equal(segments + 1, storage.Log.Summary.Segments);
+        Assert.Equal(DiskRoom.Short, storage.CleanUp());
+        storage.WriteSnapshot(Records.At(1, 420), 20_000);
+        Assert.True(storage.Log.TryCheckpoint(Records.At(1, 420)));
 
-        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, storage.CleanUp());
     }
 
     [Fact]
     public void Log_does_not_use_the_space_reserved_for_the_snapshot()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 100));
-        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 100));
+        Assert.Equal(DiskRoom.Enough, storage.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes;
 
         long index = 101;
-        while (store.Log.Write([Records.Append(1, index)]) == 1) index++;
+        while (storage.Log.Write([Records.Append(1, index)]) == 1) index++;
 
         Assert.True(index > 120, "The log must be able to use its share of the reserve.");
-        store.WriteSnapshot(Records.At(1, index - 1), 10_000);
+        storage.WriteSnapshot(Records.At(1, index - 1), 10_000);
     }
 
     /// <summary>
@@ -53,17 +53,17 @@ public sealed class DiskReserveTests
         const int EntryBytes = 900;
         for (var capacity = 80 * 1024; capacity < 240 * 1024; capacity += 7 * 1024)
         {
-            using var store = Records.Open(new SimulatedFileSystem { CapacityBytes = capacity });
+            using var storage = Records.Open(new SimulatedFileSystem { CapacityBytes = capacity });
             var last = 0;
-            bool TryAppend() => store.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 1 && ++last > 0;
+            bool TryAppend() => storage.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 1 && ++last > 0;
             DiskRoom Snapshot(int index, int keys)
             {
-                store.WriteSnapshot(Records.At(1, index), keys * EntryBytes);
-                Assert.True(store.Log.TryCheckpoint(Records.At(1, index)));
-                return store.CleanUp();
+                storage.WriteSnapshot(Records.At(1, index), keys * EntryBytes);
+                Assert.True(storage.Log.TryCheckpoint(Records.At(1, index)));
+                return storage.CleanUp();
             }
 
-            while (store.CleanUp() != DiskRoom.Short || (last > store.Log.Base.Index.Value && Snapshot(last, last) != DiskRoom.Short))
+            while (storage.CleanUp() != DiskRoom.Short || (last > storage.Log.Base.Index.Value && Snapshot(last, last) != DiskRoom.Short))
             {
                 if (TryAppend() && last % entriesPerSnapshot == 0) Snapshot(last, last);
             }
@@ -72,7 +72,7 @@ public sealed class DiskReserveTests
             for (var cycle = 0; cycle < 6; cycle++)
             {
                 var before = last;
-                while (TryAppend()) store.CleanUp();
+                while (TryAppend()) storage.CleanUp();
                 Assert.True(last > before, $"The log is blocked after snapshot {cycle} on a disk of {capacity} bytes.");
                 Snapshot(before + 1, keys);
                 if (last > before + 1) Snapshot(last, keys);
@@ -84,13 +84,13 @@ public sealed class DiskReserveTests
     }
 
     [Fact]
-    public void Store_without_space_for_a_second_snapshot_can_still_log_deletions_and_recover()
+    public void Storage_without_space_for_a_second_snapshot_can_still_log_deletions_and_recover()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll(Records.Appends(1, 1, 10));
-            store.WriteSnapshot(Records.At(1, 10), 100_000);
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 10)));
+            storage.WriteAll(Records.Appends(1, 1, 10));
+            storage.WriteSnapshot(Records.At(1, 10), 100_000);
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 10)));
         }
 
         _disk.CapacityBytes = _disk.UsedBytes + (20 * 1024);
@@ -107,21 +107,21 @@ public sealed class DiskReserveTests
     public void Data_that_grows_without_log_is_reserved_for()
     {
         _disk.CapacityBytes = 400_000;
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 10));
-        var room = store.CleanUp();
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 10));
+        var room = storage.CleanUp();
         while (room != DiskRoom.Short)
         {
-            store.StateSnapshotBytes += 1_000;
-            if (store.IsCleanupDue) room = store.CleanUp();
+            storage.StateSnapshotBytes += 1_000;
+            if (storage.IsCleanupDue) room = storage.CleanUp();
         }
 
-        Assert.InRange(store.StateSnapshotBytes, 150_000, 190_000);
+        Assert.InRange(storage.StateSnapshotBytes, 150_000, 190_000);
         foreach (var index in (int[])[5, 10])
         {
-            store.WriteSnapshot(Records.At(1, index), (int)store.StateSnapshotBytes);
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, index)));
-            store.CleanUp();
+            storage.WriteSnapshot(Records.At(1, index), (int)storage.StateSnapshotBytes);
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, index)));
+            storage.CleanUp();
         }
     }
 
@@ -129,45 +129,45 @@ public sealed class DiskReserveTests
     public void Log_takes_the_reserve_for_deletions_when_the_data_has_outgrown_the_disk()
     {
         _disk.CapacityBytes = 400_000;
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 10));
-        store.StateSnapshotBytes = 1_000_000;
-        Assert.Equal(DiskRoom.Short, store.CleanUp());
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 10));
+        storage.StateSnapshotBytes = 1_000_000;
+        Assert.Equal(DiskRoom.Short, storage.CleanUp());
 
         var last = 10;
-        while (store.Log.Write([Records.Append(1, last + 1, 900)]) == 1) last++;
-        Assert.InRange(store.Log.Summary.Bytes, 360_000, 400_000);
+        while (storage.Log.Write([Records.Append(1, last + 1, 900)]) == 1) last++;
+        Assert.InRange(storage.Log.Summary.Bytes, 360_000, 400_000);
 
-        store.StateSnapshotBytes = 0;
-        store.TakeSnapshot(last);
-        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+        storage.StateSnapshotBytes = 0;
+        storage.TakeSnapshot(last);
+        Assert.Equal(DiskRoom.Enough, storage.CleanUp());
     }
 
     [Fact]
     public void Leaving_the_Short_state_requires_extra_space()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 10));
-        store.CleanUp();
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 10));
+        storage.CleanUp();
         _disk.CapacityBytes = _disk.UsedBytes;
-        store.WriteAll(Records.Appends(1, 11, 20));
-        Assert.Equal(DiskRoom.Low, store.CleanUp());
-        store.WriteAll(Records.Appends(1, 21, 100));
-        Assert.Equal(DiskRoom.Short, store.CleanUp());
+        storage.WriteAll(Records.Appends(1, 11, 20));
+        Assert.Equal(DiskRoom.Low, storage.CleanUp());
+        storage.WriteAll(Records.Appends(1, 21, 100));
+        Assert.Equal(DiskRoom.Short, storage.CleanUp());
 
         _disk.CapacityBytes = _disk.UsedBytes + (16 * 1024);
-        Assert.Equal(DiskRoom.Short, store.CleanUp());
+        Assert.Equal(DiskRoom.Short, storage.CleanUp());
         _disk.CapacityBytes = _disk.UsedBytes + (80 * 1024);
-        Assert.Equal(DiskRoom.Enough, store.CleanUp());
+        Assert.Equal(DiskRoom.Enough, storage.CleanUp());
     }
 
     [Fact]
     public void Reserve_survives_a_restart_on_a_full_disk()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll(Records.Appends(1, 1, 100));
-            store.CleanUp();
+            storage.WriteAll(Records.Appends(1, 1, 100));
+            storage.CleanUp();
         }
 
         _disk.CapacityBytes = _disk.UsedBytes;

@@ -30,12 +30,12 @@ public sealed class IoThrottleTests
     {
         var pauses = 0;
         var disk = new SimulatedFileSystem();
-        var store = new SnapshotStore(disk, _ => pauses++, new DiskReserve(disk));
-        Write(store.Receive(Records.Cluster, Records.At(1, 5)));
+        var storage = new SnapshotDirectory(disk, _ => pauses++, new DiskReserve(disk));
+        Write(storage.Receive(Records.Cluster, Records.At(1, 5)));
         Assert.Equal(0, pauses);
 
         // Two pauses while writing, and two while verifying.
-        Write(store.Create(Records.Cluster, Records.At(1, 6)));
+        Write(storage.Create(Records.Cluster, Records.At(1, 6)));
         Assert.Equal(4, pauses);
     }
 

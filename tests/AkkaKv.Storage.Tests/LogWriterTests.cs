@@ -16,8 +16,8 @@ public sealed class LogWriterTests
     [Fact]
     public void Queued_records_become_durable_in_order()
     {
-        using (var store = Records.Open(_disk))
-        using (var writer = new LogWriter(store, _listener))
+        using (var storage = Records.Open(_disk))
+        using (var writer = new LogWriter(storage, _listener))
         {
             for (var index = 1; index <= 2_000; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
             _listener.WaitForTicket(2_000);
@@ -35,7 +35,7 @@ public sealed class LogWriterTests
     [Fact]
     public void A_ticket_is_reported_after_its_sync_and_a_hanging_sync_meanwhile()
     {
-        using var store = Records.Open(_disk);
+        using var storage = Records.Open(_disk);
         using var hold = new ManualResetEventSlim();
         using var reached = new ManualResetEventSlim();
         _disk.Inject = operation =>
@@ -45,7 +45,7 @@ public sealed class LogWriterTests
             hold.Wait(TestTimeout);
             return default;
         };
-        using var writer = new LogWriter(store, _listener);
+        using var writer = new LogWriter(storage, _listener);
         writer.Enqueue([Ticketed(Records.Promise(3))]);
         Assert.True(reached.Wait(TestTimeout));
         var hanging = Assert.IsType<DiskReport.Hanging>(_listener.WaitForReport());
@@ -59,8 +59,8 @@ public sealed class LogWriterTests
     [Fact]
     public void A_failed_sync_is_reported_and_nothing_after_it_is_acknowledged()
     {
-        using var store = Records.Open(_disk);
-        using var writer = new LogWriter(store, _listener);
+        using var storage = Records.Open(_disk);
+        using var writer = new LogWriter(storage, _listener);
         _disk.Inject = operation => operation.Call == FileCall.Sync ? new FileFault(FaultKind.Error, SimulatedFileSystem.IoError) : default;
         writer.Enqueue([Ticketed(Records.Promise(3))]);
         Assert.IsType<StorageFailureException>(_listener.WaitForFailure());
@@ -73,9 +73,9 @@ public sealed class LogWriterTests
     [Fact]
     public void Entries_wait_while_the_disk_is_full_and_resume_when_space_is_freed()
     {
-        using var store = Records.Open(_disk);
+        using var storage = Records.Open(_disk);
         _disk.CapacityBytes = 20 * 1024;
-        using var writer = new LogWriter(store, _listener);
+        using var writer = new LogWriter(storage, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
         _listener.WaitForDiskSpace(DiskRoom.None);
         _disk.CapacityBytes = long.MaxValue;
@@ -86,41 +86,41 @@ public sealed class LogWriterTests
     [Fact]
     public void Truncating_waiting_entries_unblocks_a_promise_on_a_full_disk()
     {
-        using var store = Records.Open(_disk);
+        using var storage = Records.Open(_disk);
         _disk.CapacityBytes = 20 * 1024;
-        using var writer = new LogWriter(store, _listener);
+        using var writer = new LogWriter(storage, _listener);
         for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
         _listener.WaitForDiskSpace(DiskRoom.None);
-        writer.Enqueue([Ticketed(Records.Truncate(store.Log.Last.Value + 1)), Ticketed(Records.Promise(9))]);
+        writer.Enqueue([Ticketed(Records.Truncate(storage.Log.Last.Value + 1)), Ticketed(Records.Promise(9))]);
         _listener.WaitForTicket(202);
-        Assert.Equal(Records.Epoch(9), store.Log.Promised);
+        Assert.Equal(Records.Epoch(9), storage.Log.Promised);
     }
 
     [Fact]
     public void A_checkpoint_waits_for_the_entries_before_it_and_drops_the_log()
     {
-        using var store = Records.Open(_disk);
-        using (var writer = new LogWriter(store, _listener))
+        using var storage = Records.Open(_disk);
+        using (var writer = new LogWriter(storage, _listener))
         {
-            store.WriteSnapshot(Records.At(1, 180));
+            storage.WriteSnapshot(Records.At(1, 180));
             writer.Checkpoint(Records.At(1, 180));
             for (var index = 1; index <= 200; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
             Assert.Equal(Records.At(1, 180), _listener.WaitForCheckpoint());
         }
 
-        Assert.Equal(Records.At(1, 180), store.Log.Base);
-        Assert.True(store.Log.Read(new LogIndex(1), 100) is []);
+        Assert.Equal(Records.At(1, 180), storage.Log.Base);
+        Assert.True(storage.Log.Read(new LogIndex(1), 100) is []);
     }
 
     [Fact]
     public void Snapshot_ahead_of_a_log_that_waits_for_space_replaces_the_log()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll(Records.Appends(1, 1, 100));
-            store.WriteSnapshot(Records.At(1, 240));
+            storage.WriteAll(Records.Appends(1, 1, 100));
+            storage.WriteSnapshot(Records.At(1, 240));
             _disk.CapacityBytes = _disk.UsedBytes;
-            using var writer = new LogWriter(store, _listener);
+            using var writer = new LogWriter(storage, _listener);
             for (var index = 101; index <= 250; index++) writer.Enqueue([Ticketed(Records.Append(1, index))]);
             _listener.WaitForDiskSpace(DiskRoom.None);
 
@@ -137,10 +137,10 @@ public sealed class LogWriterTests
     [Fact]
     public void Data_that_grows_after_the_last_write_is_noticed()
     {
-        using var store = Records.Open(_disk);
+        using var storage = Records.Open(_disk);
         _disk.CapacityBytes = _disk.UsedBytes + 500_000;
-        using var writer = new LogWriter(store, _listener);
-        Assert.True(SpinWait.SpinUntil(() => !store.IsCleanupDue, TimeSpan.FromSeconds(30)));
+        using var writer = new LogWriter(storage, _listener);
+        Assert.True(SpinWait.SpinUntil(() => !storage.IsCleanupDue, TimeSpan.FromSeconds(30)));
 
         writer.SetStateSnapshotBytes(300_000);
 
@@ -150,15 +150,15 @@ public sealed class LogWriterTests
     [Fact]
     public void Checkpoint_on_a_full_disk_is_retried()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 20));
-        store.WriteSnapshot(Records.At(1, 20));
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 20));
+        storage.WriteSnapshot(Records.At(1, 20));
         _disk.CapacityBytes = 0;
-        for (var round = 1UL; store.Log.Write([Records.Promise(round)]) > 0; round++)
+        for (var round = 1UL; storage.Log.Write([Records.Promise(round)]) > 0; round++)
         {
         }
 
-        using var writer = new LogWriter(store, _listener);
+        using var writer = new LogWriter(storage, _listener);
         writer.Checkpoint(Records.At(1, 20));
         _listener.WaitForDiskSpace(DiskRoom.Short);
         _disk.CapacityBytes = long.MaxValue;
@@ -170,12 +170,12 @@ public sealed class LogWriterTests
     {
         using var hold = new ManualResetEventSlim();
         using var reached = new ManualResetEventSlim();
-        using (var store = Records.Open(_disk))
-        using (var writer = new LogWriter(store, _listener))
+        using (var storage = Records.Open(_disk))
+        using (var writer = new LogWriter(storage, _listener))
         {
             writer.Enqueue([.. Records.Appends(1, 1, 20).Select(Ticketed)]);
             _listener.WaitForTicket(20);
-            store.WriteSnapshot(Records.At(3, 19));
+            storage.WriteSnapshot(Records.At(3, 19));
             _disk.Inject = operation =>
             {
                 if (operation.Call != FileCall.Sync) return default;
@@ -204,8 +204,8 @@ public sealed class LogWriterTests
     [Fact]
     public void Entries_can_be_read_while_they_are_truncated_and_replaced()
     {
-        using var store = DurableStore.Open(_disk, Records.Options with { PrepareInBackground = true });
-        using var writer = new LogWriter(store, _listener);
+        using var storage = ReplicaStorage.Open(_disk, Records.Options with { PrepareInBackground = true });
+        using var writer = new LogWriter(storage, _listener);
         var failure = new ConcurrentQueue<Exception>();
         using var stop = new CancellationTokenSource();
         var reader = new Thread(() =>
@@ -213,7 +213,7 @@ public sealed class LogWriterTests
             try
             {
                 while (!stop.IsCancellationRequested)
-                    foreach (var entry in store.Log.Read(new LogIndex(1), 1 << 20)) Assert.NotEmpty(entry.Payload.ToArray());
+                    foreach (var entry in storage.Log.Read(new LogIndex(1), 1 << 20)) Assert.NotEmpty(entry.Payload.ToArray());
             }
             catch (Exception exception)
             {

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Runs the store on a real file system.</summary>
+/// <summary>Runs the storage on a real file system.</summary>
 public sealed class OsFileSystemTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -15,18 +15,18 @@ public sealed class OsFileSystemTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Store_on_a_real_disk_is_recovered(bool isPortable)
+    public void Storage_on_a_real_disk_is_recovered(bool isPortable)
     {
         var files = OpenFileSystem(_folder.At("1"), isPortable);
-        using (var store = DurableStore.Open(files, Records.Options with { PrepareInBackground = true }))
+        using (var storage = ReplicaStorage.Open(files, Records.Options with { PrepareInBackground = true }))
         {
-            store.WriteAll([Records.Join(), Records.Promise(2), .. Records.Appends(1, 1, 100)]);
-            store.WriteSnapshot(Records.At(1, 50), 100_000);
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 50)));
-            store.CleanUp();
+            storage.WriteAll([Records.Join(), Records.Promise(2), .. Records.Appends(1, 1, 100)]);
+            storage.WriteSnapshot(Records.At(1, 50), 100_000);
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 50)));
+            storage.CleanUp();
         }
 
-        using var again = DurableStore.Open(files, Records.Options);
+        using var again = ReplicaStorage.Open(files, Records.Options);
         Assert.Equal(50, again.Entries.Count());
         Assert.Equal(Records.Cluster, again.Identity.ClusterId);
         Assert.Equal(2, again.Log.Incarnation);
@@ -37,7 +37,7 @@ public sealed class OsFileSystemTests : IDisposable
     {
         var files = new OsFileSystem(_folder.Root);
         var pauses = 0;
-        using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll([Records.Join(), Records.Promise(2)]);
+        using (var storage = ReplicaStorage.Open(files, Records.Options)) storage.WriteAll([Records.Join(), Records.Promise(2)]);
         using (var factory = new SegmentFactory(files, new DiskReserve(files), Records.Options.SegmentBytes))
         using (var segment = factory.CreateOrReuse(new IoThrottle(_ => pauses++), isWriterWaiting: static () => true))
         {
@@ -45,8 +45,8 @@ public sealed class OsFileSystemTests : IDisposable
             Assert.Equal(0, pauses);
         }
 
-        using (var store = DurableStore.Open(files, Records.Options)) store.WriteAll(Records.Appends(1, 1, 100));
-        using var again = DurableStore.Open(files, Records.Options);
+        using (var storage = ReplicaStorage.Open(files, Records.Options)) storage.WriteAll(Records.Appends(1, 1, 100));
+        using var again = ReplicaStorage.Open(files, Records.Options);
         Assert.Equal(100, again.Entries.Count());
     }
 
@@ -82,9 +82,9 @@ public sealed class OsFileSystemTests : IDisposable
     [InlineData(true)]
     public void A_directory_in_use_is_refused(bool isPortable)
     {
-        using var store = DurableStore.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options);
-        var refused = Assert.Throws<StoreRefusedException>(
-            () => DurableStore.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options));
+        using var storage = ReplicaStorage.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options);
+        var refused = Assert.Throws<StorageRefusedException>(
+            () => ReplicaStorage.Open(OpenFileSystem(_folder.Root, isPortable), Records.Options));
         Assert.Contains("in use by another process", refused.Message, StringComparison.Ordinal);
     }
 
@@ -111,7 +111,7 @@ public sealed class OsFileSystemTests : IDisposable
     {
         var file = _folder.At("file");
         File.WriteAllText(file, "");
-        Assert.Throws<StoreRefusedException>(() => OpenFileSystem(file, isPortable));
+        Assert.Throws<StorageRefusedException>(() => OpenFileSystem(file, isPortable));
     }
 
     [Theory]
@@ -120,11 +120,11 @@ public sealed class OsFileSystemTests : IDisposable
     public void Damaged_files_are_reported_and_quarantined(bool isPortable)
     {
         var files = OpenFileSystem(_folder.Root, isPortable);
-        DurableStore.Open(files, Records.Options).Dispose();
+        ReplicaStorage.Open(files, Records.Options).Dispose();
         File.WriteAllText(_folder.At("identity"), "nonsense");
-        var damage = Assert.Throws<DamagedDataException>(() => DurableStore.Open(files, Records.Options));
+        var damage = Assert.Throws<DamagedDataException>(() => ReplicaStorage.Open(files, Records.Options));
         Assert.Equal(_folder.At("identity"), damage.File);
-        using var store = DurableStore.Open(files, Records.Options with { DiscardDamagedInto = "damaged-now" });
+        using var storage = ReplicaStorage.Open(files, Records.Options with { DiscardDamagedInto = "damaged-now" });
         Assert.Equal("nonsense", File.ReadAllText(Path.Combine(_folder.Root, "damaged-now", "identity")));
     }
 

@@ -6,20 +6,20 @@ namespace AkkaKv.Storage.Tests;
 /// <summary>Factories and helpers for the records that tests write.</summary>
 internal static class Records
 {
-    public static readonly StoreId Store = new(new Guid("5f0c7f6e-6a1e-4e0a-9b67-0c8e1f2d3a4b"));
+    public static readonly StoreId Storage = new(new Guid("5f0c7f6e-6a1e-4e0a-9b67-0c8e1f2d3a4b"));
     public static readonly ClusterId Cluster = new(new Guid("c1c1c1c1-0000-4000-8000-00000000c1c1"));
 
     /// <summary>Options with small segments, so that a few records cause a rotation, and without background threads.</summary>
-    public static StoreOptions Options { get; } = new()
+    public static StorageOptions Options { get; } = new()
     {
         Server = new ReplicaId(1),
-        NewStoreId = Store,
+        NewStoreId = Storage,
         SegmentBytes = 16 * 1024,
         ReserveBytes = 2 * 1024,
         PrepareInBackground = false,
     };
 
-    public static DurableStore Open(SimulatedFileSystem disk) => DurableStore.Open(disk, Options);
+    public static ReplicaStorage Open(SimulatedFileSystem disk) => ReplicaStorage.Open(disk, Options);
 
     public static Epoch Epoch(ulong round) => new(round, 1, 7);
 
@@ -53,27 +53,27 @@ internal static class Records
         new() { Kind = DurableRecordKind.Restart, Ticket = 0, Base = position };
 
     /// <summary>Writes all records, in as many batches as needed, and asserts that the disk is not full.</summary>
-    public static void WriteAll(this DurableStore store, params DurableRecord[] records)
+    public static void WriteAll(this ReplicaStorage storage, params DurableRecord[] records)
     {
         for (var done = 0; done < records.Length;)
         {
-            var count = store.Log.Write(records.AsSpan(done));
+            var count = storage.Log.Write(records.AsSpan(done));
             Assert.NotEqual(0, count);
             done += count;
         }
     }
 
     /// <summary>Writes a snapshot in the first epoch, checkpoints it, and cleans up.</summary>
-    public static void TakeSnapshot(this DurableStore store, long index)
+    public static void TakeSnapshot(this ReplicaStorage storage, long index)
     {
-        store.WriteSnapshot(At(1, index));
-        if (!store.Log.TryCheckpoint(At(1, index))) throw new InvalidOperationException("There is no such entry.");
-        store.CleanUp();
+        storage.WriteSnapshot(At(1, index));
+        if (!storage.Log.TryCheckpoint(At(1, index))) throw new InvalidOperationException("There is no such entry.");
+        storage.CleanUp();
     }
 
-    public static void WriteSnapshot(this DurableStore store, LogPosition position, int bytes = 200, bool received = false)
+    public static void WriteSnapshot(this ReplicaStorage storage, LogPosition position, int bytes = 200, bool received = false)
     {
-        using var writer = received ? store.Snapshots.Receive(Cluster, position) : store.Snapshots.Create(Cluster, position);
+        using var writer = received ? storage.Snapshots.Receive(Cluster, position) : storage.Snapshots.Create(Cluster, position);
         var content = new byte[bytes];
         for (var i = 0; i < bytes; i++) content[i] = (byte)(i * 7);
         writer.Append(content);

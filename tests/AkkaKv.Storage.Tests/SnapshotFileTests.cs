@@ -17,8 +17,8 @@ public sealed class SnapshotFileTests
     {
         var content = new byte[length];
         for (var i = 0; i < length; i++) content[i] = (byte)(i * 31);
-        using var store = Records.Open(_disk);
-        using (var writer = store.Snapshots.Create(Records.Cluster, Records.At(1, 5)))
+        using var storage = Records.Open(_disk);
+        using (var writer = storage.Snapshots.Create(Records.Cluster, Records.At(1, 5)))
         {
             for (var done = 0; done < length;)
             {
@@ -31,7 +31,7 @@ public sealed class SnapshotFileTests
             writer.Complete();
         }
 
-        using var reader = store.Snapshots.Open(Records.At(1, 5));
+        using var reader = storage.Snapshots.Open(Records.At(1, 5));
         using var copy = new MemoryStream();
         reader.OpenContent().CopyTo(copy);
         Assert.Equal(content, copy.ToArray());
@@ -44,65 +44,65 @@ public sealed class SnapshotFileTests
     [Fact]
     public void Log_after_an_open_snapshot_is_retained_when_a_newer_one_exists()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Join());
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Join());
         for (var index = 1; index <= 1_000; index += 100)
         {
-            store.WriteAll(Records.Appends(1, index, index + 99));
-            if (index == 101) store.TakeSnapshot(200);
+            storage.WriteAll(Records.Appends(1, index, index + 99));
+            if (index == 101) storage.TakeSnapshot(200);
         }
 
-        using (store.OpenSnapshot())
+        using (storage.OpenSnapshot())
         {
-            store.TakeSnapshot(900);
-            Assert.Equal(201, store.Log.Read(new LogIndex(201), 1)[0].Index.Value);
+            storage.TakeSnapshot(900);
+            Assert.Equal(201, storage.Log.Read(new LogIndex(201), 1)[0].Index.Value);
         }
 
-        store.CleanUp();
-        Assert.Empty(store.Log.Read(new LogIndex(201), 1));
-        Assert.Equal(901, store.Log.Read(new LogIndex(901), 1)[0].Index.Value);
+        storage.CleanUp();
+        Assert.Empty(storage.Log.Read(new LogIndex(201), 1));
+        Assert.Equal(901, storage.Log.Read(new LogIndex(901), 1)[0].Index.Value);
     }
 
     [Fact]
     public void Abandoned_snapshot_leaves_no_file_and_can_be_retried()
     {
-        using var store = Records.Open(_disk);
-        store.Snapshots.Create(Records.Cluster, Records.At(1, 5)).Dispose();
+        using var storage = Records.Open(_disk);
+        storage.Snapshots.Create(Records.Cluster, Records.At(1, 5)).Dispose();
         Assert.DoesNotContain(_disk.Names, name => name.EndsWith(".tmp", StringComparison.Ordinal));
-        store.WriteSnapshot(Records.At(1, 5));
+        storage.WriteSnapshot(Records.At(1, 5));
     }
 
     [Fact]
     public void Full_disk_fails_only_the_snapshot()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 5));
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 5));
         _disk.CapacityBytes = 50 * 1024;
-        var full = Assert.Throws<StorageFailureException>(() => store.WriteSnapshot(Records.At(1, 5), 500_000));
+        var full = Assert.Throws<StorageFailureException>(() => storage.WriteSnapshot(Records.At(1, 5), 500_000));
         Assert.True(full.IsDiskFull);
-        store.WriteAll(Records.Append(1, 6));
-        store.WriteSnapshot(Records.At(1, 5), 1000);
-        Assert.True(store.Log.TryCheckpoint(Records.At(1, 5)));
+        storage.WriteAll(Records.Append(1, 6));
+        storage.WriteSnapshot(Records.At(1, 5), 1000);
+        Assert.True(storage.Log.TryCheckpoint(Records.At(1, 5)));
     }
 
     [Fact]
     public void OpenSnapshot_retries_when_the_snapshot_is_replaced_concurrently()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 20));
-        store.WriteSnapshot(Records.At(1, 5));
-        store.WriteSnapshot(Records.At(1, 10));
-        Assert.True(store.Log.TryCheckpoint(Records.At(1, 5)));
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 20));
+        storage.WriteSnapshot(Records.At(1, 5));
+        storage.WriteSnapshot(Records.At(1, 10));
+        Assert.True(storage.Log.TryCheckpoint(Records.At(1, 5)));
         _disk.Inject = operation =>
         {
             _disk.Inject = null;
             Assert.Equal(FileCall.Open, operation.Call);
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 10)));
-            store.CleanUp();
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 10)));
+            storage.CleanUp();
             return default;
         };
 
-        using var reader = store.OpenSnapshot();
+        using var reader = storage.OpenSnapshot();
 
         Assert.Equal(Records.At(1, 10), reader!.Position);
     }
@@ -110,9 +110,9 @@ public sealed class SnapshotFileTests
     [Fact]
     public void Snapshot_with_a_different_position_is_rejected()
     {
-        using var store = Records.Open(_disk);
-        store.WriteSnapshot(Records.At(1, 5));
-        Assert.Throws<DamagedDataException>(() => store.Snapshots.Open(Records.At(2, 5)));
-        Assert.Throws<DamagedDataException>(() => store.Snapshots.Open(Records.At(1, 6)));
+        using var storage = Records.Open(_disk);
+        storage.WriteSnapshot(Records.At(1, 5));
+        Assert.Throws<DamagedDataException>(() => storage.Snapshots.Open(Records.At(2, 5)));
+        Assert.Throws<DamagedDataException>(() => storage.Snapshots.Open(Records.At(1, 6)));
     }
 }

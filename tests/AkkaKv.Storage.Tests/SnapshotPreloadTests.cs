@@ -22,13 +22,13 @@ public sealed class SnapshotPreloadTests : IDisposable
     {
         WriteHundredEntries(isCheckpointed: true);
 
-        using var store = Open();
-        var replica = store.Load(_ => throw new InvalidOperationException("The state was already preloaded."));
+        using var storage = Open();
+        var replica = storage.Load(_ => throw new InvalidOperationException("The state was already preloaded."));
 
         Assert.Same(_preloaded, replica.State);
         Assert.Equal(Records.At(1, 50), replica.Snapshot);
         Assert.Equal(Enumerable.Range(51, 50), replica.Entries.Select(entry => (int)entry.Index.Value));
-        Assert.Equal(SnapshotBytes, store.SnapshotLength);
+        Assert.Equal(SnapshotBytes, storage.SnapshotLength);
     }
 
     [Fact]
@@ -36,21 +36,21 @@ public sealed class SnapshotPreloadTests : IDisposable
     {
         WriteHundredEntries(isCheckpointed: false);
 
-        using var store = Open();
-        var replica = store.Load(
+        using var storage = Open();
+        var replica = storage.Load(
             file => file is null ? new KeyValueState(Records.Cluster) : throw new InvalidOperationException("No snapshot expected."));
 
         Assert.NotSame(_preloaded, replica.State);
         Assert.Equal(LogPosition.Start, replica.Snapshot);
         Assert.Equal(Enumerable.Range(1, 100), replica.Entries.Select(entry => (int)entry.Index.Value));
-        Assert.Null(store.SnapshotLength);
+        Assert.Null(storage.SnapshotLength);
     }
 
     [Fact]
     public void Entries_after_the_current_snapshot_are_loaded_when_a_newer_file_exists()
     {
         WriteHundredEntries(isCheckpointed: true);
-        using (var store = Open()) store.WriteSnapshot(Records.At(1, 80), SnapshotBytes);
+        using (var storage = Open()) storage.WriteSnapshot(Records.At(1, 80), SnapshotBytes);
 
         using var again = Open();
 
@@ -76,15 +76,15 @@ public sealed class SnapshotPreloadTests : IDisposable
     public void Entries_are_read_from_disk_and_never_cut_short()
     {
         WriteHundredEntries(isCheckpointed: true);
-        var store = Open();
-        var replica = store.Load(_ => _preloaded);
+        var storage = Open();
+        var replica = storage.Load(_ => _preloaded);
 
-        store.Dispose();
+        storage.Dispose();
 
         Assert.Throws<InvariantException>(() => replica.Entries.Count());
     }
 
-    private DurableStore Open() => DurableStore.Open(_files, Records.Options, reader =>
+    private ReplicaStorage Open() => ReplicaStorage.Open(_files, Records.Options, reader =>
     {
         reader.Verify();
         return _preloaded;
@@ -92,11 +92,11 @@ public sealed class SnapshotPreloadTests : IDisposable
 
     private void WriteHundredEntries(bool isCheckpointed)
     {
-        using var store = DurableStore.Open(_files, Records.Options);
-        store.WriteAll([Records.Join(), Records.Promise(1), .. Records.Appends(1, 1, 100)]);
-        store.WriteSnapshot(Records.At(1, 50), SnapshotBytes);
+        using var storage = ReplicaStorage.Open(_files, Records.Options);
+        storage.WriteAll([Records.Join(), Records.Promise(1), .. Records.Appends(1, 1, 100)]);
+        storage.WriteSnapshot(Records.At(1, 50), SnapshotBytes);
         if (!isCheckpointed) return;
-        Assert.True(store.Log.TryCheckpoint(Records.At(1, 50)));
-        store.CleanUp();
+        Assert.True(storage.Log.TryCheckpoint(Records.At(1, 50)));
+        storage.CleanUp();
     }
 }

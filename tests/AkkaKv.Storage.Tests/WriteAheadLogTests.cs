@@ -10,8 +10,8 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void A_promise_is_on_disk_when_the_write_returns()
     {
-        var store = Records.Open(_disk);
-        store.WriteAll(Records.Promise(5));
+        var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Promise(5));
         _disk.LosePower(PowerLoss.LosesAll);
         using var again = Records.Open(_disk);
         Assert.Equal(Records.Epoch(5), again.Log.Promised);
@@ -22,8 +22,8 @@ public sealed class WriteAheadLogTests
     {
         for (var start = 1; start <= 60; start++)
         {
-            using var store = Records.Open(_disk);
-            Assert.Equal(start, store.Log.Incarnation);
+            using var storage = Records.Open(_disk);
+            Assert.Equal(start, storage.Log.Incarnation);
             _disk.LosePower(PowerLoss.LosesAll);
         }
     }
@@ -31,25 +31,25 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Read_returns_the_entry_that_replaced_a_truncated_one()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll([.. Records.Appends(1, 1, 6), Records.Truncate(4), .. Records.Appends(2, 4, 5)]);
-            CheckRead(store);
+            storage.WriteAll([.. Records.Appends(1, 1, 6), Records.Truncate(4), .. Records.Appends(2, 4, 5)]);
+            CheckRead(storage);
         }
 
         using var again = Records.Open(_disk);
         CheckRead(again);
 
-        static void CheckRead(DurableStore store) => Assert.Equal(
+        static void CheckRead(ReplicaStorage storage) => Assert.Equal(
             ["e1.1.0007/1", "e1.1.0007/2", "e1.1.0007/3", "e2.1.0007/4", "e2.1.0007/5"],
-            store.Log.Read(new LogIndex(1), 1 << 20).Select(entry => entry.Position.ToString()));
+            storage.Log.Read(new LogIndex(1), 1 << 20).Select(entry => entry.Position.ToString()));
     }
 
     [Fact]
     public void Old_entries_are_read_across_segments_in_chunks()
     {
-        using (var store = Records.Open(_disk))
-            for (var first = 1; first <= 200; first += 5) store.WriteAll(Records.Appends(1, first, first + 4));
+        using (var storage = Records.Open(_disk))
+            for (var first = 1; first <= 200; first += 5) storage.WriteAll(Records.Appends(1, first, first + 4));
 
         using var again = Records.Open(_disk);
         Assert.True(again.Log.Summary.Segments > 2);
@@ -72,8 +72,8 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Segments_are_named_after_their_first_entry()
     {
-        using var store = Records.Open(_disk);
-        for (var first = 1; first <= 200; first += 5) store.WriteAll(Records.Appends(1, first, first + 4));
+        using var storage = Records.Open(_disk);
+        for (var first = 1; first <= 200; first += 5) storage.WriteAll(Records.Appends(1, first, first + 4));
         var names = Segments();
         Assert.True(names.Count > 2);
         foreach (var name in names)
@@ -95,13 +95,13 @@ public sealed class WriteAheadLogTests
     [InlineData(1, "1")]
     public void Entry_below_the_first_index_of_the_segment_supersedes_truncated_segments(int from, string expected)
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            for (var index = 1; index <= 6; index++) store.WriteAll(Records.Append(1, index, 6_000));
+            for (var index = 1; index <= 6; index++) storage.WriteAll(Records.Append(1, index, 6_000));
             Assert.Equal("1 3 5", FirstEntries());
-            store.WriteAll(Records.Promise(2), Records.Truncate(from), Records.Append(2, from), Records.Append(2, from + 1));
+            storage.WriteAll(Records.Promise(2), Records.Truncate(from), Records.Append(2, from), Records.Append(2, from + 1));
             Assert.Equal(expected, FirstEntries());
-            Assert.Equal(store.Log.Summary.Segments, Segments().Count);
+            Assert.Equal(storage.Log.Summary.Segments, Segments().Count);
         }
 
         _disk.LosePower(PowerLoss.LosesAll);
@@ -116,15 +116,15 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Truncation_across_segments_succeeds_on_a_full_disk_while_entries_wait()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            for (var index = 1; index <= 6; index++) store.WriteAll(Records.Append(1, index, 6_000));
+            for (var index = 1; index <= 6; index++) storage.WriteAll(Records.Append(1, index, 6_000));
             _disk.CapacityBytes = 0;
-            Assert.Equal(2, store.Log.Write([Records.Promise(2), Records.Truncate(2), Records.Append(2, 2)]));
-            Assert.Equal(0, store.Log.Write([Records.Append(2, 2)]));
-            Assert.Equal(1, store.Log.Write([Records.Promise(3), Records.Append(2, 2)]));
+            Assert.Equal(2, storage.Log.Write([Records.Promise(2), Records.Truncate(2), Records.Append(2, 2)]));
+            Assert.Equal(0, storage.Log.Write([Records.Append(2, 2)]));
+            Assert.Equal(1, storage.Log.Write([Records.Promise(3), Records.Append(2, 2)]));
             _disk.CapacityBytes = long.MaxValue;
-            store.WriteAll(Records.Append(3, 2));
+            storage.WriteAll(Records.Append(3, 2));
             Assert.Equal("1 2", FirstEntries());
         }
 
@@ -136,9 +136,9 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Recovery_renames_a_segment_whose_rename_was_lost()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            for (var index = 1; index <= 3; index++) store.WriteAll(Records.Append(1, index, 6_000));
+            for (var index = 1; index <= 3; index++) storage.WriteAll(Records.Append(1, index, 6_000));
             Assert.Equal("1 3", FirstEntries());
         }
 
@@ -152,28 +152,28 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Corrupt_entry_is_never_returned()
     {
-        using var store = Records.Open(_disk);
-        store.WriteAll(Records.Appends(1, 1, 3));
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 3));
         var content = _disk.Content("log-0000000000000001.wal");
         using var file = _disk.Open("log-0000000000000001.wal");
         var offset = Array.FindLastIndex(content, b => b != 0);
         file.Write(offset, [(byte)~content[offset]]);
-        Assert.Throws<DamagedDataException>(() => store.Log.Read(new LogIndex(1), 1 << 20));
+        Assert.Throws<DamagedDataException>(() => storage.Log.Read(new LogIndex(1), 1 << 20));
     }
 
     [Fact]
     public void Only_segments_covered_by_a_snapshot_are_dropped()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            for (var first = 1; first <= 200; first += 5) store.WriteAll(Records.Appends(1, first, first + 4));
-            var segments = store.Log.Summary.Segments;
-            store.WriteSnapshot(Records.At(1, 150));
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 150)));
-            store.CleanUp();
-            Assert.InRange(store.Log.Summary.Segments, 1, segments - 1);
-            Assert.Empty(store.Log.Read(new LogIndex(1), 1000));
-            Assert.Equal(new LogIndex(151), store.Log.Read(new LogIndex(151), 1000)[0].Index);
+            for (var first = 1; first <= 200; first += 5) storage.WriteAll(Records.Appends(1, first, first + 4));
+            var segments = storage.Log.Summary.Segments;
+            storage.WriteSnapshot(Records.At(1, 150));
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 150)));
+            storage.CleanUp();
+            Assert.InRange(storage.Log.Summary.Segments, 1, segments - 1);
+            Assert.Empty(storage.Log.Read(new LogIndex(1), 1000));
+            Assert.Equal(new LogIndex(151), storage.Log.Read(new LogIndex(151), 1000)[0].Index);
         }
 
         using var again = Records.Open(_disk);
@@ -184,12 +184,12 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void A_received_snapshot_replaces_the_log_and_keeps_the_promise()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll([Records.Promise(4), .. Records.Appends(1, 1, 10)]);
-            store.WriteSnapshot(Records.At(3, 7), received: true);
-            store.WriteAll([Records.Restart(Records.At(3, 7)), Records.Append(3, 8)]);
-            store.CleanUp();
+            storage.WriteAll([Records.Promise(4), .. Records.Appends(1, 1, 10)]);
+            storage.WriteSnapshot(Records.At(3, 7), received: true);
+            storage.WriteAll([Records.Restart(Records.At(3, 7)), Records.Append(3, 8)]);
+            storage.CleanUp();
         }
 
         using var again = Records.Open(_disk);
@@ -201,10 +201,10 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Snapshot_without_a_log_record_is_deleted_at_startup()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
-            store.WriteAll(Records.Appends(1, 1, 10));
-            store.WriteSnapshot(Records.At(3, 20), received: true);
+            storage.WriteAll(Records.Appends(1, 1, 10));
+            storage.WriteSnapshot(Records.At(3, 20), received: true);
         }
 
         using var again = Records.Open(_disk);
@@ -216,24 +216,24 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Full_disk_refuses_entries_but_accepts_promises_and_truncations()
     {
-        using (var store = Records.Open(_disk))
+        using (var storage = Records.Open(_disk))
         {
             _disk.CapacityBytes = 20 * 1024;
             var next = 1L;
-            while (store.Log.Write(Records.Appends(1, next, next)) == 1) next++;
-            Assert.Equal(next - 1, store.Log.Last.Value);
-            Assert.Equal(0, store.Log.Write(Records.Appends(1, next, next + 3)));
-            Assert.Equal(1, store.Log.Write([Records.Promise(2), .. Records.Appends(1, next, next + 3)]));
+            while (storage.Log.Write(Records.Appends(1, next, next)) == 1) next++;
+            Assert.Equal(next - 1, storage.Log.Last.Value);
+            Assert.Equal(0, storage.Log.Write(Records.Appends(1, next, next + 3)));
+            Assert.Equal(1, storage.Log.Write([Records.Promise(2), .. Records.Appends(1, next, next + 3)]));
 
             // A later truncation cancels the waiting entries, and the promise between them is still written.
-            Assert.Equal(4, store.Log.Write(
+            Assert.Equal(4, storage.Log.Write(
                 [.. Records.Appends(1, next, next + 1), Records.Promise(3), Records.Truncate(next)]));
-            Assert.Equal(Records.Epoch(3), store.Log.Promised);
-            Assert.Equal(next - 1, store.Log.Last.Value);
+            Assert.Equal(Records.Epoch(3), storage.Log.Promised);
+            Assert.Equal(next - 1, storage.Log.Last.Value);
 
             _disk.CapacityBytes = long.MaxValue;
-            Assert.Equal(4, store.Log.Write(Records.Appends(3, next, next + 3)));
-            Assert.Equal(next + 3, store.Log.Last.Value);
+            Assert.Equal(4, storage.Log.Write(Records.Appends(3, next, next + 3)));
+            Assert.Equal(next + 3, storage.Log.Last.Value);
         }
 
         using var again = Records.Open(_disk);
@@ -243,19 +243,19 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Failed_sync_prevents_further_writes()
     {
-        using var store = Records.Open(_disk);
+        using var storage = Records.Open(_disk);
         _disk.Inject = operation => operation.Call == FileCall.Sync ? new FileFault(FaultKind.Error, SimulatedFileSystem.IoError) : default;
-        Assert.Throws<StorageFailureException>(() => store.Log.Write([Records.Promise(2)]));
+        Assert.Throws<StorageFailureException>(() => storage.Log.Write([Records.Promise(2)]));
         _disk.Inject = null;
-        Assert.Throws<InvariantException>(() => store.Log.Write([Records.Promise(2)]));
+        Assert.Throws<InvariantException>(() => storage.Log.Write([Records.Promise(2)]));
     }
 
     [Fact]
     public void Recovery_rewrites_batches_left_in_the_page_cache_by_a_failed_sync()
     {
-        var store = Records.Open(_disk);
+        var storage = Records.Open(_disk);
         _disk.Inject = operation => operation.Call == FileCall.Sync ? new FileFault(FaultKind.Error, SimulatedFileSystem.IoError) : default;
-        Assert.Throws<StorageFailureException>(() => store.Log.Write([Records.Promise(2)]));
+        Assert.Throws<StorageFailureException>(() => storage.Log.Write([Records.Promise(2)]));
         _disk.Inject = null;
         _disk.Kill();
         using (var again = Records.Open(_disk)) Assert.Equal(Records.Epoch(2), again.Log.Promised);
@@ -269,12 +269,12 @@ public sealed class WriteAheadLogTests
     public void Large_segments_are_recovered_with_a_preallocated_next_segment()
     {
         var options = Records.Options with { SegmentBytes = 3 * 1024 * 1024, ReserveBytes = 64 * 1024, PrepareInBackground = true };
-        using (var store = DurableStore.Open(_disk, options))
-            for (var first = 1; first <= 60; first += 5) store.WriteAll(Records.Appends(1, first, first + 4, 120_000));
+        using (var storage = ReplicaStorage.Open(_disk, options))
+            for (var first = 1; first <= 60; first += 5) storage.WriteAll(Records.Appends(1, first, first + 4, 120_000));
 
         for (var start = 0; start < 3; start++)
         {
-            using var again = DurableStore.Open(_disk, options);
+            using var again = ReplicaStorage.Open(_disk, options);
             Assert.Equal(60, again.Entries.Count());
             Assert.Equal(60, again.Log.Read(new LogIndex(1), int.MaxValue).Count);
         }
@@ -284,16 +284,16 @@ public sealed class WriteAheadLogTests
     public void Another_servers_data_is_refused()
     {
         Records.Open(_disk).Dispose();
-        var refused = Assert.Throws<StoreRefusedException>(
-            () => DurableStore.Open(_disk, Records.Options with { Server = new ReplicaId(2) }));
+        var refused = Assert.Throws<StorageRefusedException>(
+            () => ReplicaStorage.Open(_disk, Records.Options with { Server = new ReplicaId(2) }));
         Assert.Contains("2 in id order, but this server has position 3", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Directory_cannot_be_opened_twice()
     {
-        using var store = Records.Open(_disk);
-        Assert.Throws<StoreRefusedException>(() => Records.Open(_disk));
+        using var storage = Records.Open(_disk);
+        Assert.Throws<StorageRefusedException>(() => Records.Open(_disk));
     }
 
     private List<string> Segments() =>

@@ -9,17 +9,17 @@ namespace AkkaKv.Actors;
 internal sealed record LogRead(long Ticket, LogPosition Previous, ImmutableArray<Entry> Entries)
 {
     /// <summary>Reads the requested entries. The preceding entry is read too, because the result needs its epoch.</summary>
-    public static LogRead From(DurableStore store, Effect.ReadLog effect)
+    public static LogRead From(ReplicaStorage storage, Effect.ReadLog effect)
     {
-        if (effect.After == store.Log.Base.Index)
-            return new LogRead(effect.Ticket, store.Log.Base, [.. store.Log.Read(effect.After.Next, effect.BytesMax)]);
+        if (effect.After == storage.Log.Base.Index)
+            return new LogRead(effect.Ticket, storage.Log.Base, [.. storage.Log.Read(effect.After.Next, effect.BytesMax)]);
 
-        var entries = store.Log.Read(effect.After, effect.BytesMax);
+        var entries = storage.Log.Read(effect.After, effect.BytesMax);
         if (entries.Count == 0 || entries[0].Index != effect.After)
             return new LogRead(effect.Ticket, LogPosition.Start, []);
 
         // A large preceding entry can use up the byte limit. Read again without it in that case.
-        var wanted = entries.Count > 1 ? entries.Skip(1) : store.Log.Read(effect.After.Next, effect.BytesMax);
+        var wanted = entries.Count > 1 ? entries.Skip(1) : storage.Log.Read(effect.After.Next, effect.BytesMax);
         return new LogRead(effect.Ticket, entries[0].Position, [.. wanted]);
     }
 }

@@ -116,13 +116,13 @@ internal static class NoticeLog
                 break;
             case Notice.OriginChanged or Notice.ProofChanged:
                 break; // A store that yields is logged as OperatorNeeded.
-            case Notice.OwnStoreUninitialized:
-                log.Warning("This server cannot lead because its store is uninitialized and the cluster already has data");
+            case Notice.OwnStorageUninitialized:
+                log.Warning("This server cannot lead because its storage is uninitialized and the cluster already has data");
                 break;
-            case Notice.StoreRejected n:
+            case Notice.StorageRejected n:
                 log.Warning(
-                    "Server {0} does not count towards the majority: its data directory holds store {1}, but the cluster expects {2}",
-                    roster.IdOf(n.Replica), n.Store, n.Known);
+                    "Server {0} does not count towards the majority: its data directory holds storage {1}, but the cluster expects {2}",
+                    roster.IdOf(n.Replica), n.Storage, n.Known);
                 break;
             case Notice.StoodDown n:
                 log.Warning("Stepping down as leader (epoch {0}): {1}", n.Epoch.Round, Describe(n.Reason));
@@ -154,7 +154,7 @@ internal static class NoticeLog
 
     private static string Describe(Roster roster, Notice notice) => notice switch
     {
-        Notice.StoreSeeded n => $"This server's store is filled up to entry {n.Position.Index} and can vote again",
+        Notice.StorageSeeded n => $"This server's storage is filled up to entry {n.Position.Index} and can vote again",
         Notice.EpochPromised n => $"Server {roster.IdOf(n.Epoch.Leader)} is the leader (epoch {n.Epoch.Round})",
         Notice.LogTruncated n => $"Dropped uncommitted entries {n.From} to {n.Last}",
         Notice.SnapshotInstalled n => $"Installed another server's snapshot at entry {n.Position.Index}",
@@ -163,7 +163,7 @@ internal static class NoticeLog
         Notice.PrimaryChosen n => $"Server {roster.IdOf(n.Server)} is now the primary, to which Sentinel and proxies send clients",
         Notice.BarrierCommitted n => $"Committed entry {n.Barrier}, the first of epoch {n.Epoch.Round}, and all earlier entries",
         Notice.Deposed n => $"Abandoning epoch {n.Epoch.Round}: it is superseded by epoch {n.By.Round}",
-        Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized store of server {roster.IdOf(n.Replica)}",
+        Notice.RejoinStarted n => $"Starting a new epoch to fill the uninitialized storage of server {roster.IdOf(n.Replica)}",
         Notice.HolderReadmitted n => $"Server {roster.IdOf(n.Replica)} may hold a read lease again",
         Notice.SnapshotOrdered n => $"Server {roster.IdOf(n.Replica)} needs a snapshot; server {roster.IdOf(n.Source)} sends it",
         Notice.LevelRaised n => $"Feature level {n.Level} is now active: all servers support it",

@@ -22,7 +22,7 @@ internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers
             else if (notice is Notice.Removed)
             {
                 // The roster file is written first, because it makes the next start refuse this directory.
-                options.Store.Rosters.Attempted.ContinueWith(_ => options.OnRemoved?.Invoke(), TaskScheduler.Default);
+                options.Storage.Rosters.Attempted.ContinueWith(_ => options.OnRemoved?.Invoke(), TaskScheduler.Default);
             }
         }
 
@@ -36,7 +36,7 @@ internal sealed class RosterFollower(ReplicaOptions options, PeerDirectory peers
         if (changed.Committed.Version <= _committed.Version) return;
         NoticeLog.WriteRoster(log, options.Replication.Self, before: _committed, changed.Committed, options.OwnAddress);
         _committed = changed.Committed;
-        options.Store.Rosters.Write(_committed, log);
+        options.Storage.Rosters.Write(_committed, log);
         options.OnRosterCommitted?.Invoke(_committed);
     }
 }

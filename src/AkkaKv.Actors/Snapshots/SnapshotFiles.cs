@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// The slow snapshot I/O, which runs in background tasks. Each method returns the result that is passed to the replica. The open files of
 /// each transfer are held here between steps.
 /// </summary>
-internal sealed class SnapshotFiles(DurableStore store)
+internal sealed class SnapshotFiles(ReplicaStorage storage)
 {
     private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = new();
     private IncomingFile? _incoming;
@@ -30,7 +30,7 @@ internal sealed class SnapshotFiles(DurableStore store)
     {
         using (view)
         {
-            using var file = store.Snapshots.Create(cluster, view.Position);
+            using var file = storage.Snapshots.Create(cluster, view.Position);
             file.Complete(view);
             return (view.Position, file.Length);
         }
@@ -39,7 +39,7 @@ internal sealed class SnapshotFiles(DurableStore store)
     /// <summary>Opens the latest snapshot, which must exist, for a transfer to another server.</summary>
     public (LogPosition Position, long Length) Open(SnapshotTransfer transfer)
     {
-        var reader = store.OpenSnapshot()!;
+        var reader = storage.OpenSnapshot()!;
         if (!_outgoing.TryAdd(transfer, reader))
             reader.Dispose();
         return (reader.Position, reader.Length);
@@ -67,7 +67,7 @@ internal sealed class SnapshotFiles(DurableStore store)
         if (chunk.Offset == 0)
         {
             Discard();
-            _incoming = new IncomingFile(chunk.Transfer, store.Snapshots.Receive(chunk.Cluster, chunk.Position));
+            _incoming = new IncomingFile(chunk.Transfer, storage.Snapshots.Receive(chunk.Cluster, chunk.Position));
         }
 
         // Ignore a chunk of an abandoned transfer.
@@ -89,14 +89,14 @@ internal sealed class SnapshotFiles(DurableStore store)
             throw new InvalidOperationException("The snapshot transfer to install is not open.");
         using (file)
             file.Complete();
-        using var reader = store.Snapshots.Open(position);
+        using var reader = storage.Snapshots.Open(position);
         return (reader.ReadState(includeItems: false), reader.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
     public KeyValueState Load(LogPosition position)
     {
-        using var reader = store.Snapshots.Open(position);
+        using var reader = storage.Snapshots.Open(position);
         return Load(reader);
     }
 

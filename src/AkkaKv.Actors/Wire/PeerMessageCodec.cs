@@ -160,20 +160,20 @@ internal static class PeerMessageCodec
     private static WireWriter WriteTakeover(WireWriter writer, Message message) => message switch
     {
         Message.Inspect m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration).Int64(m.RosterVersion),
-        Message.Nominate m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Promote m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.Proven),
+        Message.Nominate m => writer.Guid(m.Storage.Value).Guid(m.Cluster.Value),
+        Message.Promote m => writer.Guid(m.Storage.Value).Guid(m.Cluster.Value).Bool(m.Proven),
         Message.Prepare m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
-        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Store.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader)
+        Message.Inspected m => writer.Byte((byte)m.Mode).Guid(m.Storage.Value).Guid(m.Cluster.Value).Bool(m.HasActiveLeader)
             .Epoch(m.Election.Promised).Bool(m.DeclinesBootstrap),
-        Message.Nominated m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Promoted m => writer.Guid(m.Store.Value).Guid(m.Cluster.Value),
-        Message.Promised m => writer.Guid(m.Store.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)
-            .Block(m.Stores.Encode()).Int64(m.Clocks.Cluster).Int64(m.Clocks.Wall)
+        Message.Nominated m => writer.Guid(m.Storage.Value).Guid(m.Cluster.Value),
+        Message.Promoted m => writer.Guid(m.Storage.Value).Guid(m.Cluster.Value),
+        Message.Promised m => writer.Guid(m.Storage.Value).Position(m.Last).Int64(m.LastTimestamp).Int64(m.SinceAck.Ticks)
+            .Block(m.Registry.Encode()).Int64(m.Clocks.Cluster).Int64(m.Clocks.Wall)
             .Int32(m.Levels.Known).Int32(m.Levels.Agreed),
         Message.Refused m => writer.Epoch(m.Later),
-        Message.Uninitialized m => writer.Guid(m.Store.Value).Guid(m.Nomination.Value),
+        Message.Uninitialized m => writer.Guid(m.Storage.Value).Guid(m.Nomination.Value),
         Message.Misconfigured m => writer.Guid(m.Cluster.Value).UInt64(m.Configuration),
-        Message.Replaced m => writer.Guid(m.Store.Value).Guid(m.Known.Value),
+        Message.Replaced m => writer.Guid(m.Storage.Value).Guid(m.Known.Value),
         Message.PromiseDelayed m => writer.Int64(m.DiskWait.Ticks),
         Message.RequestHandOver m => writer.Int32((int)m.Answering.Bits),
         Message.HandOver => writer,
@@ -200,7 +200,7 @@ internal static class PeerMessageCodec
         MessageKind.Promoted => new Message.Promoted(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Promised => new Message.Promised(
             epoch, new StoreId(reader.Guid()), reader.Position(), reader.Int64(), reader.Duration(),
-            ReadStores(ref reader), new ClockReading(reader.Int64(), reader.Int64()), new FeatureLevels(reader.Int32(), reader.Int32())),
+            ReadRegistry(ref reader), new ClockReading(reader.Int64(), reader.Int64()), new FeatureLevels(reader.Int32(), reader.Int32())),
         MessageKind.Refused => new Message.Refused(epoch, reader.Epoch()),
         MessageKind.Uninitialized => new Message.Uninitialized(epoch, new StoreId(reader.Guid()), new ClusterId(reader.Guid())),
         MessageKind.Replaced => new Message.Replaced(epoch, new StoreId(reader.Guid()), new StoreId(reader.Guid())),
@@ -309,8 +309,8 @@ internal static class PeerMessageCodec
         var other => throw new SerializationException($"Unknown store mode {(byte)other}."),
     };
 
-    private static StoreRegistry ReadStores(ref WireReader reader) =>
-        StoreRegistry.TryDecode(reader.Block().Span, out var stores)
-            ? stores
+    private static StoreRegistry ReadRegistry(ref WireReader reader) =>
+        StoreRegistry.TryDecode(reader.Block().Span, out var registry)
+            ? registry
             : throw new SerializationException("The store registry is malformed.");
 }

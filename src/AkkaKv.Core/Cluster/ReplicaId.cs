@@ -4,7 +4,7 @@ namespace AkkaKv.Core;
 
 /// <summary>
 /// Identifies a replica by its ordinal. The first servers of a cluster have their zero-based position in the configured list, and a later
-/// one gets a free ordinal. A server keeps its ordinal; the disk behind an ordinal is identified by its <see cref="StoreId"/>.
+/// one gets a free ordinal. A server keeps its ordinal; the storage behind an ordinal is identified by its <see cref="StoreId"/>.
 /// </summary>
 public readonly record struct ReplicaId([property: EditorBrowsable(EditorBrowsableState.Never)] byte Slot) : IComparable<ReplicaId>
 {

@@ -3,7 +3,7 @@ namespace AkkaKv.Core;
 /// <summary>The kind of payload of a log entry.</summary>
 public enum EntryKind : byte
 {
-    /// <summary>The first entry of an epoch: it carries the registry of store ids and no request.</summary>
+    /// <summary>The first entry of an epoch: it carries the registry of storage ids and no request.</summary>
     Barrier = 1,
 
     /// <summary>

@@ -9,7 +9,7 @@ namespace AkkaKv.Core;
 public readonly record struct Epoch(ulong Round, [property: EditorBrowsable(EditorBrowsableState.Never)] byte Slot, ulong Nonce)
     : IComparable<Epoch>
 {
-    /// <summary>The epoch before all others: the promise of an empty store, and the epoch of the position before the first entry.</summary>
+    /// <summary>The epoch before all others: the promise of empty storage, and the epoch of the position before the first entry.</summary>
     public static Epoch None => default;
 
     /// <summary>The ordinal of <see cref="Leader"/>. <c>Slot</c> is its former name.</summary>

@@ -18,7 +18,7 @@ public interface ILogView
     IReadOnlyList<Entry> Read(LogIndex from, int bytesMax);
 }
 
-/// <summary>The log view of a server whose store is not open.</summary>
+/// <summary>The log view of a server whose storage is not open.</summary>
 internal sealed class EmptyLog : ILogView
 {
     public static readonly EmptyLog Instance = new();

@@ -59,7 +59,7 @@ internal ref struct Execution
         Budget = new CommandBudget(log, reply);
         _read = read;
         _notifier = log?.Databases.Notifier is { HasListeners: true } notifier ? notifier : null;
-        Store = log?.Databases.First!;
+        Keyspace = log?.Databases.First!;
     }
 
     /// <summary>True if the command is being applied from the log, as it is on every replica.</summary>
@@ -72,7 +72,7 @@ internal ref struct Execution
     public readonly ApplyContext Log { get; }
 
     /// <summary>The writer's side of the current database. Only commands that write may use it.</summary>
-    public ItemStore Store { readonly get; private set; }
+    public Keyspace Keyspace { readonly get; private set; }
 
     /// <summary>The context of a read outside the log. In the log it is empty, because its inputs differ between servers.</summary>
     public readonly ReadContext Read => _read;
@@ -168,7 +168,7 @@ internal ref struct Execution
     {
         if (database == Database) return;
         Database = database;
-        if (IsInLog) Store = Log.Databases.Open(database);
+        if (IsInLog) Keyspace = Log.Databases.Open(database);
     }
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
@@ -182,5 +182,5 @@ internal ref struct Execution
     }
 
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
-    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key) => Store.LookupForWrite(key, Log.ExpiryTime);
+    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key) => Keyspace.LookupForWrite(key, Log.ExpiryTime);
 }

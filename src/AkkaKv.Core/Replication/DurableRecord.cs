@@ -12,7 +12,7 @@ internal enum DurableRecordKind : byte
     /// <summary>Promises to reject leaders older than <see cref="DurableRecord.Promised"/>.</summary>
     Promise,
 
-    /// <summary>Assigns the store to a cluster: as an uninitialized nominee (the first phase of bootstrap), or as a voter.</summary>
+    /// <summary>Assigns the storage to a cluster: as an uninitialized nominee (the first phase of bootstrap), or as a voter.</summary>
     Identity,
 
     /// <summary>Empties the log, which continues after the installed snapshot at <see cref="DurableRecord.Base"/>.</summary>
@@ -39,10 +39,10 @@ internal readonly record struct DurableRecord
     /// <summary>For Promise: the epoch, which is later than all earlier promises.</summary>
     public Epoch Promised { get; init; }
 
-    /// <summary>For Identity: whether the store votes from now on.</summary>
+    /// <summary>For Identity: whether the storage votes from now on.</summary>
     public StoreMode Mode { get; init; }
 
-    /// <summary>For Identity: the store's cluster.</summary>
+    /// <summary>For Identity: the storage's cluster.</summary>
     public ClusterId ClusterId { get; init; }
 
     /// <summary>For Restart: the last position that the snapshot covers.</summary>

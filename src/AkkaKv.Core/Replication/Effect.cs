@@ -32,7 +32,7 @@ internal abstract record Effect
     public sealed record DiscardSnapshot : Effect;
 
     /// <summary>
-    /// Verifies the complete file and makes it a durable snapshot of this store. The log is restarted only by a later record. Result:
+    /// Verifies the complete file and makes it a durable snapshot of this storage. The log is restarted only by a later record. Result:
     /// <see cref="Replica.OnSnapshotInstalled"/>.
     /// </summary>
     public sealed record InstallSnapshot(SnapshotTransfer Transfer, LogPosition Position) : Effect;

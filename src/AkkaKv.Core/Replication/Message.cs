@@ -12,7 +12,7 @@ internal abstract record Message(Epoch Epoch)
 {
     // Leader to replica: starting an epoch.
 
-    /// <summary>Asks whether the store is initialized (rule R15) and the replica is led (rule R29). It changes nothing.</summary>
+    /// <summary>Asks whether the storage is initialized (rule R15) and the replica is led (rule R29). It changes nothing.</summary>
     public sealed record Inspect(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch)
     {
         /// <summary>The version of the committed roster that the sender knows. A replica that knows a later one announces it.</summary>
@@ -20,29 +20,29 @@ internal abstract record Message(Epoch Epoch)
     }
 
     /// <summary>
-    /// Nominates an uninitialized store for a new cluster: the first phase of bootstrap (rule R15). It names the store, so that a duplicate
-    /// does not affect a store that has replaced it.
+    /// Nominates uninitialized storage for a new cluster: the first phase of bootstrap (rule R15). It names the storage, so that a
+    /// duplicate does not affect storage that has replaced it.
     /// </summary>
-    public sealed record Nominate(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
+    public sealed record Nominate(Epoch Epoch, StoreId Storage, ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>Makes a nominated store a voter: the second phase of bootstrap (rule R15).</summary>
+    /// <summary>Makes nominated storage a voter: the second phase of bootstrap (rule R15).</summary>
     /// <param name="Epoch">The sender's epoch.</param>
-    /// <param name="Store">The store to promote.</param>
+    /// <param name="Storage">The storage to promote.</param>
     /// <param name="Cluster">The cluster.</param>
     /// <param name="Proven">
-    /// Whether the cluster already has a voter, so that no other cluster can be bootstrapped. If not, the store must still be nominated for
-    /// this cluster.
+    /// Whether the cluster already has a voter, so that no other cluster can be bootstrapped. If not, the storage must still be nominated
+    /// for this cluster.
     /// </param>
-    public sealed record Promote(Epoch Epoch, StoreId Store, ClusterId Cluster, bool Proven) : Message(Epoch);
+    public sealed record Promote(Epoch Epoch, StoreId Storage, ClusterId Cluster, bool Proven) : Message(Epoch);
 
     /// <summary>Requests a promise to reject leaders of older epochs (rule R1).</summary>
     public sealed record Prepare(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
 
-    /// <summary>Notifies a store that was restored from an old copy that another store has replaced it (rule R12, hazard H33).</summary>
+    /// <summary>Notifies storage that was restored from an old copy that other storage has replaced it (rule R12, hazard H33).</summary>
     /// <param name="Epoch">The sender's epoch.</param>
-    /// <param name="Store">The store that promised.</param>
-    /// <param name="Known">The store of this ordinal according to a committed barrier.</param>
-    public sealed record Replaced(Epoch Epoch, StoreId Store, StoreId Known) : Message(Epoch);
+    /// <param name="Storage">The storage that promised.</param>
+    /// <param name="Known">The storage of this ordinal according to a committed barrier.</param>
+    public sealed record Replaced(Epoch Epoch, StoreId Storage, StoreId Known) : Message(Epoch);
 
     // Leader to replica: replication.
 
@@ -111,7 +111,7 @@ internal abstract record Message(Epoch Epoch)
     /// <param name="Epoch">The sender's epoch.</param>
     /// <param name="To">The replica that needs the snapshot.</param>
     /// <param name="Transfer">The number of the transfer within the epoch.</param>
-    /// <param name="Seed">The uninitialized store that the snapshot makes a voter (rule R12); none if the target is a voter.</param>
+    /// <param name="Seed">The uninitialized storage that the snapshot makes a voter (rule R12); none if the target is a voter.</param>
     public sealed record SendSnapshot(Epoch Epoch, ReplicaId To, long Transfer, StoreId Seed) : Message(Epoch);
 
     /// <summary>
@@ -124,36 +124,36 @@ internal abstract record Message(Epoch Epoch)
 
     /// <summary>Replies to <see cref="Inspect"/>.</summary>
     /// <param name="Epoch">The epoch of the request.</param>
-    /// <param name="Mode">Whether the store votes.</param>
-    /// <param name="Store">The store's id.</param>
-    /// <param name="Cluster">The store's cluster or, while it is uninitialized, its nomination.</param>
+    /// <param name="Mode">Whether the storage votes.</param>
+    /// <param name="Storage">The storage's id.</param>
+    /// <param name="Cluster">The storage's cluster or, while it is uninitialized, its nomination.</param>
     /// <param name="HasActiveLeader">Whether the replica is led (rule R29).</param>
-    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Store, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch)
+    public sealed record Inspected(Epoch Epoch, StoreMode Mode, StoreId Storage, ClusterId Cluster, bool HasActiveLeader) : Message(Epoch)
     {
         /// <summary>The details for a standby; the default from a build that has no standbys.</summary>
         public ElectionStatus Election { get; init; }
 
-        /// <summary>Whether an uninitialized store does not consent to a bootstrap now (rule R15).</summary>
+        /// <summary>Whether uninitialized storage does not consent to a bootstrap now (rule R15).</summary>
         public bool DeclinesBootstrap { get; init; }
     }
 
-    /// <summary>Confirms that the store's nomination for the cluster is durable.</summary>
-    public sealed record Nominated(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
+    /// <summary>Confirms that the storage's nomination for the cluster is durable.</summary>
+    public sealed record Nominated(Epoch Epoch, StoreId Storage, ClusterId Cluster) : Message(Epoch);
 
-    /// <summary>Confirms that the store is durably a voter of the cluster.</summary>
-    public sealed record Promoted(Epoch Epoch, StoreId Store, ClusterId Cluster) : Message(Epoch);
+    /// <summary>Confirms that the storage is durably a voter of the cluster.</summary>
+    public sealed record Promoted(Epoch Epoch, StoreId Storage, ClusterId Cluster) : Message(Epoch);
 
     /// <summary>Confirms a durable promise, and reports the end of the log (rule R1).</summary>
     /// <param name="Epoch">The promised epoch.</param>
-    /// <param name="Store">The store that promises.</param>
+    /// <param name="Storage">The storage that promises.</param>
     /// <param name="Last">The epoch and index of the last entry.</param>
     /// <param name="LastTimestamp">The timestamp of the last entry, which is a lower bound for the next one.</param>
     /// <param name="SinceAck">The time since the replica last acknowledged any heartbeat, or since it started.</param>
-    /// <param name="Stores">The store of each ordinal according to the newest barrier in the log.</param>
+    /// <param name="Registry">The storage of each ordinal according to the newest barrier in the log.</param>
     /// <param name="Clocks">The replica's current clocks (rule R14).</param>
     /// <param name="Levels">The replica's feature levels (rule R22).</param>
     public sealed record Promised(
-        Epoch Epoch, StoreId Store, LogPosition Last, long LastTimestamp, TimeSpan SinceAck, StoreRegistry Stores, ClockReading Clocks,
+        Epoch Epoch, StoreId Storage, LogPosition Last, long LastTimestamp, TimeSpan SinceAck, StoreRegistry Registry, ClockReading Clocks,
         FeatureLevels Levels) : Message(Epoch);
 
     /// <summary>Replies to a repeated <see cref="Prepare"/> that the promise is still waiting for the disk.</summary>
@@ -162,8 +162,8 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Rejects a message because the replica has promised a later epoch.</summary>
     public sealed record Refused(Epoch Epoch, Epoch Later) : Message(Epoch);
 
-    /// <summary>Reports that the store is uninitialized, so it promises and acknowledges nothing (rule R12).</summary>
-    public sealed record Uninitialized(Epoch Epoch, StoreId Store, ClusterId Nomination) : Message(Epoch);
+    /// <summary>Reports that the storage is uninitialized, so it promises and acknowledges nothing (rule R12).</summary>
+    public sealed record Uninitialized(Epoch Epoch, StoreId Storage, ClusterId Nomination) : Message(Epoch);
 
     /// <summary>Rejects a leader with a different configuration or cluster id (rule R17).</summary>
     public sealed record Misconfigured(Epoch Epoch, ClusterId Cluster, ulong Configuration) : Message(Epoch);
@@ -291,7 +291,7 @@ internal abstract record Message(Epoch Epoch)
     /// <param name="Length">The size of the whole snapshot in bytes.</param>
     /// <param name="Offset">The offset of this chunk.</param>
     /// <param name="Bytes">The chunk.</param>
-    /// <param name="Seed">The uninitialized store that the snapshot makes a voter; none if the receiver is a voter.</param>
+    /// <param name="Seed">The uninitialized storage that the snapshot makes a voter; none if the receiver is a voter.</param>
     /// <param name="Cluster">The cluster id.</param>
     public sealed record SnapshotChunk(
         Epoch Epoch, long Transfer, LogPosition Position, long Length, long Offset, ReadOnlyMemory<byte> Bytes, StoreId Seed,

@@ -9,7 +9,7 @@ internal abstract record Notice
     public sealed record ConfigurationRefused(
         ReplicaId Other, ClusterId OurCluster, ClusterId TheirCluster, ulong OurConfiguration, ulong TheirConfiguration) : Notice;
 
-    /// <summary>This server's store has become a voter of a new cluster (rule R15).</summary>
+    /// <summary>This server's storage has become a voter of a new cluster (rule R15).</summary>
     public sealed record ClusterBootstrapped(ClusterId Cluster) : Notice;
 
     /// <summary>This server does not serve until an operator acts (rule R15).</summary>
@@ -24,8 +24,8 @@ internal abstract record Notice
     /// <summary>The <see cref="ProvenMembers"/> have changed (rule R15). The host must store them for the next start.</summary>
     public sealed record ProofChanged(ImmutableArray<RosterMember> Members) : Notice;
 
-    /// <summary>This server's uninitialized store was seeded from a snapshot and is now a voter (rule R12).</summary>
-    public sealed record StoreSeeded(LogPosition Position) : Notice;
+    /// <summary>This server's uninitialized storage was seeded from a snapshot and is now a voter (rule R12).</summary>
+    public sealed record StorageSeeded(LogPosition Position) : Notice;
 
     /// <summary>This server has promised a new epoch.</summary>
     public sealed record EpochPromised(Epoch Epoch) : Notice;
@@ -51,14 +51,14 @@ internal abstract record Notice
     /// <summary>Another leader has taken over, or tried to.</summary>
     public sealed record Deposed(Epoch Epoch, Epoch By) : Notice;
 
-    /// <summary>The leader cannot lead, because its own store is uninitialized and the cluster already exists.</summary>
-    public sealed record OwnStoreUninitialized(StoreId Store) : Notice;
+    /// <summary>The leader cannot lead, because its own storage is uninitialized and the cluster already exists.</summary>
+    public sealed record OwnStorageUninitialized(StoreId Storage) : Notice;
 
-    /// <summary>The leader starts a new epoch so that an uninitialized store can be seeded (rule R12).</summary>
-    public sealed record RejoinStarted(ReplicaId Replica, StoreId Store) : Notice;
+    /// <summary>The leader starts a new epoch so that uninitialized storage can be seeded (rule R12).</summary>
+    public sealed record RejoinStarted(ReplicaId Replica, StoreId Storage) : Notice;
 
-    /// <summary>A promise came from a store other than the one recorded for its ordinal (hazard H33).</summary>
-    public sealed record StoreRejected(ReplicaId Replica, StoreId Store, StoreId Known) : Notice;
+    /// <summary>A promise came from other storage than is recorded for its ordinal (hazard H33).</summary>
+    public sealed record StorageRejected(ReplicaId Replica, StoreId Storage, StoreId Known) : Notice;
 
     /// <summary>A replica delayed writes, and its lease is suspended (rule R10).</summary>
     public sealed record HolderSuspended(ReplicaId Replica, TimeSpan ReadmitAfter) : Notice;

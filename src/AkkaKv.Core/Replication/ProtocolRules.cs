@@ -12,7 +12,7 @@ internal class ProtocolRules
 
     // Replica rules.
 
-    /// <summary>R12: an uninitialized store may have lost promises or entries, so it must not vote.</summary>
+    /// <summary>R12: uninitialized storage may have lost promises or entries, so it must not vote.</summary>
     public virtual bool MayVote(StoreMode mode) => mode == StoreMode.Voter;
 
     /// <summary>R1, R4: a promise or an acknowledgement is sent only when what it reports is durable.</summary>
@@ -121,7 +121,7 @@ internal class ProtocolRules
     public virtual Instant LeasesEnd(Instant received, TimeSpan sinceAck, TimeSpan wait) => received - sinceAck + wait;
 
     /// <summary>
-    /// R3: when all replicas have promised, no lease of an older epoch remains. A store that was known to be uninitialized before the epoch
+    /// R3: when all replicas have promised, no lease of an older epoch remains. Storage that was known to be uninitialized before the epoch
     /// (R12) holds none.
     /// </summary>
     public virtual bool AllPromised(int promisedOrUninitialized, int replicas) => promisedOrUninitialized == replicas;
@@ -160,7 +160,7 @@ internal class ProtocolRules
     public virtual ulong ConfirmingSequence(ulong lastSent) => lastSent + 1;
 
     /// <summary>
-    /// R12: an uninitialized store is seeded only in an epoch that every other store promised after it was known to be uninitialized.
+    /// R12: uninitialized storage is seeded only in an epoch that every other replica promised after it was known to be uninitialized.
     /// </summary>
     public virtual bool MaySeed(bool knownUninitializedBefore, int promised, int uninitialized, int replicas) =>
         knownUninitializedBefore && promised + uninitialized == replicas;
@@ -169,7 +169,7 @@ internal class ProtocolRules
     public virtual Quorum QuorumOf(Roster roster, QuorumPurpose purpose) => roster.Quorum;
 
     /// <summary>M2: a takeover counts by the roster of the best log, because its own may be stale.</summary>
-    public virtual StoreRegistry TakeoverStores(StoreRegistry best, StoreRegistry own) => best;
+    public virtual StoreRegistry TakeoverRegistry(StoreRegistry best, StoreRegistry own) => best;
 
     /// <summary>M3: a leader changes the roster only after it has committed a barrier with the present one.</summary>
     public virtual bool MayChangeRoster(bool isBarrierCommitted) => isBarrierCommitted;
@@ -186,8 +186,8 @@ internal class ProtocolRules
     /// <summary>M6: a leader knows all valid leases only if no other leader has written since its previous epoch.</summary>
     public virtual bool KnowsOldLeases(Epoch bestLog, Epoch previous) => bestLog == previous;
 
-    /// <summary>M8: a barrier names the stores of voters only, so that an ordinal's next member does not inherit one.</summary>
-    public virtual bool RecordsStore(Roster roster, ReplicaId ordinal) => roster.Voters.Contains(ordinal);
+    /// <summary>M8: a barrier names the storage ids of voters only, so that an ordinal's next member does not inherit one.</summary>
+    public virtual bool RecordsStorage(Roster roster, ReplicaId ordinal) => roster.Voters.Contains(ordinal);
 
     /// <summary>M9: a server that knows a logged roster knows that the cluster exists.</summary>
     public virtual bool MayBootstrap(Roster roster) => !roster.IsLogged;

@@ -14,24 +14,24 @@ namespace AkkaKv.Core.Replication;
 internal sealed record RecoveredReplica
 {
     /// <summary>
-    /// Whether the store votes. A new store is uninitialized, and so is one whose damaged files were set aside (rule R12).
+    /// Whether the storage votes. New storage is uninitialized, and so is storage whose damaged files were set aside (rule R12).
     /// </summary>
     public required StoreMode Mode { get; init; }
 
     public required StoreId StoreId { get; init; }
 
     /// <summary>
-    /// The number of this start of the store, from 1. Storage makes it durable before recovery returns, so it exceeds that of every earlier
+    /// The number of this start of the storage, from 1. It is durable before recovery returns, so it exceeds that of every earlier
     /// run. Lease grants and acknowledgements carry it.
     /// </summary>
     public required long Incarnation { get; init; }
 
-    /// <summary>The cluster, or the nomination of an uninitialized store; <see cref="ClusterId.None"/> if there is neither.</summary>
+    /// <summary>The cluster, or the nomination of uninitialized storage; <see cref="ClusterId.None"/> if there is neither.</summary>
     public required ClusterId ClusterId { get; init; }
 
     public required Epoch Promised { get; init; }
 
-    /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the store.</summary>
+    /// <summary>The origin of the last <see cref="Notice.OriginChanged"/>, or that with which the host has created the storage.</summary>
     public StoreOrigin Origin { get; init; } = StoreOrigin.Confirmed;
 
     /// <summary>The members of the last <see cref="Notice.ProofChanged"/>; null to take all members but learners as proven.</summary>

@@ -51,7 +51,7 @@ internal sealed class Replica : IReplicaView
     /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
     private bool _hasLearnedCommit;
 
-    /// <summary>Creates a replica from its recovered store (rule R11).</summary>
+    /// <summary>Creates a replica from its recovered storage (rule R11).</summary>
     /// <param name="settings">The replication settings.</param>
     /// <param name="recovered">The recovered state.</param>
     /// <param name="nonce">
@@ -398,7 +398,7 @@ internal sealed class Replica : IReplicaView
 
         _forwarder.OnOutcomesMissed();
         Verify(position.Index);
-        Ready.Notices.Add(seeded is not null ? new Notice.StoreSeeded(position) : new Notice.SnapshotInstalled(position));
+        Ready.Notices.Add(seeded is not null ? new Notice.StorageSeeded(position) : new Notice.SnapshotInstalled(position));
     }
 
     /// <summary>Receives the result of <see cref="Effect.LoadSnapshot"/>.</summary>
@@ -476,8 +476,8 @@ internal sealed class Replica : IReplicaView
     {
         var sinceAck = _rules.SinceAck(_clock.Now, _leader.LastAck);
         var timestamp = Math.Max(_log.LastTimestamp, State.Timestamp);
-        var (epoch, stores) = (_acceptor.Promised, _follower.NewestStores());
-        ToLeader(new Message.Promised(epoch, _acceptor.Store, _log.Last, timestamp, sinceAck, stores, _time.Reading, Levels));
+        var (epoch, registry) = (_acceptor.Promised, _follower.NewestRegistry());
+        ToLeader(new Message.Promised(epoch, _acceptor.Storage, _log.Last, timestamp, sinceAck, registry, _time.Reading, Levels));
     }
 
     /// <summary>R29: a replica with a stalled disk abstains, because a takeover could not use its promise.</summary>
@@ -494,7 +494,7 @@ internal sealed class Replica : IReplicaView
             LacksRoster = _rosters.LacksRoster,
         };
         var isLed = election.TimeoutLeft > TimeSpan.Zero;
-        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Store, _acceptor.Cluster, isLed)
+        ToLeader(new Message.Inspected(inspect.Epoch, _acceptor.Mode, _acceptor.Storage, _acceptor.Cluster, isLed)
         {
             Election = election,
             DeclinesBootstrap = _acceptor.Mode == StoreMode.Blank && !_guard.Consents,
@@ -510,7 +510,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnPromote(Message.Promote promote)
     {
-        if (promote.Store != _acceptor.Store || _acceptor.Cluster == ClusterId.None) return;
+        if (promote.Storage != _acceptor.Storage || _acceptor.Cluster == ClusterId.None) return;
         if (_acceptor.Mode == StoreMode.Blank && (promote.Proven || (promote.Cluster == _acceptor.Cluster && _guard.Consents)))
         {
             _acceptor.BecomeVoter(promote.Cluster);
@@ -554,7 +554,7 @@ internal sealed class Replica : IReplicaView
         _guard.OnContact(heartbeat.Cluster, heartbeat.Configuration);
         if (_acceptor.RefuseIdentity(heartbeat.Epoch, heartbeat.Cluster, heartbeat.Configuration)) return;
         OnLeader(heartbeat.Configuration);
-        _acceptor.ThrowIfStoreRolledBack(heartbeat, _log.Last);
+        _acceptor.ThrowIfStorageRolledBack(heartbeat, _log.Last);
         if (!_acceptor.Accepts(heartbeat)) return;
         var now = _clock.Now;
         LearnCommit(heartbeat.Commit);
@@ -674,10 +674,10 @@ internal sealed class Replica : IReplicaView
             switch (held.Kind)
             {
                 case HeldKind.Nominated:
-                    ToLeader(new Message.Nominated(held.Epoch, _acceptor.Store, _acceptor.Cluster));
+                    ToLeader(new Message.Nominated(held.Epoch, _acceptor.Storage, _acceptor.Cluster));
                     break;
                 case HeldKind.Promoted:
-                    ToLeader(new Message.Promoted(held.Epoch, _acceptor.Store, _acceptor.Cluster));
+                    ToLeader(new Message.Promoted(held.Epoch, _acceptor.Storage, _acceptor.Cluster));
                     break;
                 case HeldKind.Promised when held.Epoch == _acceptor.Promised:
                     _watch.OnPromised();
@@ -719,7 +719,7 @@ internal sealed class Replica : IReplicaView
 
     private void UpdateRosters()
     {
-        _rosters.Update(State.Stores.Roster, _follower.NewestStores().Roster);
+        _rosters.Update(State.Stores.Roster, _follower.NewestRegistry().Roster);
         _clients.Admission.OnRoster(_rosters.Committed);
     }
 

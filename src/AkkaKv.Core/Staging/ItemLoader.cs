@@ -28,17 +28,17 @@ internal sealed class ItemLoader(Databases databases)
         if (!(collection?.IsShape(header.Elements, header.Auxiliary) ?? header is { Elements: 0, Auxiliary: 0 })) return Malformed(header);
         if (header.Database == Databases.ScriptDatabase && !StagedScripts.IsScriptCache(header, x.Rules)) return Malformed(header);
 
-        var store = databases.Open(header.Database);
-        var target = store.LookupForWrite(header.Key, timestamp: 0);
+        var keyspace = databases.Open(header.Database);
+        var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
         if (collection is not null)
         {
-            if (target.Item is not null) store.Remove(target.Item);
+            if (target.Item is not null) keyspace.Remove(target.Item);
             Open = header;
             return Continue(ref x, body);
         }
 
         if (ItemValidator.FindSizeProblem(header.Key.Length, body.Length) is { } tooLarge) return Describe(header, tooLarge);
-        store.Write(target, body, null, x.Index, header.ExpireAt);
+        keyspace.Write(target, body, null, x.Index, header.ExpireAt);
         return null;
     }
 
@@ -53,8 +53,8 @@ internal sealed class ItemLoader(Databases databases)
         var next = isAuxiliary ? header with { Auxiliary = header.Auxiliary - count } : header with { Elements = header.Elements - count };
         var isLast = next.Elements + next.Auxiliary == 0;
 
-        var store = databases.Open(header.Database);
-        var target = store.LookupForWrite(header.Key, timestamp: 0);
+        var keyspace = databases.Open(header.Database);
+        var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
         var (elements, index) = target.Item is CollectionItem item ? (item.Elements, item.Index) : default;
         var type = (CollectionType)header.Type;
         if (isAuxiliary)
@@ -65,11 +65,11 @@ internal sealed class ItemLoader(Databases databases)
         {
             if (!AreValid(header, type, fragment, x.Rules)) return Malformed(header);
             var expected = elements.Count + count;
-            type.Add(fragment, count, ref elements, ref index, store.WriterFor(target));
+            type.Add(fragment, count, ref elements, ref index, keyspace.WriterFor(target));
             if (elements.Count != expected) return Malformed(header); // A key occurs twice.
         }
 
-        store.Write(target, type.Code, elements, index ?? type.Auxiliary?.Placeholder, x.Index, header.ExpireAt, isChange: true);
+        keyspace.Write(target, type.Code, elements, index ?? type.Auxiliary?.Placeholder, x.Index, header.ExpireAt, isChange: true);
         Open = isLast ? null : next;
         return null;
     }

@@ -18,12 +18,12 @@ internal static class StagedDefinitions
     private const int InlineMergesMax = 2048;
 
     private static readonly byte[][] Code =
-        [[.. ScriptStore.Loaded], [.. ScriptStore.Recent], [.. Libraries.All], [.. Libraries.Functions]];
+        [[.. ScriptTables.Loaded], [.. ScriptTables.Recent], [.. Libraries.All], [.. Libraries.Functions]];
 
     /// <summary>The tables that a commit does not replace at a shard other than shard 0.</summary>
     private static readonly byte[][] Copies =
     [
-        [.. ScriptStore.Loaded], [.. ScriptStore.LongLimit], [.. Libraries.All], [.. Libraries.Functions],
+        [.. ScriptTables.Loaded], [.. ScriptTables.LongLimit], [.. Libraries.All], [.. Libraries.Functions],
         [.. DefinitionTables.Offered], [.. DefinitionTables.Unshared],
     ];
 
@@ -39,7 +39,7 @@ internal static class StagedDefinitions
         if (x.Rules.MergesCodeAtCommit)
         {
             if (area.Mode != StagingMode.Replace) names.AddRange(Code);
-            if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptStore.LongLimit]);
+            if (TableOf(area, StagedScripts.LimitIsSet).IsEmpty) names.Add([.. ScriptTables.LongLimit]);
             names.Add([.. StagedScripts.LimitIsSet]); // The store has no such table, so this removes the area's.
         }
 
@@ -57,7 +57,7 @@ internal static class StagedDefinitions
     {
         if (!MergesCode(x, area)) return true;
         var (libraries, functions) = (TableOf(area, Libraries.All), TableOf(area, Libraries.Functions));
-        var scripts = TableOf(area, ScriptStore.Loaded).Count + TableOf(area, ScriptStore.Recent).Count;
+        var scripts = TableOf(area, ScriptTables.Loaded).Count + TableOf(area, ScriptTables.Recent).Count;
         if (!x.Log.IsOffThread && functions.Count + scripts > InlineMergesMax)
         {
             x.Budget.RefuseAsTooLarge();
@@ -84,7 +84,7 @@ internal static class StagedDefinitions
     private static void MergeCode(ref Execution x, StagingArea area)
     {
         var libraries = TableOf(area, Libraries.All);
-        var (loaded, recent) = (TableOf(area, ScriptStore.Loaded), TableOf(area, ScriptStore.Recent));
+        var (loaded, recent) = (TableOf(area, ScriptTables.Loaded), TableOf(area, ScriptTables.Recent));
 
         // A function may move from one library to another, so all old libraries are removed before any new one is added.
         for (var library = libraries.Elements.First; library.IsFound; library.MoveNext())

@@ -19,18 +19,18 @@ internal static class StagedScripts
     /// <summary>Gives a new area the store's script limit, and with <paramref name="includesCode"/> its scripts and functions.</summary>
     public static void Inherit(Databases live, Databases staged, bool includesCode, LogIndex index)
     {
-        Copy(ScriptStore.LongLimit);
+        Copy(ScriptTables.LongLimit);
         if (!includesCode) return;
-        Copy(ScriptStore.Loaded);
-        Copy(ScriptStore.Recent);
+        Copy(ScriptTables.Loaded);
+        Copy(ScriptTables.Recent);
         Copy(Libraries.All);
         Copy(Libraries.Functions);
 
         void Copy(ReadOnlySpan<byte> name)
         {
             if (live.Find(Databases.ScriptDatabase)?.LookupForWrite(name, timestamp: 0).Item is not { } item) return;
-            var store = staged.Open(Databases.ScriptDatabase);
-            store.Write(store.LookupForWrite(name, timestamp: 0), item, index, Item.NoExpiry);
+            var keyspace = staged.Open(Databases.ScriptDatabase);
+            keyspace.Write(keyspace.LookupForWrite(name, timestamp: 0), item, index, Item.NoExpiry);
         }
     }
 
@@ -39,8 +39,8 @@ internal static class StagedScripts
     /// </summary>
     public static bool TryWrite(Item item, RecordWriter writer)
     {
-        if (ScriptStore.HoldsSources(item.Key)) return false;
-        if (item.Key.SequenceEqual(ScriptStore.LongLimit)) WriteScriptLimit(writer, isLong: true);
+        if (ScriptTables.HoldsSources(item.Key)) return false;
+        if (item.Key.SequenceEqual(ScriptTables.LongLimit)) WriteScriptLimit(writer, isLong: true);
         if (!item.Key.SequenceEqual(Libraries.All)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
@@ -83,6 +83,7 @@ internal static class StagedScripts
 
     /// <summary>Returns true for the only items that may be staged in the script database.</summary>
     public static bool IsScriptCache(ItemHeader header, Rules rules) =>
-        ScriptStore.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
-        && (header.Elements <= Limits.ScriptsMax || (rules.HasConfigurableLimits && header.Key.AsSpan().SequenceEqual(ScriptStore.Loaded)));
+        ScriptTables.HoldsSources(header.Key) && header is { Type.Code: ItemType.Hash, ExpireAt: Item.NoExpiry, Auxiliary: 0 }
+        && (header.Elements <= Limits.ScriptsMax
+            || (rules.HasConfigurableLimits && header.Key.AsSpan().SequenceEqual(ScriptTables.Loaded)));
 }

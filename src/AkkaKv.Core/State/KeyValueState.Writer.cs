@@ -74,7 +74,7 @@ public sealed partial class KeyValueState
     /// <summary>The position of the last applied entry.</summary>
     public LogPosition Applied { get; private set; }
 
-    /// <summary>The store id of each replica ordinal.</summary>
+    /// <summary>The storage id of each replica, and the roster.</summary>
     public StoreRegistry Stores { get; private set; } = StoreRegistry.Empty;
 
     /// <summary>The earliest time at which anything expires, in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing does.</summary>
@@ -231,9 +231,9 @@ public sealed partial class KeyValueState
     {
         for (; cursor < Limits.DatabasesMax * KeyTable.PartitionCount && items > 0; cursor++)
         {
-            if (_databases.Find(cursor / KeyTable.PartitionCount) is { } store)
+            if (_databases.Find(cursor / KeyTable.PartitionCount) is { } keyspace)
             {
-                items -= 1 + store.Relocate(cursor % KeyTable.PartitionCount, upTo);
+                items -= 1 + keyspace.Relocate(cursor % KeyTable.PartitionCount, upTo);
             }
             else
             {
@@ -266,7 +266,7 @@ public sealed partial class KeyValueState
             Position = Applied,
             Timestamp = Timestamp,
             ExpiryTime = ExpiryTime,
-            Stores = Stores,
+            Registry = Stores,
             Rules = Rules,
             Shard = Shard,
             Checksum = _executor.Checksum,
@@ -285,8 +285,8 @@ public sealed partial class KeyValueState
     /// </summary>
     /// <param name="cluster">The new cluster's id.</param>
     /// <param name="position">A position after <see cref="Applied"/>.</param>
-    /// <param name="stores">The new cluster's stores and its roster, which needs feature level 4.</param>
-    internal PointInTimeView OpenViewForNewCluster(ClusterId cluster, LogPosition position, StoreRegistry stores)
+    /// <param name="registry">The new cluster's storage ids and its roster, which needs feature level 4.</param>
+    internal PointInTimeView OpenViewForNewCluster(ClusterId cluster, LogPosition position, StoreRegistry registry)
     {
         Invariant.Holds(!IsMetadataOnly && cluster != Cluster && position.Index > AppliedIndex);
         var import = Shard?.Incoming is null ? null : Staging.Area; // It may hold the only copy of released slots.
@@ -296,7 +296,7 @@ public sealed partial class KeyValueState
             Cluster = cluster,
             Position = position,
             Timestamp = Timestamp,
-            Stores = stores,
+            Registry = registry,
             Rules = rules,
             Shard = Shard,
             Parts = Parts.Capture().FindAll(part => part.Block != Removals.Block && (part.Block != Staging.Block || import is not null)),
@@ -317,14 +317,14 @@ public sealed partial class KeyValueState
         var (shard, items) = (Shard!, new List<Item>());
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            if (_databases.Find(database) is not { } store) continue;
+            if (_databases.Find(database) is not { } keyspace) continue;
             var cursor = 0L;
             do
             {
                 items.Clear();
-                cursor = store.Table.Scan(cursor, KeysPerPage, timestamp: 0, items);
+                cursor = keyspace.Table.Scan(cursor, KeysPerPage, timestamp: 0, items);
                 foreach (var item in items)
-                    if (shard.IsLeftover(item.Key)) store.Drop(item);
+                    if (shard.IsLeftover(item.Key)) keyspace.Drop(item);
             }
             while (cursor != 0);
         }
@@ -336,7 +336,7 @@ public sealed partial class KeyValueState
     /// Initializes an empty state from the metadata of a snapshot. The items are added afterwards through <see cref="OpenForRestore"/>.
     /// </summary>
     internal void Restore(
-        LogPosition position, long timestamp, StoreRegistry stores, long lastSessionId, IEnumerable<SessionImage> sessions,
+        LogPosition position, long timestamp, StoreRegistry registry, long lastSessionId, IEnumerable<SessionImage> sessions,
         OutcomesImage? outcomes)
     {
         Invariant.Holds(_applied == 0 && _lastLog == 0);
@@ -344,7 +344,7 @@ public sealed partial class KeyValueState
         RestoredIndex = position.Index;
         _timestamp = _lastLogTimestamp = timestamp;
         _expiryTime = _databases.IsExpiryHeld ? 0 : timestamp;
-        Stores = stores;
+        Stores = registry;
         _sessions.Restore(lastSessionId, sessions);
         _databases.Outcomes.Restore(position, outcomes);
         // A client that watched an absent key before the snapshot was installed must assume that it changed.
@@ -362,8 +362,8 @@ public sealed partial class KeyValueState
 
     internal void Restore(StateChecksum checksum) => _executor.Checksum = checksum;
 
-    /// <summary>Returns the store for a database number of a snapshot.</summary>
-    internal ItemStore OpenForRestore(int database) =>
+    /// <summary>Returns the keyspace for a database number of a snapshot.</summary>
+    internal Keyspace OpenForRestore(int database) =>
         database < Databases.FirstStaged ? _databases.Open(database) : Staging.Area!.Databases.Open(database - Databases.FirstStaged);
 
     private void RequireLevel(int level)
@@ -387,9 +387,9 @@ public sealed partial class KeyValueState
 
     private void ApplyBarrier(Entry entry)
     {
-        Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var stores));
-        if (stores.Roster is { } roster) _sessions.CloseAllExcept(roster.Ordinals);
-        Stores = stores;
+        Invariant.Holds(StoreRegistry.TryDecode(entry.Payload.Span, out var registry));
+        if (registry.Roster is { } roster) _sessions.CloseAllExcept(roster.Ordinals);
+        Stores = registry;
     }
 
     private readonly struct KeyMarker(KeyValueState state, LogIndex index) : IKeySink

@@ -139,7 +139,7 @@ public sealed partial class KeyValueState : IWholeState
 
     /// <summary>Returns the number of keys in one database, and how many of them have an expiry.</summary>
     public (long Keys, long Expiring) CountOf(int database) =>
-        _databases.Find(database) is { } store ? (store.Table.Count, store.Expiries.Count) : default;
+        _databases.Find(database) is { } keyspace ? (keyspace.Table.Count, keyspace.Expiries.Count) : default;
 
     /// <summary>The number of keys evicted since this state was created or loaded.</summary>
     public long EvictedCount => _databases.Evicted;
@@ -160,7 +160,8 @@ public sealed partial class KeyValueState : IWholeState
     {
         get
         {
-            var (loaded, recent) = (Find(ScriptStore.Loaded, Databases.ScriptDatabase), Find(ScriptStore.Recent, Databases.ScriptDatabase));
+            var (loaded, recent) =
+                (Find(ScriptTables.Loaded, Databases.ScriptDatabase), Find(ScriptTables.Recent, Databases.ScriptDatabase));
             var (libraries, functions) =
                 (Find(Libraries.All, Databases.ScriptDatabase), Find(Libraries.Functions, Databases.ScriptDatabase));
             return (

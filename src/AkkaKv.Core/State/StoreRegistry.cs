@@ -4,9 +4,9 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The store id of each replica ordinal according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of
-/// a barrier entry, and is immutable. Encoding: count u8, then ordinal u8 and store id (16 bytes, big-endian) for each ordinal in ascending
-/// order; then the roster, if the servers have ever changed.
+/// The storage id of each replica according to the log (rule R12, hazard H33). It is part of the replicated state, is the payload of
+/// a barrier entry, and is immutable. Encoding: count u8, then ordinal u8 and storage id (16 bytes, big-endian) for each ordinal in
+/// ascending order; then the roster, if the servers have ever changed.
 /// </summary>
 public sealed class StoreRegistry
 {
@@ -16,16 +16,16 @@ public sealed class StoreRegistry
 
     private StoreRegistry(ImmutableArray<StoreId> byOrdinal, Roster? roster) => (_byOrdinal, Roster) = (byOrdinal, roster);
 
-    /// <summary>The registry without any store.</summary>
+    /// <summary>The registry without any storage.</summary>
     public static StoreRegistry Empty { get; } = new([.. new StoreId[Limits.ReplicasMax]], roster: null);
 
     /// <summary>The roster; null while the cluster has the servers with which it was configured.</summary>
     internal Roster? Roster { get; }
 
-    /// <summary>Returns the store of an ordinal; <see cref="StoreId.None"/> if none is registered.</summary>
+    /// <summary>Returns the storage of an ordinal; <see cref="StoreId.None"/> if none is registered.</summary>
     public StoreId this[ReplicaId replica] => replica.Ordinal < _byOrdinal.Length ? _byOrdinal[replica.Ordinal] : StoreId.None;
 
-    /// <summary>Returns a copy with the store of one ordinal replaced.</summary>
+    /// <summary>Returns a copy with the storage of one ordinal replaced.</summary>
     public StoreRegistry With(ReplicaId replica, StoreId store) => new(_byOrdinal.SetItem(replica.Ordinal, store), Roster);
 
     /// <summary>Returns a copy with another roster.</summary>
@@ -33,7 +33,7 @@ public sealed class StoreRegistry
 
     public byte[] Encode()
     {
-        var known = _byOrdinal.Count(static store => store != StoreId.None);
+        var known = _byOrdinal.Count(static storage => storage != StoreId.None);
         var bytes = new byte[1 + (known * ItemBytes)];
         bytes[0] = (byte)known;
         var rest = bytes.AsSpan(1);
@@ -56,18 +56,18 @@ public sealed class StoreRegistry
         var end = 1 + (bytes[0] * ItemBytes);
         var roster = end < bytes.Length ? RosterCodec.Decode(bytes[end..]) : null;
         if (end < bytes.Length && roster is null) return false;
-        var stores = new StoreId[Limits.ReplicasMax];
+        var ids = new StoreId[Limits.ReplicasMax];
         var previous = -1;
         for (var rest = bytes[1..end]; !rest.IsEmpty; rest = rest[ItemBytes..])
         {
             int ordinal = rest[0];
-            var store = new StoreId(new Guid(rest[1..ItemBytes], bigEndian: true));
-            if (ordinal <= previous || ordinal >= stores.Length || store == StoreId.None) return false;
-            stores[ordinal] = store;
+            var storage = new StoreId(new Guid(rest[1..ItemBytes], bigEndian: true));
+            if (ordinal <= previous || ordinal >= ids.Length || storage == StoreId.None) return false;
+            ids[ordinal] = storage;
             previous = ordinal;
         }
 
-        registry = new StoreRegistry([.. stores], roster);
+        registry = new StoreRegistry([.. ids], roster);
         return true;
     }
 }

@@ -40,18 +40,18 @@ internal sealed record ShardReport(ShardListing? Listing, ShardState? State)
     public long StagedBytes { get; init; }
 
     /// <summary>Returns the report on a state, without the facts that only the gateway knows. May be called from any thread.</summary>
-    public static ShardReport Of(KeyValueState store)
+    public static ShardReport Of(KeyValueState state)
     {
-        var shard = store.Shard;
-        var leftover = shard is null ? 0 : store.CountIn(shard.Leftover);
+        var shard = state.Shard;
+        var leftover = shard is null ? 0 : state.CountIn(shard.Leftover);
         return new(null, shard)
         {
-            Level = store.Level,
-            Keys = Math.Max(0, store.Count - leftover), // A purge may run between the two counts.
-            KeysToSend = shard is null ? 0 : store.CountIn(shard.Leaving),
+            Level = state.Level,
+            Keys = Math.Max(0, state.Count - leftover), // A purge may run between the two counts.
+            KeysToSend = shard is null ? 0 : state.CountIn(shard.Leaving),
             LeftoverKeys = leftover,
-            MemoryBytes = store.MemoryBytes,
-            StagedBytes = store.StagedBytes,
+            MemoryBytes = state.MemoryBytes,
+            StagedBytes = state.StagedBytes,
         };
     }
 

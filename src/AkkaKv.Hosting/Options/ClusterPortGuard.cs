@@ -26,7 +26,7 @@ internal sealed class ClusterPortGuard(KeyValueStoreOptions options)
 
     private bool IsExposed => !IsConfigured && !IPAddress.IsLoopback(options.Self.ResolveEndpoint(options.Self.ClusterPort).Address);
 
-    /// <summary>Inspects the data directory once. That must happen before the store is opened, which locks it.</summary>
+    /// <summary>Inspects the data directory once. That must happen before the storage is opened, which locks it.</summary>
     public void InspectData()
     {
         if (_isExempt is not null) return;

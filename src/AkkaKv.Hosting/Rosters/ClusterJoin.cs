@@ -76,13 +76,13 @@ internal sealed class ClusterJoin
             var (identity, stored) = Directory.Exists(Options.DataDirectory)
                 ? (StartingRoster.ReadIdentity(Files), RosterFile.Read(Files))
                 : (null, null);
-            if (identity is null || EmptyStore.IsIn(Files, identity))
+            if (identity is null || EmptyStorage.IsIn(Files, identity))
                 return await TryEnterAsync(stored, cancellation).ConfigureAwait(false);
             if (!IsFromSetting)
                 await RefreshAsync(identity.ClusterId, stored, cancellation).ConfigureAwait(false);
             return JoinResult.Joined;
         }
-        catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
+        catch (Exception e) when (e is StorageRefusedException or StorageFailureException)
         {
             throw new ConfigurationProblemException(e.Message, e);
         }

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 
 /// <summary>
 /// Decides with which roster a server starts. Once the cluster's servers have changed, that is the one in its data directory, and
-/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's ordinal, unless the store is empty.
+/// <c>akkakv.servers</c> is ignored. The identity file is authoritative for the server's ordinal, unless the storage is empty.
 /// </summary>
 internal static class StartingRoster
 {
@@ -28,12 +28,12 @@ internal static class StartingRoster
     /// <summary>Returns the options with a roster.</summary>
     /// <param name="options">The options of one server.</param>
     /// <param name="roster">A committed roster.</param>
-    /// <param name="ordinal">The ordinal of the server's store; null if there is no store yet.</param>
+    /// <param name="ordinal">The ordinal of the server's storage; null if there is no storage yet.</param>
     /// <exception cref="ConfigurationProblemException">The server cannot start with that roster.</exception>
     public static KeyValueStoreOptions Apply(KeyValueStoreOptions options, Roster roster, ReplicaId? ordinal) =>
         FindProblem(roster, ordinal, options) is { } problem
             ? throw new ConfigurationProblemException(problem)
-            : options with { StoredRoster = roster, IsJoining = IsJoining(roster, options.ServerId, hasStore: ordinal is not null) };
+            : options with { StoredRoster = roster, IsJoining = IsJoining(roster, options.ServerId, hasStorage: ordinal is not null) };
 
     /// <summary>Returns false if a directory is known to have no roster, without reading any file.</summary>
     public static bool MayExistIn(string directory) =>
@@ -44,12 +44,14 @@ internal static class StartingRoster
         RosterFile.ExistsIn(directory) && RosterFile.Read(LocalFiles.In(directory, EventLoop.IsPortable)) is { } roster
         && FindRemaining(roster, id) is null;
 
-    /// <summary>Returns the owner of a store; null if there is none. Recovery reports a damaged identity file, or discards it.</summary>
-    public static StoreIdentity? ReadIdentity(IFileSystem files)
+    /// <summary>
+    /// Returns the identity of a directory's storage; null if there is none. Recovery reports a damaged identity file, or discards it.
+    /// </summary>
+    public static StorageIdentity? ReadIdentity(IFileSystem files)
     {
         try
         {
-            return files.List().Contains(FileNames.Identity) ? StoreIdentity.Read(files) : null;
+            return files.List().Contains(FileNames.Identity) ? StorageIdentity.Read(files) : null;
         }
         catch (DamagedDataException)
         {
@@ -58,15 +60,15 @@ internal static class StartingRoster
     }
 
     /// <summary>
-    /// Gives an empty store the ordinal with which its server starts now. Recovery reports any other store of another ordinal.
+    /// Gives empty storage the ordinal with which its server starts now. Recovery reports other storage of another ordinal.
     /// </summary>
-    public static void AssignEmptyStore(IFileSystem files, ReplicaId ordinal)
+    public static void AssignEmptyStorage(IFileSystem files, ReplicaId ordinal)
     {
         try
         {
-            if (ReadIdentity(files) is { } identity) EmptyStore.Assign(files, identity, ordinal);
+            if (ReadIdentity(files) is { } identity) EmptyStorage.Assign(files, identity, ordinal);
         }
-        catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
+        catch (Exception e) when (e is StorageRefusedException or StorageFailureException)
         {
             // Recovery reports this as well.
         }
@@ -76,8 +78,8 @@ internal static class StartingRoster
         roster.Members.FirstOrDefault(member => member.Id == id && !roster.Excludes(member));
 
     /// <summary>A read replica is never a learner, so only its empty directory shows that it is new.</summary>
-    private static bool IsJoining(Roster roster, int id, bool hasStore) => FindRemaining(roster, id) is { } member
-        && roster.RoleOf(member.Ordinal) is var role && (role == RosterRole.Learner || (role == RosterRole.ReadReplica && !hasStore));
+    private static bool IsJoining(Roster roster, int id, bool hasStorage) => FindRemaining(roster, id) is { } member
+        && roster.RoleOf(member.Ordinal) is var role && (role == RosterRole.Learner || (role == RosterRole.ReadReplica && !hasStorage));
 
     private static string? FindProblem(Roster roster, ReplicaId? ordinal, KeyValueStoreOptions options)
     {
@@ -118,10 +120,10 @@ internal static class StartingRoster
                 roster = Rebuild(files, owner);
             if (roster is null) return null;
             var mayBeNew = FindRemaining(roster, options.ServerId)?.Ordinal != ordinal
-                || IsJoining(roster, options.ServerId, hasStore: false);
-            return (roster, mayBeNew && identity is not null && EmptyStore.IsIn(files, identity) ? null : ordinal);
+                || IsJoining(roster, options.ServerId, hasStorage: false);
+            return (roster, mayBeNew && identity is not null && EmptyStorage.IsIn(files, identity) ? null : ordinal);
         }
-        catch (Exception e) when (e is StoreRefusedException or StorageFailureException)
+        catch (Exception e) when (e is StorageRefusedException or StorageFailureException)
         {
             // Recovery reports such a directory as well, unless the server cannot get that far without its roster.
             if (options.Servers.Any(server => server.Id == options.ServerId)) return null;
@@ -135,8 +137,8 @@ internal static class StartingRoster
         Roster? roster = null;
         try
         {
-            using var store = StoppedStore.Open(files);
-            roster = ReadCommitted(store, ordinal);
+            using var storage = OfflineStorage.Open(files);
+            roster = ReadCommitted(storage, ordinal);
             if (roster is not null) RosterFile.Write(files, roster);
         }
         catch (Exception e) when (e is DamagedDataException or SnapshotDamagedException or StorageFailureException { IsDiskFull: true })
@@ -148,20 +150,21 @@ internal static class StartingRoster
     }
 
     /// <summary>
-    /// A roster in the log is committed if a later one follows it (M3), or if it has added this server, whose store is filled only
+    /// A roster in the log is committed if a later one follows it (M3), or if it has added this server, whose storage is filled only
     /// afterwards (M8).
     /// </summary>
-    private static Roster? ReadCommitted(StoppedStore store, ReplicaId ordinal)
+    private static Roster? ReadCommitted(OfflineStorage storage, ReplicaId ordinal)
     {
-        using var snapshot = store.OpenSnapshot();
+        using var snapshot = storage.OpenSnapshot();
         var committed = snapshot?.ReadState(includeItems: false).Stores.Roster;
         var newest = committed;
-        for (var next = store.Snapshot.Index.Next; store.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
+        var first = storage.Snapshot.Index.Next;
+        for (var next = first; storage.Read(next, BytesPerRead) is { Count: > 0 } entries; next = entries[^1].Index.Next)
         {
             foreach (var barrier in entries.Where(static entry => entry.Kind == EntryKind.Barrier))
             {
-                if (StoreRegistry.TryDecode(barrier.Payload.Span, out var stores) && stores.Roster?.Version > (newest?.Version ?? 0))
-                    (committed, newest) = (newest, stores.Roster);
+                if (StoreRegistry.TryDecode(barrier.Payload.Span, out var registry) && registry.Roster?.Version > (newest?.Version ?? 0))
+                    (committed, newest) = (newest, registry.Roster);
             }
         }
 

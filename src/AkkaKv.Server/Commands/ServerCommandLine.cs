@@ -46,7 +46,7 @@ internal static class ServerCommandLine
             Console.Error.WriteLine(problem.Message);
             return ExitCode.BadConfiguration;
         }
-        catch (StoreRefusedException refused)
+        catch (StorageRefusedException refused)
         {
             Console.Error.WriteLine(refused.Message);
             return ExitCode.BadConfiguration;

@@ -91,7 +91,7 @@ internal sealed class ServerRunner
         {
             return ExitCode.Success;
         }
-        catch (StoreRefusedException refused)
+        catch (StorageRefusedException refused)
         {
             _log.LogCritical("{Problem}", refused.Message);
             return ExitCode.BadConfiguration;
@@ -184,7 +184,7 @@ internal sealed class ServerRunner
             DamagedDataException damaged => (
                 ExitCode.DamagedData, $"{damaged.Message} (start with --discard-damaged to resynchronize from the other servers)"),
             SoftwareTooOldException old => (ExitCode.BadConfiguration, old.Message),
-            StoreRefusedException refused => (ExitCode.BadConfiguration, refused.Message),
+            StorageRefusedException refused => (ExitCode.BadConfiguration, refused.Message),
             ConfigurationProblemException problem => (ExitCode.BadConfiguration, problem.Message),
             IOException problem => (ExitCode.RuntimeFailure, problem.Message),
             StorageFailureException failure => (ExitCode.RuntimeFailure, $"The disk failed: {failure.Message}"),

@@ -22,7 +22,7 @@ internal static class FileNames
     /// <summary>See <see cref="ProofFile"/>.</summary>
     public const string Proof = "proven";
 
-    /// <summary>See <see cref="StoreReplacement"/>.</summary>
+    /// <summary>See <see cref="StorageReplacement"/>.</summary>
     public const string Recovering = "recovering";
 
     /// <summary>See <see cref="DiskReserve"/>.</summary>
@@ -60,8 +60,8 @@ internal static class FileNames
 
     public static bool IsSnapshot(string name, out long index) => TryParse(name, SnapshotPrefix, SnapshotSuffix, out index);
 
-    /// <summary>Returns whether a file belongs to the store, and not merely to its directory.</summary>
-    public static bool IsPartOfStore(string name) =>
+    /// <summary>Returns whether a file belongs to the storage, and not merely to its directory.</summary>
+    public static bool IsPartOfStorage(string name) =>
         name is Identity or Roster or Origin or Proof or Distrusted or NextSegment || IsSegment(name, out _) || IsSnapshot(name, out _);
 
     private static string Padded(long number) => number.ToString("D16", CultureInfo.InvariantCulture);

@@ -12,7 +12,7 @@ internal sealed class OsFileSystem : IFileSystem
     private readonly string _root;
 
     /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
-    /// <exception cref="StoreRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
+    /// <exception cref="StorageRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
     public OsFileSystem(string directory)
     {
         _root = Path.GetFullPath(directory);
@@ -23,7 +23,7 @@ internal sealed class OsFileSystem : IFileSystem
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or StorageFailureException)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
+            throw new StorageRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
         }
     }
 
@@ -38,7 +38,7 @@ internal sealed class OsFileSystem : IFileSystem
         }
         catch (StorageFailureException exception)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
+            throw new StorageRefusedException($"the data directory {_root} cannot be used: {exception.Message}", exception);
         }
 
         while (NativeFile.Lock(handle, NativeFile.LockExclusive | NativeFile.LockNonBlocking) != 0)
@@ -47,7 +47,7 @@ internal sealed class OsFileSystem : IFileSystem
             if (error == NativeFile.Interrupted) continue;
             handle.Dispose();
             if (error != NativeFile.WouldBlock) throw new StorageFailureException("flock", PathOf(name), error);
-            throw new StoreRefusedException($"the data directory {_root} is in use by another process");
+            throw new StorageRefusedException($"the data directory {_root} is in use by another process");
         }
 
         WriteProcessId(handle);
@@ -64,7 +64,7 @@ internal sealed class OsFileSystem : IFileSystem
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new StoreRefusedException($"the data directory {_root} cannot be read: {exception.Message}", exception);
+            throw new StorageRefusedException($"the data directory {_root} cannot be read: {exception.Message}", exception);
         }
     }
 

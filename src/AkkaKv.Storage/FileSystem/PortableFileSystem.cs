@@ -15,7 +15,7 @@ internal sealed class PortableFileSystem : IFileSystem
     private const int WindowsDiskFull = 0x70;
 
     /// <summary>Opens <paramref name="directory"/>, creating it if needed.</summary>
-    /// <exception cref="StoreRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
+    /// <exception cref="StorageRefusedException">The path cannot be created, is not a directory, or is inaccessible.</exception>
     public PortableFileSystem(string directory)
     {
         Root = Path.GetFullPath(directory);
@@ -37,7 +37,7 @@ internal sealed class PortableFileSystem : IFileSystem
         }
         catch (IOException exception)
         {
-            throw new StoreRefusedException($"the data directory {Root} is in use by another process", exception);
+            throw new StorageRefusedException($"the data directory {Root} is in use by another process", exception);
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class PortableFileSystem : IFileSystem
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw new StoreRefusedException($"the data directory {root} cannot be used: {exception.Message}", exception);
+            throw new StorageRefusedException($"the data directory {root} cannot be used: {exception.Message}", exception);
         }
     }
 

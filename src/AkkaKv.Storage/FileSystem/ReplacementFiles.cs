@@ -1,7 +1,7 @@
 namespace AkkaKv.Storage.FileSystem;
 
 /// <summary>
-/// A second store within a locked data directory. Its files have names that the first store treats as temporary, so a server that starts
+/// New storage within a locked data directory. Its files have names that the old storage treats as temporary, so a server that starts
 /// on the directory deletes them.
 /// </summary>
 internal sealed class ReplacementFiles(IFileSystem files) : IFileSystem
@@ -40,7 +40,7 @@ internal sealed class ReplacementFiles(IFileSystem files) : IFileSystem
         files.SyncDirectory();
     }
 
-    /// <summary>Durably deletes all files of the second store.</summary>
+    /// <summary>Durably deletes all files of the new storage.</summary>
     public void Clear()
     {
         foreach (var name in List()) Delete(name);

@@ -15,22 +15,23 @@ internal sealed record RecoveredLog(LogState Content, IReadOnlyList<LogSegment> 
 internal sealed class LogRecovery
 {
     private readonly IFileSystem _files;
-    private readonly StoreId _store;
+    private readonly StoreId _storage;
     private readonly bool _isReadOnly;
     private readonly List<LogSegment> _segments = [];
     private LogReplay? _replay;
     private long _sequence;
     private uint _chain;
 
-    private LogRecovery(IFileSystem files, StoreId store, bool isReadOnly) => (_files, _store, _isReadOnly) = (files, store, isReadOnly);
+    private LogRecovery(IFileSystem files, StoreId storage, bool isReadOnly) =>
+        (_files, _storage, _isReadOnly) = (files, storage, isReadOnly);
 
-    /// <summary>Recovers a store's log.</summary>
+    /// <summary>Recovers the storage's log.</summary>
     /// <param name="files">The data directory.</param>
-    /// <param name="store">The store's id.</param>
+    /// <param name="storage">The storage's id.</param>
     /// <param name="isReadOnly">Inspects the log without rewriting or renaming anything.</param>
     /// <exception cref="DamagedDataException">Durable data is missing or corrupt.</exception>
-    public static RecoveredLog Run(IFileSystem files, StoreId store, bool isReadOnly = false) =>
-        new LogRecovery(files, store, isReadOnly).Run();
+    public static RecoveredLog Run(IFileSystem files, StoreId storage, bool isReadOnly = false) =>
+        new LogRecovery(files, storage, isReadOnly).Run();
 
     private RecoveredLog Run()
     {
@@ -47,7 +48,7 @@ internal sealed class LogRecovery
 
     private RecoveredLog Recover()
     {
-        var found = new SegmentSearch(_files, _store).Run();
+        var found = new SegmentSearch(_files, _storage).Run();
         SegmentScanner? scanner = null;
         foreach (var segment in found.InUse) scanner = ReadSegment(segment, previous: scanner);
 
@@ -76,12 +77,12 @@ internal sealed class LogRecovery
             throw previous.Damage(previous.Offset, "a durable batch is corrupt");
 
         var file = _files.Open(found.Name);
-        var segment = new LogSegment(found.Number, file, file.Length, found.Header.Last, LogFormat.Seed(_store, found.Number));
+        var segment = new LogSegment(found.Number, file, file.Length, found.Header.Last, LogFormat.Seed(_storage, found.Number));
         if (_segments is [.., var before])
             _segments[^1] = before with { Tail = new LogTail(previous!.Offset, _sequence + 1, _chain) };
         _segments.Add(segment);
 
-        var scanner = new SegmentScanner(file, _files.PathOf(found.Name), _store);
+        var scanner = new SegmentScanner(file, _files.PathOf(found.Name), _storage);
         if (previous is null && scanner.TryPeek(out var header)) (_sequence, _chain) = (header.Sequence - 1, header.Chain);
         var offset = 0L;
         while (scanner.TryNext(_sequence + 1, _chain, out var payload, out _, out var checksum))
@@ -102,7 +103,7 @@ internal sealed class LogRecovery
         if (header.SegmentBytes != scanner.Length) throw scanner.Damage(scanner.Length, "the file's length does not match its header");
 
         _replay ??= new LogReplay(header);
-        if (header.StoreId != _store || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))
+        if (header.StoreId != _storage || !_replay.TryContinue(header, isNext: found.Number == header.Previous.Segment + 1))
             throw scanner.Damage(0, "the segment does not follow the previous one");
     }
 

@@ -13,12 +13,12 @@ internal sealed class SegmentScanner
     private readonly long _number;
 
     /// <param name="number">The expected segment number, or null to derive it from the first batch.</param>
-    public SegmentScanner(IFile file, string path, StoreId store, long? number = null)
+    public SegmentScanner(IFile file, string path, StoreId storage, long? number = null)
     {
         _window = new FileWindow(file);
         _path = path;
         _number = number ?? BatchHeader.PeekSegment(_window.GetSpan(0, LogFormat.BatchHeaderBytes));
-        _seed = LogFormat.Seed(store, _number);
+        _seed = LogFormat.Seed(storage, _number);
     }
 
     public long Number => _number;

@@ -30,7 +30,7 @@ internal sealed record FoundLog(List<FoundSegment> InUse, List<FoundSegment> Obs
 /// Finds the log's segments by starting at the highest segment number and following each header's link to its predecessor. The result does
 /// not depend on which renames and deletions survived a crash.
 /// </summary>
-internal sealed class SegmentSearch(IFileSystem files, StoreId store)
+internal sealed class SegmentSearch(IFileSystem files, StoreId storage)
 {
     private readonly Dictionary<long, FoundSegment> _found = [];
 
@@ -44,7 +44,10 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         var newest = _found.Count == 0 ? 0 : _found.Keys.Max();
         var next = names.Contains(FileNames.NextSegment) ? InspectNext(newest) : NextSegmentState.Missing;
         if (_found.Count == 0)
-            throw new DamagedDataException(files.PathOf(FileNames.Segment(LogIndex.Zero.Next)), 0, "the store has an identity but no log");
+        {
+            throw new DamagedDataException(
+                files.PathOf(FileNames.Segment(LogIndex.Zero.Next)), 0, "the directory has an identity but no log");
+        }
 
         var inUse = new List<FoundSegment>();
         var number = _found.Keys.Max();
@@ -67,7 +70,7 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
     private FoundSegment ReadNamed(string name, LogIndex first)
     {
         using var file = files.Open(name);
-        var scanner = new SegmentScanner(file, files.PathOf(name), store);
+        var scanner = new SegmentScanner(file, files.PathOf(name), storage);
         var segment = ReadHeader(name, scanner) ?? throw Damage(name, "the segment's first batch is corrupt");
         return segment.Header.First == first ? segment : throw Damage(name, $"the segment's header starts at entry {segment.Header.First}");
     }
@@ -93,7 +96,7 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         const string name = FileNames.NextSegment;
         using var file = files.Open(name);
         var path = files.PathOf(name);
-        var header = ReadHeader(name, new SegmentScanner(file, path, store));
+        var header = ReadHeader(name, new SegmentScanner(file, path, storage));
         if (header is not null)
         {
             if (header.Number != newest + 1) throw Damage(name, "the segment does not follow the previous one");
@@ -102,7 +105,7 @@ internal sealed class SegmentSearch(IFileSystem files, StoreId store)
         }
 
         // The file gets this name only at its full length, so a shorter one has been truncated.
-        var scanner = new SegmentScanner(file, path, store, newest + 1);
+        var scanner = new SegmentScanner(file, path, storage, newest + 1);
         if (scanner.Length < SegmentFactory.SegmentBytesMin) throw scanner.Damage(scanner.Length, "the file is truncated");
         scanner.ThrowIfDurableAfterEnd();
         return scanner.IsZeroFromHere ? NextSegmentState.Unused : NextSegmentState.Torn;

@@ -13,9 +13,9 @@ internal sealed class SnapshotPreloader
     private readonly Task<LoadedSnapshot?> _task;
 
     /// <param name="snapshots">The snapshot files.</param>
-    /// <param name="index">See <see cref="SnapshotStore.Newest"/>.</param>
+    /// <param name="index">See <see cref="SnapshotDirectory.Newest"/>.</param>
     /// <param name="load">Reads and verifies the whole state. Runs on a dedicated thread.</param>
-    public SnapshotPreloader(SnapshotStore snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load) =>
+    public SnapshotPreloader(SnapshotDirectory snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load) =>
         _task = Task.Factory.StartNew(
             () => Load(snapshots, index, load), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -28,7 +28,7 @@ internal sealed class SnapshotPreloader
         return loaded?.Position == current ? loaded : null;
     }
 
-    private static LoadedSnapshot? Load(SnapshotStore snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load)
+    private static LoadedSnapshot? Load(SnapshotDirectory snapshots, LogIndex index, Func<SnapshotFileReader, KeyValueState> load)
     {
         try
         {

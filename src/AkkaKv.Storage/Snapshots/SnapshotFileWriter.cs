@@ -12,7 +12,7 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
-    private readonly SnapshotStore _store;
+    private readonly SnapshotDirectory _storage;
     private readonly IFile _file;
     private readonly IoThrottle _throttle;
     private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
@@ -23,9 +23,9 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     private long _unsynced;
     private bool _isClosed;
 
-    internal SnapshotFileWriter(SnapshotStore store, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle)
+    internal SnapshotFileWriter(SnapshotDirectory storage, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle)
     {
-        _store = store;
+        _storage = storage;
         _file = file;
         _throttle = throttle;
         Position = position;
@@ -33,7 +33,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
         try
         {
-            store.Reserve.Write(file, 0, header);
+            storage.Reserve.Write(file, 0, header);
         }
         catch
         {
@@ -90,7 +90,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         if (_isClosed) return;
         _isClosed = true;
         _file.Dispose();
-        _store.Abandon(this);
+        _storage.Abandon(this);
     }
 
     /// <inheritdoc/>
@@ -112,7 +112,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         WriteFrame(isLast: true);
         _file.Sync();
         _file.Dispose();
-        _store.Publish(this, _throttle, verifier);
+        _storage.Publish(this, _throttle, verifier);
         _isClosed = true;
     }
 
@@ -120,7 +120,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     {
         var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
         SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
-        _store.Reserve.Write(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
+        _storage.Reserve.Write(_file, SnapshotFileFormat.FrameOffset(_frames), frame);
         _frames++;
         _fill = 0;
         _unsynced += frame.Length;

@@ -4,7 +4,7 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage.Wal;
 
 /// <summary>The header of a batch. <see cref="LogFormat"/> describes the layout.</summary>
-/// <param name="Sequence">The batch's number in the store, starting at 1. A durability marker has the number of the next batch.</param>
+/// <param name="Sequence">The batch's number in the storage, starting at 1. A durability marker has the number of the next batch.</param>
 /// <param name="Durable">Everything before this address was synced before this batch was written.</param>
 /// <param name="PayloadLength">The total length of the records in bytes.</param>
 /// <param name="Records">The number of records; 0 in a durability marker.</param>

@@ -22,7 +22,7 @@ namespace AkkaKv.Storage.Wal;
 ///     44     4 chain: header CRC of the previous batch
 ///     48       payload: records back to back
 /// </code>
-/// The address in a checksum is (store id, segment number, offset), so bytes from another store, file or offset fail verification.
+/// The address in a checksum is (storage id, segment number, offset), so bytes from another directory, file or offset fail verification.
 /// Segment numbers start at 1 and are never reused. A segment's number is derived from the durable address in its first batch, which
 /// points into the previous segment. The sequence number and the chain reveal lost or stale batches.
 /// <para>
@@ -57,10 +57,10 @@ internal static class LogFormat
         (BatchHeaderBytes + payloadLength + BlockBytes - 1) / BlockBytes * BlockBytes;
 
     /// <summary>Returns the checksum seed for a segment.</summary>
-    public static uint Seed(StoreId store, long segment)
+    public static uint Seed(StoreId storage, long segment)
     {
         Span<byte> address = stackalloc byte[24];
-        store.Value.TryWriteBytes(address);
+        storage.Value.TryWriteBytes(address);
         BinaryPrimitives.WriteInt64LittleEndian(address[16..], segment);
         return Crc32C.Compute(address);
     }

@@ -30,7 +30,7 @@ internal enum LogRecordKind : byte
     /// </summary>
     Checkpoint = 7,
 
-    /// <summary>Records that the store was opened. Content: the incarnation, i64.</summary>
+    /// <summary>Records that the storage was opened. Content: the incarnation, i64.</summary>
     Start = 8,
 }
 

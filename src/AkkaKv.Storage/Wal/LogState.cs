@@ -22,7 +22,7 @@ internal sealed class LogState(SegmentHeader header)
     /// <summary>Index of the last entry.</summary>
     public LogIndex Last { get; private set; } = header.Last;
 
-    /// <summary>The number of times the store has been opened.</summary>
+    /// <summary>The number of times the storage has been opened.</summary>
     public long Incarnation { get; private set; } = header.Incarnation;
 
     public EntryIndex Index { get; } = new();
@@ -54,7 +54,7 @@ internal sealed class LogState(SegmentHeader header)
     }
 
     /// <summary>
-    /// Sets the cluster and the mode. An uninitialized store can be nominated for successive clusters; a voter never changes its cluster.
+    /// Sets the cluster and the mode. Uninitialized storage can be nominated for successive clusters; a voter never changes its cluster.
     /// </summary>
     public void Join(ClusterId cluster, StoreMode mode)
     {

@@ -30,7 +30,7 @@ internal sealed class LogWriter : IDisposable
     private readonly WriterSignal _work = new();
     private readonly Lock _spaceLock = new();
     private readonly object _cleanupLock = new();
-    private readonly DurableStore _store;
+    private readonly ReplicaStorage _storage;
     private readonly ILogWriterListener _listener;
     private readonly Thread _thread;
     private readonly Thread _cleanupThread;
@@ -50,9 +50,9 @@ internal sealed class LogWriter : IDisposable
     private DiskRoom _reportedSpace = DiskRoom.Enough;
     private LogWriterCounters _counters;
 
-    public LogWriter(DurableStore store, ILogWriterListener listener)
+    public LogWriter(ReplicaStorage storage, ILogWriterListener listener)
     {
-        _store = store;
+        _storage = storage;
         _listener = listener;
         _watchdog = new WriteWatchdog(TimeProvider.System, listener.OnDiskReport);
         _thread = new Thread(Run) { IsBackground = true, Name = "log writer" };
@@ -95,12 +95,12 @@ internal sealed class LogWriter : IDisposable
         _work.Set();
     }
 
-    /// <summary>Sets <see cref="DurableStore.StateSnapshotBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
+    /// <summary>Sets <see cref="ReplicaStorage.StateSnapshotBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
     public void SetStateSnapshotBytes(long bytes)
     {
-        var hasGrown = bytes > _store.StateSnapshotBytes;
-        _store.StateSnapshotBytes = bytes;
-        if (hasGrown && _store.IsCleanupDue) RequestCleanup();
+        var hasGrown = bytes > _storage.StateSnapshotBytes;
+        _storage.StateSnapshotBytes = bytes;
+        if (hasGrown && _storage.IsCleanupDue) RequestCleanup();
     }
 
     /// <summary>Writes the queued records, unless the disk is full or has failed, and stops the threads.</summary>
@@ -168,7 +168,7 @@ internal sealed class LogWriter : IDisposable
     /// True once the log reaches the snapshot's index and no queued record will replace entries up to it. Checkpointing earlier would make
     /// recovery treat stale entries as the snapshot's successors.
     /// </summary>
-    private bool IsCheckpointReady => _checkpoint is { } position && position.Index <= _store.Log.Last
+    private bool IsCheckpointReady => _checkpoint is { } position && position.Index <= _storage.Log.Last
         && !Replaces(_pending, position) && !Replaces(_incoming, position);
 
     private static bool Replaces(List<DurableRecord> waiting, LogPosition position)
@@ -201,7 +201,7 @@ internal sealed class LogWriter : IDisposable
     private void WriteMarker()
     {
         _watchdog.BeginWrite();
-        _store.Log.MarkDurable();
+        _storage.Log.MarkDurable();
         _watchdog.EndWrite();
     }
 
@@ -213,7 +213,7 @@ internal sealed class LogWriter : IDisposable
         {
             var records = CollectionsMarshal.AsSpan(_pending)[done..];
             _watchdog.BeginWrite();
-            var count = _store.Log.Write(records);
+            var count = _storage.Log.Write(records);
             RecordBatch(count, _watchdog.EndWrite());
             if (count == 0) break;
 
@@ -225,7 +225,7 @@ internal sealed class LogWriter : IDisposable
 
         lock (_lock) _pending.RemoveRange(0, done);
         ReportDiskSpace(isFull: _pending.Count > 0, reserveSpace: null);
-        if (needsCleanup || _store.IsCleanupDue) RequestCleanup();
+        if (needsCleanup || _storage.IsCleanupDue) RequestCleanup();
     }
 
     /// <summary>A snapshot of a diverged state may be completed after the newer one that repairs it, and must not displace it.</summary>
@@ -261,13 +261,13 @@ internal sealed class LogWriter : IDisposable
             _checkpoint = null;
         }
 
-        if (position == _skippedTo && position == _store.Log.Base) _listener.OnCheckpoint(position);
+        if (position == _skippedTo && position == _storage.Log.Base) _listener.OnCheckpoint(position);
         _skippedTo = null;
 
         // A newer snapshot may have been installed in the meantime.
-        if (position.Index <= _store.Log.Base.Index) return;
+        if (position.Index <= _storage.Log.Base.Index) return;
         _watchdog.BeginWrite();
-        _isCheckpointStuck = !_store.Log.TryCheckpoint(position);
+        _isCheckpointStuck = !_storage.Log.TryCheckpoint(position);
         _watchdog.EndWrite();
         if (_isCheckpointStuck)
         {
@@ -335,7 +335,7 @@ internal sealed class LogWriter : IDisposable
         try
         {
             while (WaitForCleanupRequest())
-                ReportDiskSpace(isFull: null, _store.CleanUp(PauseCleanup));
+                ReportDiskSpace(isFull: null, _storage.CleanUp(PauseCleanup));
         }
         catch (Exception failure)
         {

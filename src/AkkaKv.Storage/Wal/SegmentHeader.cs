@@ -5,10 +5,10 @@ namespace AkkaKv.Storage.Wal;
 
 /// <summary>
 /// The first record of every segment. It preserves the state that must survive the deletion of earlier segments. Layout, little-endian:
-/// format version u32, store id 16, cluster id 16, mode u8, incarnation i64, promised epoch 17, base epoch 17, base index i64, last index
+/// format version u32, storage id 16, cluster id 16, mode u8, incarnation i64, promised epoch 17, base epoch 17, base index i64, last index
 /// i64, segment bytes i64, previous segment i64, its end i64.
 /// </summary>
-/// <param name="Incarnation">The number of times the store had been opened.</param>
+/// <param name="Incarnation">The number of times the storage had been opened.</param>
 /// <param name="Base">The last position that the current snapshot covers.</param>
 /// <param name="Last">The index of the last entry before this segment.</param>
 /// <param name="SegmentBytes">The file's length, used to detect truncation.</param>

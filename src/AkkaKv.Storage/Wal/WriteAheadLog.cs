@@ -15,12 +15,12 @@ namespace AkkaKv.Storage.Wal;
 internal readonly record struct LogSummary(int Segments, long Bytes, LogIndex? First, LogIndex Last, LogPosition Base);
 
 /// <summary>
-/// A replica's durable log. Entries, truncations, promises and the store's mode share one ordered stream (hazard H16);
+/// A replica's durable log. Entries, truncations, promises and the storage's mode share one ordered stream (hazard H16);
 /// <see cref="LogFormat"/> describes the layout. All work runs on the caller's thread. Calls must not be concurrent unless a member is
 /// documented as callable from any thread.
 /// </summary>
 /// <remarks>
-/// A full disk can only prevent the creation of a segment, never interrupt a write. The last <see cref="StoreOptions.ReserveBytes"/> of
+/// A full disk can only prevent the creation of a segment, never interrupt a write. The last <see cref="StorageOptions.ReserveBytes"/> of
 /// each segment are reserved for promises, truncations and barriers, so the cluster can still elect a leader and serve reads on a full
 /// disk.
 /// </remarks>
@@ -31,7 +31,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private readonly List<LogSegment> _segments;
     private readonly Lock _segmentsLock = new();
     private readonly IFileSystem _files;
-    private readonly SnapshotStore _snapshots;
+    private readonly SnapshotDirectory _snapshots;
     private readonly BatchBuilder _builder = new();
     private readonly List<long> _recordOffsets = [];
     private readonly int _reserveBytes;
@@ -44,7 +44,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private bool _failed;
 
     internal WriteAheadLog(
-        IFileSystem files, StoreOptions options, RecoveredLog recovered, SnapshotStore snapshots, ISegmentSource source)
+        IFileSystem files, StorageOptions options, RecoveredLog recovered, SnapshotDirectory snapshots, ISegmentSource source)
     {
         _files = files;
         _snapshots = snapshots;
@@ -68,7 +68,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     public Epoch Promised => _content.Promised;
 
-    /// <summary>The durable count of how often the store has been opened, including this time.</summary>
+    /// <summary>The durable count of how often the storage has been opened, including this time.</summary>
     public long Incarnation => _content.Incarnation;
 
     /// <summary>Index of the last durable entry.</summary>
@@ -134,7 +134,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
             }
         }
 
-        // DurableStore.Open validates the segment size, so every batch must fit in a new segment.
+        // ReplicaStorage.Open validates the segment size, so every batch must fit in a new segment.
         Invariant.Holds(Fits(plan));
         _failed = true; // Stays set if the write throws.
         WriteBatch(records, plan);

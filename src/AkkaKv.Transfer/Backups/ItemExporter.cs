@@ -48,7 +48,7 @@ internal sealed class ItemExporter(CommandWriter writer)
             for (var library = sources.First; library.IsFound; library.MoveNext())
                 writer.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(LibraryRecord.Read(library.Value).Source).End();
         }
-        else if (item.Key.SequenceEqual(ScriptStore.Loaded))
+        else if (item.Key.SequenceEqual(ScriptTables.Loaded))
         {
             for (var script = sources.First; script.IsFound; script.MoveNext())
                 writer.Add("SCRIPT"u8).Add("LOAD"u8).Add(script.Value).End();

@@ -11,8 +11,8 @@ namespace AkkaKv.Transfer;
 /// Makes a backup of an earlier point in time from a stopped server's data directory: it loads the snapshot or an earlier backup, and
 /// replays the log from there. The directory is not modified. The directory of a shard yields a backup of that shard alone.
 /// </summary>
-/// <param name="store">The stopped server's store.</param>
-internal sealed class PointInTimeBackup(StoppedStore store)
+/// <param name="storage">The stopped server's storage.</param>
+internal sealed class PointInTimeBackup(OfflineStorage storage)
 {
     /// <param name="directory">The server's data directory.</param>
     /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
@@ -20,15 +20,15 @@ internal sealed class PointInTimeBackup(StoppedStore store)
     /// <param name="file">The backup file to write.</param>
     /// <param name="output">Receives the summary.</param>
     /// <exception cref="IOException">The file cannot be written, or the log does not cover the recovery point.</exception>
-    /// <exception cref="StoreRefusedException">The directory is in use, or is not a data directory.</exception>
+    /// <exception cref="StorageRefusedException">The directory is in use, or is not a data directory.</exception>
     /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
     public static void Run(string directory, string? backup, string? until, string file, TextWriter output)
     {
         var end = RecoveryPoint.Parse(until);
         if (!Directory.Exists(directory))
-            throw new StoreRefusedException($"{directory} is not a directory");
-        using var store = StoppedStore.Open(LocalFiles.In(directory));
-        var recovery = new PointInTimeBackup(store);
+            throw new StorageRefusedException($"{directory} is not a directory");
+        using var storage = OfflineStorage.Open(LocalFiles.In(directory));
+        var recovery = new PointInTimeBackup(storage);
         var state = recovery.LoadBase(directory, backup);
         if (end.IsForeignTo(state))
             throw new IOException($"--until: {until} is the id of a change in another cluster than that of {directory}.");
@@ -68,11 +68,11 @@ internal sealed class PointInTimeBackup(StoppedStore store)
     private KeyValueState LoadBase(string directory, string? backup)
     {
         if (backup is null)
-            return store.LoadSnapshot();
+            return storage.LoadSnapshot();
 
         // The first part is loaded at once, because most backups have no other, and a pipe can be read only once.
         var parts = Load(0);
-        var own = parts.FindIndex(state => state.Cluster == store.Identity.ClusterId);
+        var own = parts.FindIndex(state => state.Cluster == storage.Identity.ClusterId);
         return own switch
         {
             < 0 => throw new IOException($"{backup} and {directory} belong to different clusters."),
@@ -87,7 +87,7 @@ internal sealed class PointInTimeBackup(StoppedStore store)
     /// <returns>The data at that point, and the first entry that is excluded, which is null if the log ends earlier.</returns>
     private (PointInTimeView View, Entry? Next) Replay(KeyValueState state, RecoveryPoint end)
     {
-        foreach (var entry in store.ReadAfter(state.AppliedIndex))
+        foreach (var entry in storage.ReadAfter(state.AppliedIndex))
         {
             if (!end.Reaches(entry.Index, entry.Timestamp))
                 return (state.OpenView(), entry);
@@ -100,8 +100,8 @@ internal sealed class PointInTimeBackup(StoppedStore store)
             before?.Dispose();
         }
 
-        return state.AppliedIndex >= store.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(
-            $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {store.First}. "
+        return state.AppliedIndex >= storage.Snapshot.Index ? (state.OpenView(), null) : throw new IOException(
+            $"The log does not reach back to the backup, which ends with entry {state.AppliedIndex}: it begins at {storage.First}. "
             + "Try another server. The log-retention setting controls how much of the log is retained.");
     }
 

@@ -123,7 +123,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
 
     private void Stage(DeploymentStaging staging, int database, Item item)
     {
-        _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptStore.LongLimit);
+        _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptTables.LongLimit);
         staging.Add(database, item);
     }
 }

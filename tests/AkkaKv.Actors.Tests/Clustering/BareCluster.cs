@@ -6,7 +6,7 @@ using Akka.Configuration;
 
 namespace AkkaKv.Actors.Tests.Clustering;
 
-/// <summary>Akka.NET cluster members in this process, with loopback remoting and the shipped configuration, but without stores.</summary>
+/// <summary>Akka.NET cluster members in this process, with loopback remoting and the shipped configuration, but without replicas.</summary>
 internal class BareCluster : IAsyncDisposable
 {
     private const string SystemName = "AkkaKv";

@@ -13,7 +13,7 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Actors.Tests.Clustering;
 
 /// <summary>
-/// The servers of one cluster as actor systems in this process, with loopback remoting, real stores and the shipped configuration.
+/// The servers of one cluster as actor systems in this process, with loopback remoting, real storage and the shipped configuration.
 /// </summary>
 internal sealed class InProcessCluster : IAsyncDisposable
 {
@@ -74,7 +74,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
     /// <summary>One server: the replica, the leader and the singleton's manager, without a gateway or HTTP.</summary>
     internal sealed class Server(InProcessCluster servers, ReplicaId id)
     {
-        private readonly List<StoreLoader> _stores = [];
+        private readonly List<StorageLoader> _loaders = [];
         private ActorSystem? _system;
         private IActorRef _leader = ActorRefs.Nobody;
         private ReplicaOptions? _options;
@@ -117,22 +117,22 @@ internal sealed class InProcessCluster : IAsyncDisposable
                 return Akka.Done.Instance;
             });
             await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance).WaitAsync(Wait.Timeout);
-            await CloseStoresAsync();
+            await CloseStorageAsync();
         }
 
         public async Task EndAsync()
         {
             if (_system is not null)
                 await _system.Terminate().WaitAsync(Wait.Timeout);
-            await CloseStoresAsync();
+            await CloseStorageAsync();
         }
 
         /// <summary>Waits for recovery to end and unlocks the data directory.</summary>
-        public async Task CloseStoresAsync()
+        public async Task CloseStorageAsync()
         {
-            foreach (var store in _stores)
-                await store.DisposeAsync();
-            _stores.Clear();
+            foreach (var storage in _loaders)
+                await storage.DisposeAsync();
+            _loaders.Clear();
         }
 
         /// <summary>Writes a key as a client session does, retrying while there is no leader.</summary>
@@ -164,7 +164,7 @@ internal sealed class InProcessCluster : IAsyncDisposable
             return sink.Result.WaitAsync(Wait.Timeout);
         }
 
-        /// <summary>Returns options with a newly opened store, for use by one replica.</summary>
+        /// <summary>Returns options with newly opened storage, for use by one replica.</summary>
         public ReplicaOptions Options() => Options(id, files => files);
 
         public ReplicaOptions Options(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap) => new()
@@ -180,20 +180,20 @@ internal sealed class InProcessCluster : IAsyncDisposable
             },
             Peers = LoopbackPeers.Of(
                 servers._addresses.Length, ordinal => servers._addresses[ordinal].Port!.Value, ordinal => servers._streams[ordinal].Port),
-            Store = Open(owner, wrap),
+            Storage = Open(owner, wrap),
             SnapshotAfter = 64 * 1024,
             Clock = new BootClock(),
             View = View,
             OnFatal = failure => Fatal = failure,
         };
 
-        private StoreLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
+        private StorageLoader Open(ReplicaId owner, Func<IFileSystem, IFileSystem> wrap)
         {
-            var store = StoreLoader.Begin(
+            var storage = StorageLoader.Begin(
                 wrap(new OsFileSystem(servers._folder.At($"{id.Ordinal}"))),
-                new StoreOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
-            _stores.Add(store);
-            return store;
+                new StorageOptions { Server = owner, NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
+            _loaders.Add(storage);
+            return storage;
         }
 
         private Config Configuration()

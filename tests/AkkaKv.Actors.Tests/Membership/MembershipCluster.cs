@@ -5,7 +5,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Membership;
 
-/// <summary>Three servers' actor systems with the shipped configuration. They have no stores; the test supplies each status.</summary>
+/// <summary>Three servers' actor systems with the shipped configuration. They have no replicas; the test supplies each status.</summary>
 internal sealed class MembershipCluster() : BareCluster(3)
 {
     /// <summary>Returns the status of an initialized replica that knows no leader.</summary>

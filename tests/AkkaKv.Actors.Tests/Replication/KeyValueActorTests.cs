@@ -3,7 +3,7 @@ using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>The lifecycle of a server's replica, with a real store.</summary>
+/// <summary>The lifecycle of a server's replica, with real storage.</summary>
 public sealed class KeyValueActorTests
 {
     [Fact]

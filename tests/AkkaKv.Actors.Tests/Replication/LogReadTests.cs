@@ -10,23 +10,23 @@ public sealed class LogReadTests : IDisposable
     private static readonly Epoch Epoch = new(1, 0, 7);
 
     private readonly TemporaryFolder _folder = new();
-    private readonly DurableStore _store;
+    private readonly ReplicaStorage _storage;
 
     public LogReadTests()
     {
-        _store = DurableStore.Open(new OsFileSystem(_folder.Root), new StoreOptions
+        _storage = ReplicaStorage.Open(new OsFileSystem(_folder.Root), new StorageOptions
         {
             Server = new ReplicaId(0),
             NewStoreId = new StoreId(Guid.NewGuid()),
             SegmentBytes = 4 * 1024 * 1024,
         });
         var records = Enumerable.Range(1, 4).Select(index => Append(index, index == 2 ? 200_000 : 100)).ToArray();
-        for (var done = 0; done < records.Length;) done += _store.Log.Write(records.AsSpan(done));
+        for (var done = 0; done < records.Length;) done += _storage.Log.Write(records.AsSpan(done));
     }
 
     public void Dispose()
     {
-        _store.Dispose();
+        _storage.Dispose();
         _folder.Dispose();
     }
 
@@ -38,7 +38,7 @@ public sealed class LogReadTests : IDisposable
     [InlineData(4, 100_000, "")]
     public void Entries_are_read_regardless_of_the_size_of_the_preceding_entry(long after, int bytesMax, string indexes)
     {
-        var read = LogRead.From(_store, new Effect.ReadLog(1, new LogIndex(after), bytesMax));
+        var read = LogRead.From(_storage, new Effect.ReadLog(1, new LogIndex(after), bytesMax));
 
         Assert.Equal(new LogIndex(after), read.Previous.Index);
         Assert.Equal(indexes, string.Join(' ', read.Entries.Select(static entry => entry.Index.Value)));
@@ -46,7 +46,7 @@ public sealed class LogReadTests : IDisposable
 
     [Fact]
     public void Read_after_a_missing_entry_returns_nothing() =>
-        Assert.Empty(LogRead.From(_store, new Effect.ReadLog(1, new LogIndex(9), 1_000)).Entries);
+        Assert.Empty(LogRead.From(_storage, new Effect.ReadLog(1, new LogIndex(9), 1_000)).Entries);
 
     private static DurableRecord Append(long index, int bytes) => new()
     {

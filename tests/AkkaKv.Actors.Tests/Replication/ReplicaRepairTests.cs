@@ -7,7 +7,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-/// <summary>Rule R25 with real stores and real streams.</summary>
+/// <summary>Rule R25 with real storage and real streams.</summary>
 public sealed class ReplicaRepairTests
 {
     [Fact]

@@ -66,7 +66,7 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     }
 
     [Fact]
-    public async Task Store_of_another_server_is_a_fatal_error()
+    public async Task Storage_of_another_server_is_a_fatal_error()
     {
         var options = _servers.All[0].Options();
         var first = Sys.ActorOf(KeyValueActor.Props(options));
@@ -74,13 +74,13 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
         Watch(first);
         Sys.Stop(first);
         ExpectTerminated(first, Wait.Timeout);
-        await _servers.All[0].CloseStoresAsync();
+        await _servers.All[0].CloseStorageAsync();
 
         options = _servers.All[0].Options(new ReplicaId(2), files => files) with { OnFatal = failure => TestActor.Tell(failure) };
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
         Watch(replica);
 
-        ExpectMsg<StoreRefusedException>(Wait.Timeout);
+        ExpectMsg<StorageRefusedException>(Wait.Timeout);
         ExpectTerminated(replica, Wait.Timeout);
         Assert.False(options.View.Status.Ready);
     }

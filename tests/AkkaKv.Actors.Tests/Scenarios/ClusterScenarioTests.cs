@@ -4,7 +4,7 @@ namespace AkkaKv.Actors.Tests.Scenarios;
 
 /// <summary>
 /// The specification of the store's core behaviour. Each test runs on a new cluster of three servers. Every server has a real
-/// <see cref="KeyValueActor"/> and store, and the <see cref="LeaderActor"/> runs under an Akka.NET cluster singleton. The test actor
+/// <see cref="KeyValueActor"/> and storage, and the <see cref="LeaderActor"/> runs under an Akka.NET cluster singleton. The test actor
 /// is the client. <see cref="ClusterTestKit"/> has the set-up.
 /// </summary>
 public sealed class ClusterScenarioTests : ClusterTestKit

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Snapshots;
 
-/// <summary>Rule R31 with a real store.</summary>
+/// <summary>Rule R31 with real storage.</summary>
 public sealed class UnreadableSnapshotTests
 {
     [Fact]

@@ -16,7 +16,7 @@ internal static class DeepText
         null => "null",
         string or bool or Enum or Guid or TimeSpan or long or ulong or int or uint or byte => $"{value}",
         ReadOnlyMemory<byte> bytes => Convert.ToHexString(bytes.Span),
-        StoreRegistry stores => Convert.ToHexString(stores.Encode()),
+        StoreRegistry registry => Convert.ToHexString(registry.Encode()),
         IEnumerable items => $"[{string.Join(", ", items.Cast<object?>().Select(Of))}]",
         _ => $"{value.GetType().Name} {{ {string.Join(", ", Fields(value.GetType()).Select(field => Of(field, value)))} }}",
     };

@@ -13,7 +13,7 @@ public class LogBenchmarks
     private const int RequestsPerEntry = 16;
 
     private string _directory = string.Empty;
-    private DurableStore _store = null!;
+    private ReplicaStorage _storage = null!;
     private DurableRecord[] _records = [];
     private long _lastIndex;
     private int _key;
@@ -26,15 +26,15 @@ public class LogBenchmarks
     public void Open()
     {
         _directory = Directory.CreateTempSubdirectory("akkakv-benchmark-log-").FullName;
-        _store = DurableStore.Open(
-            new OsFileSystem(_directory), new StoreOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()) });
+        _storage = ReplicaStorage.Open(
+            new OsFileSystem(_directory), new StorageOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()) });
         _records = new DurableRecord[Group];
     }
 
     [GlobalCleanup]
     public void Close()
     {
-        _store.Dispose();
+        _storage.Dispose();
         Directory.Delete(_directory, recursive: true);
     }
 
@@ -53,7 +53,7 @@ public class LogBenchmarks
     {
         var written = 0;
         while (written < Group)
-            written += _store.Log.Write(_records.AsSpan(written));
+            written += _storage.Log.Write(_records.AsSpan(written));
         return written;
     }
 }

@@ -42,7 +42,7 @@ public sealed class ScriptLimitTests
         Upgrade();
         Transcript.Verify(_log, "SCRIPT LIMIT LONG = \"long\"\nSCRIPT FLUSH = OK\nFLUSHALL = OK");
         var reader = new SnapshotReader();
-        reader.Append(TestStore.Encode(_log.State));
+        reader.Append(TestStorage.Encode(_log.State));
 
         var restored = new TestLog(reader.Complete());
         restored.Session = restored.OpenSession(ordinal: 0, incarnation: 2);

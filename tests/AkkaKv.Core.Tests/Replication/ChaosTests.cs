@@ -104,12 +104,12 @@ public sealed class ChaosTests
         if (!Array.Exists(cluster.Servers, static each => each.Leader is not null)) cluster.Servers[random.Below(3)].Lead();
     }
 
-    /// <summary>Wipes a server's disk, unless another store is uninitialized.</summary>
+    /// <summary>Wipes a server's disk, unless other storage is uninitialized.</summary>
     private static void Wipe(TestCluster cluster, TestServer server)
     {
-        if (Array.Exists(cluster.Servers, other => other != server && other.Store.Mode == StoreMode.Blank)) return;
+        if (Array.Exists(cluster.Servers, other => other != server && other.Storage.Mode == StoreMode.Blank)) return;
         server.Kill();
-        server.Store.Wipe(cluster.NewStore());
+        server.Storage.Wipe(cluster.NewStoreId());
         server.Start();
     }
 
@@ -124,7 +124,7 @@ public sealed class ChaosTests
         }
 
         cluster.Run(100);
-        var voter = Array.Find(cluster.Servers, static server => server.Store.Mode == StoreMode.Voter)!;
+        var voter = Array.Find(cluster.Servers, static server => server.Storage.Mode == StoreMode.Voter)!;
         voter.Lead();
         cluster.Run(10_000);
     }

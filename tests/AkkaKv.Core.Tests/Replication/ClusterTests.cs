@@ -17,7 +17,7 @@ public sealed class ClusterTests
         Assert.Equal(ReplyStatus.Committed, reply.Status);
         foreach (var server in cluster.Servers)
         {
-            Assert.Equal(StoreMode.Voter, server.Store.Mode);
+            Assert.Equal(StoreMode.Voter, server.Storage.Mode);
             Assert.Equal("blue", cluster.LocalGet(server.Id.Ordinal, "color"));
         }
     }
@@ -30,7 +30,7 @@ public sealed class ClusterTests
         cluster.Servers[1].Start();
         cluster.Servers[0].Lead();
         cluster.Run(3000);
-        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Blank, server.Store.Mode));
+        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Blank, server.Storage.Mode));
 
         cluster.Servers[2].Start();
         cluster.Run(1000);
@@ -45,8 +45,8 @@ public sealed class ClusterTests
         cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Promote && outgoing.To.Ordinal != 0;
         cluster.Servers[0].Lead();
         cluster.Run(50);
-        Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);
-        Assert.Equal(StoreMode.Blank, cluster.Servers[1].Store.Mode);
+        Assert.Equal(StoreMode.Voter, cluster.Servers[0].Storage.Mode);
+        Assert.Equal(StoreMode.Blank, cluster.Servers[1].Storage.Mode);
 
         cluster.Servers[0].Kill();
         cluster.Servers[0].Start();
@@ -54,7 +54,7 @@ public sealed class ClusterTests
         cluster.Servers[1].Lead();
         cluster.Run(1000);
         Assert.Equal(LeaderPhase.Leading, cluster.Servers[1].Leader!.Phase);
-        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Voter, server.Store.Mode));
+        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Voter, server.Storage.Mode));
     }
 
     [Fact]
@@ -224,60 +224,60 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public void Wiped_store_is_seeded_and_votes_only_in_a_new_epoch()
+    public void Wiped_storage_is_seeded_and_votes_only_in_a_new_epoch()
     {
         var cluster = TestCluster.Running();
         cluster.Put(1, "k", "v");
         cluster.Run(100);
         cluster.Servers[2].Kill();
-        cluster.Servers[2].Store.Wipe(cluster.NewStore());
+        cluster.Servers[2].Storage.Wipe(cluster.NewStoreId());
         cluster.Run(1000);
         var epoch = cluster.Servers[0].Leader!.Epoch;
         cluster.Servers[2].Start();
         cluster.Run(3000);
 
         Assert.True(epoch < cluster.Servers[0].Leader!.Epoch);
-        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Store.Mode);
+        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Storage.Mode);
         Assert.Equal("v", cluster.LocalGet(2, "k"));
-        Assert.Equal(cluster.Servers[2].Store.Promised, cluster.Servers[0].Leader!.Epoch);
+        Assert.Equal(cluster.Servers[2].Storage.Promised, cluster.Servers[0].Leader!.Epoch);
     }
 
     [Fact]
-    public void Wiped_store_is_not_seeded_while_another_server_is_down()
+    public void Wiped_storage_is_not_seeded_while_another_server_is_down()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[1].Kill();
         cluster.Servers[2].Kill();
-        cluster.Servers[2].Store.Wipe(cluster.NewStore());
+        cluster.Servers[2].Storage.Wipe(cluster.NewStoreId());
         cluster.Servers[2].Start();
         cluster.Run(5000);
-        Assert.Equal(StoreMode.Blank, cluster.Servers[2].Store.Mode);
+        Assert.Equal(StoreMode.Blank, cluster.Servers[2].Storage.Mode);
         cluster.Servers[1].Start();
         cluster.Run(5000);
-        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Store.Mode);
+        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Storage.Mode);
     }
 
     [Fact]
-    public void Singleton_on_a_wiped_store_waits_until_a_standby_has_seeded_it()
+    public void Singleton_on_wiped_storage_waits_until_a_standby_has_seeded_it()
     {
         var cluster = TestCluster.Running();
         cluster.Servers[0].Kill();
-        cluster.Servers[0].Store.Wipe(cluster.NewStore());
+        cluster.Servers[0].Storage.Wipe(cluster.NewStoreId());
         cluster.Servers[0].Start();
         cluster.Servers[0].Lead();
         cluster.Run(1000);
         Assert.Equal(LeaderPhase.Bootstrapping, cluster.Servers[0].Leader!.Phase);
-        Assert.Single(cluster.Servers[0].Notices, static notice => notice is Notice.OwnStoreUninitialized);
+        Assert.Single(cluster.Servers[0].Notices, static notice => notice is Notice.OwnStorageUninitialized);
 
         cluster.Servers[1].StartStandby();
         cluster.Run(3000);
-        Assert.Equal(StoreMode.Voter, cluster.Servers[0].Store.Mode);
+        Assert.Equal(StoreMode.Voter, cluster.Servers[0].Storage.Mode);
         cluster.Run(5000);
         Assert.Equal(LeaderPhase.Leading, cluster.Servers[0].Leader!.Phase);
     }
 
     [Fact]
-    public void Second_leader_during_bootstrap_is_not_blocked_by_a_stale_inspection_of_its_store()
+    public void Second_leader_during_bootstrap_is_not_blocked_by_a_stale_inspection_of_its_storage()
     {
         var cluster = new TestCluster
         {
@@ -290,7 +290,7 @@ public sealed class ClusterTests
         cluster.Run(500);
         cluster.Heal();
         cluster.Run(500);
-        Assert.DoesNotContain(cluster.Servers[1].Notices, static notice => notice is Notice.OwnStoreUninitialized);
+        Assert.DoesNotContain(cluster.Servers[1].Notices, static notice => notice is Notice.OwnStorageUninitialized);
     }
 
     [Fact]
@@ -301,7 +301,7 @@ public sealed class ClusterTests
         foreach (var server in cluster.Servers) server.Start();
         cluster.Servers[0].Lead();
         cluster.Run(1000);
-        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Blank, server.Store.Mode));
+        Assert.All(cluster.Servers, static server => Assert.Equal(StoreMode.Blank, server.Storage.Mode));
         Assert.Contains(cluster.Servers[0].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Ordinal: 2 });
         Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.ConfigurationRefused { Other.Ordinal: 0 });
     }

@@ -9,7 +9,7 @@ public sealed partial class ReplicaRuleTests
 {
     private static readonly ReplicaId Leader = new(0);
     private static readonly ClusterId Cluster = new(new Guid("00000000-0000-0000-0000-0000000000aa"));
-    private static readonly StoreId Store = new(new Guid(1, 2, 3, new byte[8]));
+    private static readonly StoreId Storage = new(new Guid(1, 2, 3, new byte[8]));
     private static readonly Epoch E1 = new(1, 0, 7);
     private static readonly Epoch E2 = new(2, 1, 8);
 
@@ -214,7 +214,7 @@ public sealed partial class ReplicaRuleTests
     }
 
     [Fact]
-    public void Uninitialized_store_promises_and_acknowledges_nothing()
+    public void Uninitialized_storage_promises_and_acknowledges_nothing()
     {
         var uninitialized = new Replica(
             Settings(),
@@ -303,7 +303,7 @@ public sealed partial class ReplicaRuleTests
         new RecoveredReplica
         {
             Mode = StoreMode.Voter,
-            StoreId = Store,
+            StoreId = Storage,
             Incarnation = incarnation,
             ClusterId = Cluster,
             Promised = promised,

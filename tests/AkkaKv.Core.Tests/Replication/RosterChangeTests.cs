@@ -150,7 +150,7 @@ public sealed class RosterChangeTests
                 {
                     server.Kill();
                 }
-                else if (!server.IsRunning && server.Store.Mode == StoreMode.Blank && RosterOf(cluster).Find(server.Id) is not null)
+                else if (!server.IsRunning && server.Storage.Mode == StoreMode.Blank && RosterOf(cluster).Find(server.Id) is not null)
                 {
                     server.Start();
                     server.StartStandby();

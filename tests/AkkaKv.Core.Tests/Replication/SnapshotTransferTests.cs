@@ -3,7 +3,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Tests snapshot transfer: failed installs, competing senders, and seeding an uninitialized store.</summary>
+/// <summary>Tests snapshot transfer: failed installs, competing senders, and seeding uninitialized storage.</summary>
 public sealed class SnapshotTransferTests
 {
     private static readonly ReplicaId Sender = new(0);
@@ -186,48 +186,48 @@ public sealed class SnapshotTransferTests
         Assert.Equal("new", cluster.LocalGet(2, "k"));
     }
 
-    /// <summary>Option R acknowledges entries in memory, but a seeded store must first be a voter on disk.</summary>
+    /// <summary>Option R acknowledges entries in memory, but seeded storage must first be a voter on disk.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Seeded_store_acknowledges_nothing_before_it_is_durably_a_voter(bool countReceived)
+    public void Seeded_storage_acknowledges_nothing_before_it_is_durably_a_voter(bool countReceived)
     {
         var cluster = TestCluster.Running(3, settings => settings with { CountReceived = countReceived });
         cluster.Put(1, "k", "v");
         cluster.Run(100);
         cluster.Servers[2].Kill();
-        cluster.Servers[2].Store.Wipe(cluster.NewStore());
+        cluster.Servers[2].Storage.Wipe(cluster.NewStoreId());
         cluster.Run(1_000);
         var acknowledged = false;
         cluster.Drops = (from, outgoing) =>
         {
             var counts = outgoing.Message is Message.Acknowledged or Message.HeartbeatAcknowledged or Message.Promised;
-            acknowledged |= from.Ordinal == 2 && counts && cluster.Servers[2].Store.Mode == StoreMode.Blank;
+            acknowledged |= from.Ordinal == 2 && counts && cluster.Servers[2].Storage.Mode == StoreMode.Blank;
             return false;
         };
         cluster.Servers[2].DiskHangs = true;
         cluster.Servers[2].Start();
         cluster.Run(3_000);
-        Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.StoreSeeded);
-        Assert.Equal(StoreMode.Blank, cluster.Servers[2].Store.Mode);
+        Assert.Contains(cluster.Servers[2].Notices, static notice => notice is Notice.StorageSeeded);
+        Assert.Equal(StoreMode.Blank, cluster.Servers[2].Storage.Mode);
         Assert.False(acknowledged);
 
         cluster.Servers[2].DiskHangs = false;
         cluster.Run(3_000);
-        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Store.Mode);
+        Assert.Equal(StoreMode.Voter, cluster.Servers[2].Storage.Mode);
         Assert.Equal("v", cluster.LocalGet(2, "k"));
         Assert.False(acknowledged);
     }
 
-    /// <summary>The epoch that seeds the store has no older lease to wait for.</summary>
+    /// <summary>The epoch that seeds the storage has no older lease to wait for.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(5)]
-    public void Writes_are_not_delayed_while_a_wiped_store_is_seeded(int servers)
+    public void Writes_are_not_delayed_while_wiped_storage_is_seeded(int servers)
     {
         var cluster = TestCluster.Running(servers);
         cluster.Servers[2].Kill();
-        cluster.Servers[2].Store.Wipe(cluster.NewStore());
+        cluster.Servers[2].Storage.Wipe(cluster.NewStoreId());
         cluster.Run(1_000);
         cluster.Servers[2].Start();
         for (var i = 0; i < 100; i++)

@@ -50,7 +50,7 @@ public sealed class StandbyTests
 
         _cluster.Heal();
         _cluster.Run(3_000);
-        Assert.All(_cluster.Servers, server => Assert.Equal(epoch, server.Store.Promised));
+        Assert.All(_cluster.Servers, server => Assert.Equal(epoch, server.Storage.Promised));
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class StandbyTests
         _cluster.Run(1_000);
 
         Assert.Equal(ReplyStatus.Committed, reply.Status);
-        Assert.All(_cluster.Servers, server => Assert.Equal(epoch, server.Store.Promised));
+        Assert.All(_cluster.Servers, server => Assert.Equal(epoch, server.Storage.Promised));
     }
 
     [Fact]
@@ -141,7 +141,7 @@ public sealed class StandbyTests
         _cluster.Servers[1].Leader!.OnSingleton(isHere: true);
         _cluster.Run(30_000);
 
-        Assert.Equal(epoch, _cluster.Servers[2].Store.Promised);
+        Assert.Equal(epoch, _cluster.Servers[2].Storage.Promised);
     }
 
     private int? LeaderOf(int ordinal) => _cluster.Servers[ordinal].Replica!.Status.Leader?.Ordinal;

@@ -23,7 +23,7 @@ internal sealed class TestCluster
         Count = servers;
         Servers = new TestServer[servers];
         for (byte ordinal = 0; ordinal < servers; ordinal++)
-            Servers[ordinal] = new TestServer(this, new ReplicaId(ordinal), new TestStore(NewStore()));
+            Servers[ordinal] = new TestServer(this, new ReplicaId(ordinal), new TestStorage(NewStoreId()));
     }
 
     public int Count { get; }
@@ -57,7 +57,7 @@ internal sealed class TestCluster
 
     public Guid NextGuid() => new((int)++_numbers, 1, 2, [3, 4, 5, 6, 7, 8, 9, 10]);
 
-    public StoreId NewStore() => new(NextGuid());
+    public StoreId NewStoreId() => new(NextGuid());
 
     public ReplicationSettings Settings(ReplicaId self) =>
         _configure(new ReplicationSettings { Self = self, Roster = Roster.Configured(Count), Configuration = 42 });

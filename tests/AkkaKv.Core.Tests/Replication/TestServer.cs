@@ -3,14 +3,14 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>One server of a <see cref="TestCluster"/>. It acts as the host of a replica and a leader.</summary>
-internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore store)
+internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage storage)
 {
     private readonly Dictionary<SnapshotTransfer, List<byte>> _arriving = [];
     private readonly Dictionary<SnapshotTransfer, byte[]> _open = [];
 
     public ReplicaId Id { get; } = id;
 
-    public TestStore Store { get; } = store;
+    public TestStorage Storage { get; } = storage;
 
     public ServerClock Clock { get; } = new(cluster.Clock);
 
@@ -40,13 +40,13 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     public bool IsRunning => Replica is not null;
 
     public void Start() =>
-        Replica = new Replica(cluster.Settings(Id), Store.Recover(), cluster.NextNumber(), Clock, cluster.Rules) { Changes = Changes };
+        Replica = new Replica(cluster.Settings(Id), Storage.Recover(), cluster.NextNumber(), Clock, cluster.Rules) { Changes = Changes };
 
     public void Kill()
     {
         Replica = null;
         Leader = null;
-        Store.DropUnsynced();
+        Storage.DropUnsynced();
         _arriving.Clear();
         _open.Clear();
     }
@@ -65,7 +65,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     {
         StartStandby();
         Leader!.OnSingleton(isHere: true);
-        Leader.Step(Id, new Message.HandOver(Store.Promised));
+        Leader.Step(Id, new Message.HandOver(Storage.Promised));
         ProcessReady();
     }
 
@@ -78,9 +78,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
 
     public void TakeSnapshot()
     {
-        Store.Sync();
-        Store.Take(Replica!.State);
-        Replica.OnSnapshotTaken(Store.SnapshotPosition);
+        Storage.Sync();
+        Storage.Take(Replica!.State);
+        Replica.OnSnapshotTaken(Storage.SnapshotPosition);
     }
 
     public void Step(ReplicaId from, Outgoing outgoing)
@@ -109,7 +109,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     public void Sync()
     {
         if (Replica is null || DiskHangs) return;
-        var ticket = Store.Sync();
+        var ticket = Storage.Sync();
         if (ticket > 0) Replica.OnPersisted(ticket);
         ProcessReady();
     }
@@ -119,7 +119,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
     {
         while (Replica is { Ready.IsEmpty: false } replica)
         {
-            foreach (var record in replica.Ready.Persist) Store.Write(record);
+            foreach (var record in replica.Ready.Persist) Storage.Write(record);
             Post(replica.Ready);
             var effects = replica.Ready.Effects.ToArray();
             replica.Ready.Clear();
@@ -142,14 +142,14 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
         switch (effect)
         {
             case Effect.ReadLog read:
-                var entries = Store.Entries.Where(entry => read.After < entry.Index).ToArray();
-                var previous = Store.SnapshotPosition.Index == read.After
-                    ? Store.SnapshotPosition
-                    : Store.Entries.FirstOrDefault(entry => entry.Index == read.After)?.Position ?? default;
+                var entries = Storage.Entries.Where(entry => read.After < entry.Index).ToArray();
+                var previous = Storage.SnapshotPosition.Index == read.After
+                    ? Storage.SnapshotPosition
+                    : Storage.Entries.FirstOrDefault(entry => entry.Index == read.After)?.Position ?? default;
                 replica.OnLogRead(read.Ticket, previous, [.. entries]);
                 break;
             case Effect.OpenSnapshot open:
-                var image = TestStore.Encode(replica.State);
+                var image = TestStorage.Encode(replica.State);
                 _open[open.Transfer] = image;
                 replica.OnSnapshotOpened(open.Transfer, replica.State.Applied, image.Length);
                 break;
@@ -174,8 +174,8 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
                 break;
             case Effect.InstallSnapshot install:
                 var bytes = _arriving[install.Transfer].ToArray();
-                Store.Install(bytes, install.Position);
-                replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStore.Decode(bytes, loadsItems: false));
+                Storage.Install(bytes, install.Position);
+                replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStorage.Decode(bytes, loadsItems: false));
                 break;
             case Effect.ExecuteLargeEntry large:
                 large.Entry.Execute();
@@ -183,7 +183,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStore st
                 break;
             case Effect.LoadSnapshot:
                 OnLoading?.Invoke();
-                replica.OnSnapshotLoaded(Store.Recover().State);
+                replica.OnSnapshotLoaded(Storage.Recover().State);
                 break;
         }
     }

@@ -27,7 +27,7 @@ public sealed class UnloadedEntryTests
 
         var retained = payloads.Sum(static payload => (payload.Target as byte[])?.Length ?? 0);
         Assert.InRange(retained, ValueBytes, _cluster.Settings(default).ReplicaTailBytes + ValueBytes);
-        Assert.Equal(_cluster.Servers[1].Store.Entries[^1].Position, replica.Status.Last);
+        Assert.Equal(_cluster.Servers[1].Storage.Entries[^1].Position, replica.Status.Last);
         Assert.True(replica.State.LastWriteTo("first"u8) > replica.State.AppliedIndex);
     }
 
@@ -51,7 +51,7 @@ public sealed class UnloadedEntryTests
         _cluster.Isolate(0);
         _cluster.Put(0, "k", new string('x', 20_000));
         _cluster.Run(10);
-        var uncommitted = _cluster.Servers[0].Store.Entries[^1];
+        var uncommitted = _cluster.Servers[0].Storage.Entries[^1];
         _cluster.Servers[0].Kill();
         _cluster.Servers[1].Lead();
         _cluster.Run(2_000);
@@ -61,7 +61,7 @@ public sealed class UnloadedEntryTests
         _cluster.Run(2_000);
 
         Assert.True(uncommitted.EncodedLength > _cluster.Settings(default).ReplicaTailBytes);
-        Assert.DoesNotContain(uncommitted, _cluster.Servers[0].Store.Entries);
+        Assert.DoesNotContain(uncommitted, _cluster.Servers[0].Storage.Entries);
         Assert.Equal(ValueOf(Overwrites), _cluster.LocalGet(0, "k"));
     }
 
@@ -71,7 +71,7 @@ public sealed class UnloadedEntryTests
         _cluster.Servers[1].Lead();
         _cluster.Run(2_000);
         Write("last", "1");
-        var (entries, log) = (_cluster.Servers[2].Store.Entries, new ReplicaLog(LogPosition.Start));
+        var (entries, log) = (_cluster.Servers[2].Storage.Entries, new ReplicaLog(LogPosition.Start));
         var barriers = entries.Where(static entry => entry.Kind == EntryKind.Barrier).Reverse().ToList();
         foreach (var entry in entries) log.Append(entry);
 
@@ -96,7 +96,7 @@ public sealed class UnloadedEntryTests
     [MethodImpl(MethodImplOptions.NoInlining)]
     private (Replica Replica, List<WeakReference> Payloads) RecoverFromCopies(TestServer server)
     {
-        var (recovered, payloads) = (server.Store.Recover(), new List<WeakReference>());
+        var (recovered, payloads) = (server.Storage.Recover(), new List<WeakReference>());
         var copies = recovered.Entries.Select(entry =>
         {
             var payload = entry.Payload.ToArray();

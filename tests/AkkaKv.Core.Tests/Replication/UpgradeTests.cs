@@ -68,7 +68,7 @@ public sealed class UpgradeTests
     {
         Array.Fill(_isUpgraded, true);
         var cluster = Start(leader: 0);
-        var snapshot = TestStore.Encode(cluster.Servers[0].Replica!.State);
+        var snapshot = TestStorage.Encode(cluster.Servers[0].Replica!.State);
 
         var reader = new SnapshotReader { SupportedOperations = Next };
         reader.Append(snapshot);

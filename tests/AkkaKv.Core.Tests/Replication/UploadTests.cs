@@ -25,7 +25,7 @@ public sealed class UploadTests
         cluster.Run(200);
 
         Assert.Equal("+OK\r\n", TextOf(reply));
-        Assert.All(cluster.Servers[1].Store.Entries, static entry => Assert.InRange(entry.Payload.Length, 0, MiB + 1024));
+        Assert.All(cluster.Servers[1].Storage.Entries, static entry => Assert.InRange(entry.Payload.Length, 0, MiB + 1024));
         for (var server = 0; server < 3; server++) Assert.True(Value == cluster.LocalGet(server, "long"));
         Assert.All(cluster.Servers, static server => Assert.Equal(0, server.Replica!.State.Uploads.MemoryBytes));
     }
@@ -241,7 +241,7 @@ public sealed class UploadTests
         cluster.Run(500);
         cluster.Put(1, "fourth", "v");
         cluster.Run(100);
-        var (state, entries) = (cluster.Servers[2].Replica!.State, cluster.Servers[2].Store.Entries);
+        var (state, entries) = (cluster.Servers[2].Replica!.State, cluster.Servers[2].Storage.Entries);
 
         var changes = new List<string>();
         for (var after = "0"; ReadChanges(new ListLog(entries), after) is { Items: [var change] }; after = "(" + change.Items[0].Text)

@@ -207,9 +207,9 @@ public sealed class SnapshotTests
     private static TestLog Small()
     {
         var log = new TestLog();
-        var stores = StoreRegistry.Empty.With(new ReplicaId(0), new StoreId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)));
+        var registry = StoreRegistry.Empty.With(new ReplicaId(0), new StoreId(new Guid(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11)));
         var barrier = new Entry(
-            new LogPosition(new Epoch(2, 1, 9), log.State.AppliedIndex.Next), log.Timestamp, EntryKind.Barrier, stores.Encode());
+            new LogPosition(new Epoch(2, 1, 9), log.State.AppliedIndex.Next), log.Timestamp, EntryKind.Barrier, registry.Encode());
         log.State.MarkPending(barrier);
         log.State.Apply(barrier, log);
         log.Run(writer => writer.Set(Bytes("a"), Bytes("1")));

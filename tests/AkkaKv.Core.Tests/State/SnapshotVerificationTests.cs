@@ -21,8 +21,8 @@ public sealed class SnapshotVerificationTests
     {
         var (state, written) = (After(command), After(other));
 
-        Verify(state, TestStore.Encode(state));
-        var failure = Assert.Throws<SnapshotDamagedException>(() => Verify(state, TestStore.Encode(written)));
+        Verify(state, TestStorage.Encode(state));
+        var failure = Assert.Throws<SnapshotDamagedException>(() => Verify(state, TestStorage.Encode(written)));
 
         Assert.EndsWith($"in its {part}.", failure.Message, StringComparison.Ordinal);
     }
@@ -35,13 +35,13 @@ public sealed class SnapshotVerificationTests
     {
         var state = After(command);
         Unsafe.AsRef(in ((CollectionItem)state.Find("damaged"u8)!).Elements.First.Key[^1]) ^= 1;
-        var snapshot = TestStore.Encode(state);
+        var snapshot = TestStorage.Encode(state);
 
         var failure = Assert.Throws<SnapshotDamagedException>(() => Verify(state, snapshot));
 
         Assert.Contains("key 'damaged' in database 0 has a malformed value", failure.Message, StringComparison.Ordinal);
         Assert.EndsWith("has a malformed value", TestRestore.Of(state).RunOn(TestLog.AtLevel(FeatureLevel.V6)), StringComparison.Ordinal);
-        Assert.Equal(1, TestStore.Decode(snapshot).Count);
+        Assert.Equal(1, TestStorage.Decode(snapshot).Count);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class SnapshotVerificationTests
 
     private static void AssertVerifiesInLittleMemory(TestLog log)
     {
-        var snapshot = TestStore.Encode(log.State);
+        var snapshot = TestStorage.Encode(log.State);
         var verifier = SnapshotReader.Verifying(StateDigest.Of(log.State));
         verifier.Append(snapshot.AsSpan(0, 100_000));
         var before = GC.GetAllocatedBytesForCurrentThread();

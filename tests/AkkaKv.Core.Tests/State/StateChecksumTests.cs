@@ -119,7 +119,7 @@ public sealed class StateChecksumTests
         };
     }
 
-    private static KeyValueState Reload(KeyValueState state) => TestStore.Decode(TestStore.Encode(state));
+    private static KeyValueState Reload(KeyValueState state) => TestStorage.Decode(TestStorage.Encode(state));
 
     private const string Inspection = """
         return {redis.pcall('memory', 'usage', 'key'), redis.pcall('object', 'encoding', 'key'), redis.pcall('object', 'idletime', 'key'),

@@ -139,11 +139,11 @@ internal sealed class TestLog : IResultSink
         new(new LogPosition(new Epoch(1, 0, 7), State.AppliedIndex.Next + ahead), Timestamp, EntryKind.Requests, payload);
 
     /// <summary>Continues with the state that a snapshot of the current one contains.</summary>
-    public void Reload() => State = TestStore.Decode(TestStore.Encode(State));
+    public void Reload() => State = TestStorage.Decode(TestStorage.Encode(State));
 
     /// <summary>Returns another log that continues from a snapshot of this one.</summary>
     public TestLog Copy() =>
-        new(TestStore.Decode(TestStore.Encode(State))) { Session = Session, Timestamp = Timestamp, _sequence = _sequence };
+        new(TestStorage.Decode(TestStorage.Encode(State))) { Session = Session, Timestamp = Timestamp, _sequence = _sequence };
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 }

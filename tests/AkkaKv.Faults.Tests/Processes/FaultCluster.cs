@@ -21,7 +21,7 @@ internal sealed class FaultCluster : ProcessCluster
     private const string DiskSize = "size=96m";
 
     /// <summary>A small disk must hold one or two quarantined stores besides the active one.</summary>
-    private const string SmallStores = "log-kept = 8MiB, snapshot-after = 4MiB";
+    private const string SmallStorage = "log-kept = 8MiB, snapshot-after = 4MiB";
 
     private readonly Lock _cleaning = new();
     private readonly List<string> _mounts = [];
@@ -30,7 +30,7 @@ internal sealed class FaultCluster : ProcessCluster
     private FaultCluster(FaultClusterOptions options, TestNetwork? network, string reason)
         : base(
             ServerCount,
-            $"{SmallStores}\n{options.Setting}\n{(network is null ? "" : "insecure-cluster = on")}",
+            $"{SmallStorage}\n{options.Setting}\n{(network is null ? "" : "insecure-cluster = on")}",
             network is null ? null : new ProcessClusterOptions { HostOf = network.Address })
     {
         AppDomain.CurrentDomain.ProcessExit += OnExit;

@@ -62,7 +62,7 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
         Assert.Throws<IOException>(() => CountKeysInBackup("before-all", "1999-12-31"));
         Assert.Throws<IOException>(() => CountKeysInBackup("a-month", "1999-01"));
         Assert.Throws<IOException>(() => CountKeysInBackup("nonsense", "yesterday"));
-        Assert.Throws<StoreRefusedException>(
+        Assert.Throws<StorageRefusedException>(
             () => PointInTimeBackup.Run(Folder.At("none"), null, null, Folder.At("none.backup"), Output));
         Assert.False(Directory.Exists(Folder.At("none")));
 

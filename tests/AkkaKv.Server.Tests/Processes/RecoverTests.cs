@@ -29,7 +29,7 @@ public sealed class RecoverTests : ProcessTestBase
         Assert.All(commands, command => Assert.Matches("^[+:*]", survivor.Ask(command)));
         var script = survivor.Ask("SCRIPT LOAD \"return 7\"");
         Assert.Equal("1", survivor.Ask("GET held"));
-        Assert.Contains("in use", Assert.Throws<StoreRefusedException>(() => Recover(survivor.DataDirectory, "yes")).Message);
+        Assert.Contains("in use", Assert.Throws<StorageRefusedException>(() => Recover(survivor.DataDirectory, "yes")).Message);
         survivor.Kill();
         await first.ExpectAsync("SET lost 1", "+OK");
         second.Kill();
@@ -89,7 +89,7 @@ public sealed class RecoverTests : ProcessTestBase
         Assert.Equal(ExitCode.RuntimeFailure, Recover(data, ""));
         Assert.Contains("Up to 15 of the last entries", Output.ToString());
         Assert.Equal(before, Fingerprint(data));
-        Assert.Throws<StoreRefusedException>(() => Recover(Folder.At("missing"), "yes"));
+        Assert.Throws<StorageRefusedException>(() => Recover(Folder.At("missing"), "yes"));
         Assert.False(Directory.Exists(Folder.At("missing")));
 
         Assert.Equal(ExitCode.Success, Recover(data, "yes"));

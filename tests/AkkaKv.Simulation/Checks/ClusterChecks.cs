@@ -74,13 +74,13 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
         }
     }
 
-    /// <summary>Checks I2 (a promise is durable before it is sent) and R12 (an uninitialized store does not vote).</summary>
+    /// <summary>Checks I2 (a promise is durable before it is sent) and R12 (uninitialized storage does not vote).</summary>
     public void OnSend(SimulatedServer server, Message message)
     {
         if (message is Message.Promised && server.Durable!.Promised < message.Epoch)
             throw new SafetyViolationException($"I2: {server.Id} sends a promise for {message.Epoch} that is not durable");
         if (message is Message.Promised or Message.Acknowledged && server.Durable!.Mode != StoreMode.Voter)
-            throw new SafetyViolationException($"R12: {server.Id} has an uninitialized store and sends {message}");
+            throw new SafetyViolationException($"R12: {server.Id} has uninitialized storage and sends {message}");
     }
 
     /// <summary>Checks I4: the log that a new leader adopts contains everything that earlier leaders committed.</summary>

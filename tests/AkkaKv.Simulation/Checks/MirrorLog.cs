@@ -4,8 +4,8 @@ using AkkaKv.Core.Replication;
 namespace AkkaKv.Simulation.Checks;
 
 /// <summary>
-/// The expected content of a store, built from the records that its replica emitted. Each server has one mirror for its memory and one for
-/// its disk.
+/// The expected content of a replica's storage, built from the records that its replica emitted. Each server has one mirror for its memory
+/// and one for its disk.
 /// </summary>
 internal sealed class MirrorLog
 {

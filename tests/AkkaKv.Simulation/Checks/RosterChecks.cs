@@ -20,7 +20,7 @@ internal sealed class RosterChecks(SimulatedCluster cluster, Roster configured)
     {
         if (_byEpoch.ContainsKey(barrier.Epoch)) return;
         var roster = _byEpoch[barrier.Epoch] =
-            (StoreRegistry.TryDecode(barrier.Payload.Span, out var stores) ? stores.Roster : null) ?? Of(Epoch.None);
+            (StoreRegistry.TryDecode(barrier.Payload.Span, out var registry) ? registry.Roster : null) ?? Of(Epoch.None);
         var before = Of(previous.Epoch);
         if (roster.ToString() == before.ToString()) return;
         var sharesVoters = roster.Quorum.Old == before.Quorum.Old || (before.IsJoint && roster.Quorum.Old == before.Quorum.New);

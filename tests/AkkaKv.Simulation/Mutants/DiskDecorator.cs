@@ -93,7 +93,7 @@ internal sealed class EarlyCleanupDisk(SimulatedFileSystem disk) : DiskDecorator
     }
 }
 
-/// <summary>Skips the sync of a new store's log, so that the identity file becomes durable before the log that it implies.</summary>
+/// <summary>Skips the sync of the log of new storage, so that the identity file becomes durable before the log that it implies.</summary>
 internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
 {
     public override IFile Open(string name) =>

@@ -76,8 +76,8 @@ internal static class MutantCatalog
             Tamper = static () => new EagerLeader().Change,
             AdjustPlan = static plan => Intensify(plan, CommonFaults),
         },
-        WithRules("16 uninitialized store votes", new MutantRules { Vote = static () => true }, CompetingLeaders | Faults.LostDisk),
-        WithRules("17 uninitialized store seeded with only a majority",
+        WithRules("16 uninitialized storage votes", new MutantRules { Vote = static () => true }, CompetingLeaders | Faults.LostDisk),
+        WithRules("17 uninitialized storage seeded with only a majority",
             new MutantRules { Seed = static (_, promised, _, all) => promised * 2 > all }, CompetingLeaders | Faults.LostDisk, servers: 5),
         WithRules("18 reads before the barrier", new MutantRules { KnowsCommitAtOnce = true }, CompetingLeaders, reads: ReadMode.ReadIndex),
         WithRules("19 reads confirmed by old heartbeats", new MutantRules { ConfirmsByOldHeartbeats = true }, CompetingLeaders,
@@ -294,10 +294,10 @@ internal static class MutantCatalog
         };
 
     /// <summary>
-    /// Ranks a promise by the store's previous promise, because all candidates are for the same epoch, and then by log length.
+    /// Ranks a promise by the storage's previous promise, because all candidates are for the same epoch, and then by log length.
     /// </summary>
     private static (Epoch, LogIndex) Rank(SimulatedCluster cluster, Message.Promised promise) =>
-        (cluster.PromisedBefore.GetValueOrDefault((promise.Store, promise.Epoch), Epoch.None), promise.Last.Index);
+        (cluster.PromisedBefore.GetValueOrDefault((promise.Storage, promise.Epoch), Epoch.None), promise.Last.Index);
 
     private static Plan Intensify(Plan plan, Faults faults) =>
         plan with

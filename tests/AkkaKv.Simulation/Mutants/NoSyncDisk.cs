@@ -3,7 +3,7 @@ using AkkaKv.Storage;
 namespace AkkaKv.Simulation.Mutants;
 
 /// <summary>
-/// A disk that acknowledges syncs without performing them, as some cheap drives do. Newly created files are still synced, so that a store
+/// A disk that acknowledges syncs without performing them, as some cheap drives do. Newly created files are still synced, so that storage
 /// can be created.
 /// </summary>
 internal sealed class NoSyncDisk(SimulatedFileSystem disk) : DiskDecorator(disk)

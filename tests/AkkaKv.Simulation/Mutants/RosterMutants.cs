@@ -26,7 +26,7 @@ internal static class RosterMutants
         With("members without a vote get leases", new Rules { Holders = static roster => roster.Ordinals }),
         With("leaving voters get leases in the joint epoch", new Rules { Holders = static roster => roster.Voters }),
         With("a leader ignores the leases of a rival's epoch", new Rules { KnowsAnyLeases = true }) with { FirstSeed = 10 },
-        With("a reused ordinal keeps its former store", new Rules { KeepsStores = true }),
+        With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }),
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
         With("snapshots do not store the roster", ProtocolRules.Default) with { AfterReplicaStep = ForgetRosterOfSnapshot },
     ];
@@ -64,14 +64,14 @@ internal static class RosterMutants
 
         public bool KnowsAnyLeases { get; init; }
 
-        public bool KeepsStores { get; init; }
+        public bool KeepsStorage { get; init; }
 
         public bool BootstrapsAlways { get; init; }
 
         public override Quorum QuorumOf(Roster roster, QuorumPurpose purpose) =>
             purpose == Purpose ? new Quorum(Voters!(roster), Voters(roster)) : base.QuorumOf(roster, purpose);
 
-        public override StoreRegistry TakeoverStores(StoreRegistry best, StoreRegistry own) => UsesOwnRoster ? own : best;
+        public override StoreRegistry TakeoverRegistry(StoreRegistry best, StoreRegistry own) => UsesOwnRoster ? own : best;
 
         public override bool MayChangeRoster(bool isBarrierCommitted) => ChangesAtOnce || isBarrierCommitted;
 
@@ -84,7 +84,7 @@ internal static class RosterMutants
 
         public override bool KnowsOldLeases(Epoch bestLog, Epoch previous) => KnowsAnyLeases || base.KnowsOldLeases(bestLog, previous);
 
-        public override bool RecordsStore(Roster roster, ReplicaId ordinal) => KeepsStores || base.RecordsStore(roster, ordinal);
+        public override bool RecordsStorage(Roster roster, ReplicaId ordinal) => KeepsStorage || base.RecordsStorage(roster, ordinal);
 
         public override bool MayBootstrap(Roster roster) => BootstrapsAlways || base.MayBootstrap(roster);
     }

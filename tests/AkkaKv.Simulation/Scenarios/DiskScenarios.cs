@@ -34,14 +34,14 @@ internal static class DiskScenarios
 
     /// <summary>
     /// Hazard H33: a disk is lost and reseeded, and then rolled back to a copy from before the loss, under a leader that has never seen
-    /// that store. If <paramref name="leads"/> is true, the affected server tries to lead first.
+    /// that storage. If <paramref name="leads"/> is true, the affected server tries to lead first.
     /// </summary>
     public static void CopyFromBeforeTheLoss(ScenarioDriver driver, bool leads)
     {
         driver.Begin(0);
         var image = driver.Servers[1].Disk.Copy();
         driver.LoseDisk(1);
-        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new storage of server 2 is seeded", 15_000);
         driver.Kill(1);
         driver.Servers[0].StopLeader(cleanly: true);
         if (leads)
@@ -60,7 +60,7 @@ internal static class DiskScenarios
 
     /// <summary>
     /// A disk is lost and reseeded under one leader, and again under another. Then the first server leads again before it receives a
-    /// message from the affected server, so its knowledge of that store is outdated.
+    /// message from the affected server, so its knowledge of that storage is outdated.
     /// </summary>
     public static void LossesUnderTwoLeaders(ScenarioDriver driver)
     {
@@ -79,27 +79,27 @@ internal static class DiskScenarios
     }
 
     /// <summary>
-    /// A disk is lost repeatedly. Each time, the power fails one file system call later during the creation of the new store.
+    /// A disk is lost repeatedly. Each time, the power fails one file system call later during the creation of the new storage.
     /// </summary>
-    public static void NewStoreAtEveryCall(ScenarioDriver driver)
+    public static void NewStorageAtEveryCall(ScenarioDriver driver)
     {
-        const int CallsToMakeStore = 18;
+        const int CallsToMakeStorage = 18;
         driver.Begin(0);
-        for (var calls = 1; calls <= CallsToMakeStore; calls++)
+        for (var calls = 1; calls <= CallsToMakeStorage; calls++)
         {
             driver.Servers[1].CrashInside(new FileCrash(FileWork.Start, calls, FaultKind.CrashAfter, PowerLoss.LosesAll));
             driver.LoseDisk(1);
-            driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
+            driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new storage of server 2 is seeded", 15_000);
         }
 
         driver.Finish();
         var crashes = driver.Cluster.Crashes[(int)FileWork.Start];
-        if (crashes < CallsToMakeStore - 3) throw new ScenarioFailedException($"the power failed in only {crashes} calls");
+        if (crashes < CallsToMakeStorage - 3) throw new ScenarioFailedException($"the power failed in only {crashes} calls");
     }
 
     /// <summary>
-    /// One store is lost. While the leader's new epoch waits for its first entry to commit, the disk of one of the two remaining voters is
-    /// full. If <paramref name="restarts"/> is true, the follower also restarts meanwhile.
+    /// One server's storage is lost. While the leader's new epoch waits for its first entry to commit, the disk of one of the two remaining
+    /// voters is full. If <paramref name="restarts"/> is true, the follower also restarts meanwhile.
     /// </summary>
     public static void RejoinBesideFullDisk(ScenarioDriver driver, bool leaderIsFull, bool restarts)
     {
@@ -107,7 +107,7 @@ internal static class DiskScenarios
         driver.LoseDisk(2);
         var full = driver.Servers[leaderIsFull ? 0 : 1];
         var epoch = driver.Servers[0].Leader!.Epoch;
-        driver.RunUntil(() => epoch < driver.Servers[0].Leader!.Epoch, "the leader starts an epoch for the uninitialized store");
+        driver.RunUntil(() => epoch < driver.Servers[0].Leader!.Epoch, "the leader starts an epoch for the uninitialized storage");
         full.Fill(isFull: true);
         driver.Run(300);
         if (restarts)
@@ -126,7 +126,7 @@ internal static class DiskScenarios
         full.Fill(isFull: false);
         var write = driver.Put(0);
         driver.RunUntil(() => write.IsDone, "the client is answered");
-        driver.RunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, "the uninitialized store is seeded", 15_000);
+        driver.RunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, "the uninitialized storage is seeded", 15_000);
         driver.Finish();
     }
 
@@ -185,8 +185,8 @@ internal static class DiskScenarios
     }
 
     /// <summary>
-    /// Rule R19. A store is being seeded when its server dies, or is cut off from the others, for a long time. Nobody keeps a file of that
-    /// transfer, and the store is seeded when it returns.
+    /// Rule R19. Storage is being seeded when its server dies, or is cut off from the others, for a long time. Nobody keeps a file of that
+    /// transfer, and the storage is seeded when it returns.
     /// </summary>
     public static void TransferIsCutOff(ScenarioDriver driver, bool receiverDies)
     {
@@ -220,7 +220,7 @@ internal static class DiskScenarios
     private static void LoseDiskAndReseed(ScenarioDriver driver, int leader)
     {
         driver.LoseDisk(1);
-        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new store of server 2 is seeded", 15_000);
+        driver.RunUntil(() => driver.Servers[1].Durable?.Mode == StoreMode.Voter, "the new storage of server 2 is seeded", 15_000);
         driver.RunUntil(() => AllFollow(driver, leader), "all are ready");
     }
 

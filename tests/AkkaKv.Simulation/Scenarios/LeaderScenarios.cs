@@ -101,7 +101,7 @@ internal static class LeaderScenarios
             "server 3 promises to server 1");
         driver.Run(2);
         driver.Servers[0].Pause();
-        driver.Run(900); // Until the leader considers the paused server dead, and so starts no epoch for the uninitialized store.
+        driver.Run(900); // Until the leader considers the paused server dead, and so starts no epoch for the uninitialized storage.
         driver.LoseDisk(2);
         driver.TryRunUntil(() => driver.Servers[2].Durable!.Mode == StoreMode.Voter, 1_500);
 
@@ -160,7 +160,7 @@ internal static class LeaderScenarios
 
     /// <summary>
     /// Two leaders bootstrap a cluster. One of them receives nothing from server 2 until that server has acknowledged a write and lost its
-    /// disk. That leader has now seen every store uninitialized, although not at the same time.
+    /// disk. That leader has now seen every replica uninitialized, although not at the same time.
     /// </summary>
     public static void StaleBootstrapObservation(ScenarioDriver driver)
     {

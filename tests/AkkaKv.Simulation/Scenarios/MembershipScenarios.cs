@@ -63,7 +63,7 @@ internal static class MembershipScenarios
     }
 
     /// <summary>The only voter loses its disk before a new server is filled. The cluster is lost, and must not come back empty.</summary>
-    public static void EmptyStoresAfterAJoin(ScenarioDriver driver)
+    public static void EmptyStorageAfterAJoin(ScenarioDriver driver)
     {
         driver.Begin(0);
         driver.Filter = Separating(1);

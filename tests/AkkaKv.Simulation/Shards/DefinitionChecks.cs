@@ -13,7 +13,7 @@ namespace AkkaKv.Simulation.Shards;
 internal sealed class DefinitionChecks
 {
     private static readonly byte[][] Tables =
-        [[.. ScriptStore.Loaded], [.. ScriptStore.LongLimit], [.. Libraries.All], [.. Libraries.Functions]];
+        [[.. ScriptTables.Loaded], [.. ScriptTables.LongLimit], [.. Libraries.All], [.. Libraries.Functions]];
 
     private readonly Dictionary<long, string> _versions = [];
 

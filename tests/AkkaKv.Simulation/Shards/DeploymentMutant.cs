@@ -186,7 +186,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     private static void AppendWithoutPatches(ref Execution x, ShardState shard)
     {
-        var (area, unpatched) = (x.Log.Staging.Area, new List<(ItemStore Store, Item Item)>());
+        var (area, unpatched) = (x.Log.Staging.Area, new List<(Keyspace Store, Item Item)>());
         foreach (var patch in PatchReader.PatchesIn(area, x.Integer(4), x[5]))
         {
             var store = area!.Databases.Open(patch.Database);

@@ -73,7 +73,7 @@ internal sealed record DeploymentPlan
         var calm = 1 << random.Next(4);
         return new DeploymentPlan
         {
-            Stores = [.. Enumerable.Range(0, count).Select(_ => DrawStore(random, isSlow, calm))],
+            Stores = [.. Enumerable.Range(0, count).Select(_ => DrawStorage(random, isSlow, calm))],
             Limits = new MoveLimits
             {
                 Keys = random.Chance(0.5) ? 3 : 30,
@@ -99,7 +99,7 @@ internal sealed record DeploymentPlan
     public bool Has(DeploymentFaults fault) => (Faults & fault) != 0;
 
     /// <param name="calm">Stretches the time between faults. A move needs two shards that both work for a while.</param>
-    private static Plan DrawStore(Prng random, bool isSlow, int calm)
+    private static Plan DrawStorage(Prng random, bool isSlow, int calm)
     {
         var plan = Plan.Draw(random);
         var files = random.Chance(0.3) ? (Faults)random.NextBits() & World.Faults.OfFiles : World.Faults.None;

@@ -3,7 +3,7 @@ namespace AkkaKv.Simulation.World;
 /// <summary>The file operations of a server that take several file system calls.</summary>
 internal enum FileWork
 {
-    /// <summary>Recovery, creating a new store, or quarantining damaged files.</summary>
+    /// <summary>Recovery, creating new storage, or quarantining damaged files.</summary>
     Start,
 
     /// <summary>Writing a snapshot of the server's own state.</summary>
@@ -30,7 +30,7 @@ internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, Power
     public static FileCrash Draw(Prng random)
     {
         var work = (FileWork)random.Next(4);
-        var isLong = work == FileWork.Start && random.Chance(0.5); // Creating a store takes more calls than opening one.
+        var isLong = work == FileWork.Start && random.Chance(0.5); // Creating storage takes more calls than opening it.
         return new FileCrash(
             work,
             1 + random.Next(isLong ? 18 : 7),

@@ -126,8 +126,8 @@ internal sealed class SimulatedCluster
     /// <summary>The injected bug.</summary>
     public Mutant Mutant => _mutant;
 
-    /// <summary>For each promise of each store, its previous promise. Only a mutant uses this; a real server cannot know it.</summary>
-    public Dictionary<(StoreId Store, Epoch Promised), Epoch> PromisedBefore { get; } = [];
+    /// <summary>For each promise of each storage id, its previous promise. Only a mutant uses this; a real server cannot know it.</summary>
+    public Dictionary<(StoreId Storage, Epoch Promised), Epoch> PromisedBefore { get; } = [];
 
     /// <summary>Whether fault injection has ended.</summary>
     public bool IsHealed { get; private set; }

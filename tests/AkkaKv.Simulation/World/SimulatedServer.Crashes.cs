@@ -43,27 +43,27 @@ internal sealed partial class SimulatedServer
         if (Durable?.Mode == StoreMode.Voter) Lost = Durable;
         Durable = null;
         WasRolledBack = true;
-        _storeBeforeRollback = _storeOnDisk;
+        _storageBeforeRollback = _storageOnDisk;
         _cluster.DiskRollbacks++;
         IsDamaged = _discards = false;
         Disk = image;
     }
 
     /// <summary>
-    /// Kills the process and flips a bit on its disk. The store is first opened and closed, because only the next batch records that the
+    /// Kills the process and flips a bit on its disk. The storage is first opened and closed, because only the next batch records that the
     /// previous one was synced: a flipped bit in the last batch is indistinguishable from a torn write.
     /// </summary>
     public void FlipBit()
     {
         Die("is killed, and a bit flips on its disk", static disk => disk.Kill());
         var capacity = Disk.CapacityBytes;
-        Disk.CapacityBytes = long.MaxValue; // Opening a store on a full disk may fail.
-        var store = DurableStore.Open(Disk, Options());
-        var recovered = Load(store);
+        Disk.CapacityBytes = long.MaxValue; // Opening storage on a full disk may fail.
+        var storage = ReplicaStorage.Open(Disk, Options());
+        var recovered = Load(storage);
         _cluster.Checks.OnRecovered(this, recovered, _writing);
         _writing.Clear();
         Durable = new MirrorLog(recovered);
-        store.Dispose();
+        storage.Dispose();
         Disk.Kill();
         Disk.CapacityBytes = capacity;
         var files = Disk.Names.Where(static name => !name.Contains('/', StringComparison.Ordinal)
@@ -76,18 +76,18 @@ internal sealed partial class SimulatedServer
         IsDamaged = true;
     }
 
-    private void RefuseDisk(StoreRolledBackException found)
+    private void RefuseDisk(StorageRolledBackException found)
     {
         if (!WasRolledBack)
             throw new SafetyViolationException($"H33: {Id} refuses a disk that was not rolled back: {found.Message}", found);
-        _store!.MarkDistrusted(found.Message);
+        _storage!.MarkDistrusted(found.Message);
         _cluster.DiskRollbacksDetected++;
         HasRefusedDisk = IsDamaged = true;
         Durable = null;
         Die($"exits: {found.Message}", static disk => disk.Kill());
     }
 
-    private StoreOptions Options() => new()
+    private StorageOptions Options() => new()
     {
         Server = Id,
         NewStoreId = new StoreId(_random.NextGuid()),
@@ -176,7 +176,7 @@ internal sealed partial class SimulatedServer
         Disk.Inject = _ => --left == 0 ? new FileFault(kind) : default;
         try
         {
-            _store!.Log.Write(CollectionsMarshal.AsSpan(_writing));
+            _storage!.Log.Write(CollectionsMarshal.AsSpan(_writing));
         }
         catch (SimulatedCrashException)
         {

@@ -16,7 +16,7 @@ internal sealed partial class SimulatedServer
 
     private readonly List<DurableRecord> _waiting = [];
     private List<DurableRecord> _writing = [];
-    private DurableStore? _store;
+    private ReplicaStorage? _storage;
     private bool _isWriting;
     private bool _isFull;
     private bool _hangs;
@@ -26,8 +26,8 @@ internal sealed partial class SimulatedServer
     private bool _discards;
     private bool _failsNextSync;
     private int _discarded;
-    private StoreId _storeOnDisk;
-    private StoreId _storeBeforeRollback;
+    private StoreId _storageOnDisk;
+    private StoreId _storageBeforeRollback;
 
     public SimulatedFileSystem Disk { get; private set; }
 
@@ -43,7 +43,7 @@ internal sealed partial class SimulatedServer
     /// <summary>Whether the files were corrupted, so that the next start may refuse them.</summary>
     public bool IsDamaged { get; private set; }
 
-    /// <summary>Whether the disk holds an undamaged store of a voter.</summary>
+    /// <summary>Whether the disk holds undamaged storage of a voter.</summary>
     public bool HasVoterOnDisk => Durable?.Mode == StoreMode.Voter && !IsDamaged;
 
     /// <summary>Whether the disk was rolled back to an older copy and has not caught up yet.</summary>
@@ -62,11 +62,11 @@ internal sealed partial class SimulatedServer
         Membership.OnStarted();
         var isCurrent = _cluster.Plan.IsCurrentLevel || _cluster.Plan.Scripters + _cluster.Plan.Watchers > 0;
         Software = _cluster.Mutant.Operations ?? (IsUpgraded ? Upgrades.Next : isCurrent ? OperationSet.Supported : Upgrades.First);
-        DurableStore? store = null;
+        ReplicaStorage? storage = null;
         var options = Options() with { DiscardDamagedInto = _discards ? $"damaged-{++_discarded}" : null };
         try
         {
-            RunFileWork(FileWork.Start, () => store = DurableStore.Open(_cluster.DiskFor(Disk), options));
+            RunFileWork(FileWork.Start, () => storage = ReplicaStorage.Open(_cluster.DiskFor(Disk), options));
         }
         catch (SimulatedCrashException)
         {
@@ -87,14 +87,14 @@ internal sealed partial class SimulatedServer
             return;
         }
         catch (Exception problem) when (problem is StorageFailureException { IsDiskFull: true }
-            || (problem is StoreRefusedException && Disk.CapacityBytes < long.MaxValue))
+            || (problem is StorageRefusedException && Disk.CapacityBytes < long.MaxValue))
         {
             Disk.Kill();
             Timeline.After(Timeline.Milliseconds(NoSpaceRetryMilliseconds), Start);
             return;
         }
 
-        Recover(store!);
+        Recover(storage!);
     }
 
     /// <summary>Simulates another process that takes all free disk space, or releases it.</summary>
@@ -123,14 +123,14 @@ internal sealed partial class SimulatedServer
         if (IsPaused) Resume();
     }
 
-    private void Recover(DurableStore store)
+    private void Recover(ReplicaStorage storage)
     {
-        _store = store;
-        _storeOnDisk = store.Identity.StoreId;
-        var recovered = Load(store);
+        _storage = storage;
+        _storageOnDisk = storage.Identity.StoreId;
+        var recovered = Load(storage);
 
-        // A start that quarantined damaged files may have had no space for a new store, which a later start then created.
-        var discarded = store.DiscardedInto is not null || (_discards && recovered.Mode == StoreMode.Blank);
+        // A start that quarantined damaged files may have had no space for new storage, which a later start then created.
+        var discarded = storage.DiscardedInto is not null || (_discards && recovered.Mode == StoreMode.Blank);
         if (discarded && Durable is not null)
         {
             if (Durable.Mode == StoreMode.Voter) Lost = Durable;
@@ -161,16 +161,16 @@ internal sealed partial class SimulatedServer
         TryRun(CleanUp);
     }
 
-    /// <summary>Returns whether the log and the promise are at least as recent as before the same store was rolled back.</summary>
+    /// <summary>Returns whether the log and the promise are at least as recent as before the same storage was rolled back.</summary>
     private bool HasCaughtUp() => Lost is null
-        || (_storeBeforeRollback == _storeOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
+        || (_storageBeforeRollback == _storageOnDisk && Lost.Promised <= Durable!.Promised && Durable.Last.IsAtLeast(Lost.Last));
 
     /// <summary>Reads the entries only once, although several checkers enumerate them.</summary>
-    private RecoveredReplica Load(DurableStore store) => store.Load(LoadState) with { Entries = [.. store.Entries] };
+    private RecoveredReplica Load(ReplicaStorage storage) => storage.Load(LoadState) with { Entries = [.. storage.Entries] };
 
     private KeyValueState LoadState(SnapshotFileReader? reader)
     {
-        if (reader is null) return new KeyValueState(_store?.Log.ClusterId ?? Durable!.Cluster);
+        if (reader is null) return new KeyValueState(_storage?.Log.ClusterId ?? Durable!.Cluster);
         var bytes = new byte[reader.Length];
         reader.Read(0, bytes);
         var content = new SnapshotReader { SupportedOperations = Software };
@@ -222,7 +222,7 @@ internal sealed partial class SimulatedServer
         while (_writing.Count > 0)
         {
             var records = CollectionsMarshal.AsSpan(_writing);
-            var count = _store!.Log.Write(records);
+            var count = _storage!.Log.Write(records);
             if (count == 0) break;
             foreach (ref readonly var record in records[..count])
             {
@@ -242,14 +242,14 @@ internal sealed partial class SimulatedServer
         _waiting.InsertRange(0, _writing);
         _writing.Clear();
         SetFull(isFull);
-        if (needsCleanup || _store!.IsCleanupDue) CleanUp();
+        if (needsCleanup || _storage!.IsCleanupDue) CleanUp();
         ActivateCheckpoint();
-        if (_waiting.Count == 0 && _random.Chance(0.5)) _store!.Log.MarkDurable();
+        if (_waiting.Count == 0 && _random.Chance(0.5)) _storage!.Log.MarkDurable();
     }
 
     private void CleanUp() => RunFileWork(FileWork.Cleanup, () =>
     {
-        _spaceAfterCleanup = _store!.CleanUp();
+        _spaceAfterCleanup = _storage!.CleanUp();
         ReportDiskSpace();
         if (_spaceAfterCleanup != DiskRoom.Enough) RetryLater(() => TryRun(CleanUp));
     });
@@ -282,7 +282,7 @@ internal sealed partial class SimulatedServer
 
     private void ClearProcessState()
     {
-        _store = null;
+        _storage = null;
         _isWriting = _isHeldBack = _isFull = _failsNextSync = false;
         _spaceAfterCleanup = _reportedSpace = DiskRoom.Enough;
         _waiting.Clear();

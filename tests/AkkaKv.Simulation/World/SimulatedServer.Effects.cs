@@ -62,7 +62,7 @@ internal sealed partial class SimulatedServer
                 Checkpoint(checkpoint.Position);
                 break;
             case Effect.LoadSnapshot load:
-                using (var file = _store!.Snapshots.Open(load.Position))
+                using (var file = _storage!.Snapshots.Open(load.Position))
                 {
                     var loaded = LoadState(file);
                     PostToReplica(() => replica.OnSnapshotLoaded(loaded));
@@ -91,18 +91,18 @@ internal sealed partial class SimulatedServer
 
     private void ReadLog(Effect.ReadLog read, Replica replica)
     {
-        var entries = read.After > LogIndex.Zero ? _store!.Log.Read(read.After, read.BytesMax + 1024) : [];
+        var entries = read.After > LogIndex.Zero ? _storage!.Log.Read(read.After, read.BytesMax + 1024) : [];
         LogPosition? previous = null;
         if (entries.Count > 0 && entries[0].Index == read.After)
         {
             // A large previous entry can use up the byte limit, so that the requested entries need a second read.
             previous = entries[0].Position;
-            entries = entries.Count > 1 ? [.. entries.Skip(1)] : _store!.Log.Read(read.After.Next, read.BytesMax);
+            entries = entries.Count > 1 ? [.. entries.Skip(1)] : _storage!.Log.Read(read.After.Next, read.BytesMax);
         }
-        else if (_store!.Log.Base.Index == read.After)
+        else if (_storage!.Log.Base.Index == read.After)
         {
-            previous = _store.Log.Base;
-            entries = _store.Log.Read(read.After.Next, read.BytesMax);
+            previous = _storage.Log.Base;
+            entries = _storage.Log.Read(read.After.Next, read.BytesMax);
         }
 
         ImmutableArray<Entry> result = previous is null ? [] : [.. entries];
@@ -111,11 +111,11 @@ internal sealed partial class SimulatedServer
 
     private void OpenSnapshot(Effect.OpenSnapshot open, Replica replica)
     {
-        var position = _store!.Log.Base;
+        var position = _storage!.Log.Base;
         if (position != LogPosition.Start && open.AtLeast <= position.Index)
         {
             if (_readers.ContainsKey(open.Transfer)) return;
-            var reader = _store.Snapshots.Open(position);
+            var reader = _storage.Snapshots.Open(position);
             _readers.Add(open.Transfer, reader);
             PostToReplica(() => replica.OnSnapshotOpened(open.Transfer, position, reader.Length));
             return;
@@ -152,7 +152,7 @@ internal sealed partial class SimulatedServer
             state = reader.Complete();
             RunFileWork(FileWork.Installation, () =>
             {
-                using var writer = _store!.Snapshots.Receive(state.Cluster, install.Position);
+                using var writer = _storage!.Snapshots.Receive(state.Cluster, install.Position);
                 writer.Append(bytes);
                 writer.Complete();
             });
@@ -168,8 +168,8 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
-        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _store!.StateSnapshotBytes = replica.State.SnapshotBytes;
-        if (_store!.IsCleanupDue && !TryRun(CleanUp)) return;
+        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _storage!.StateSnapshotBytes = replica.State.SnapshotBytes;
+        if (_storage!.IsCleanupDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 
         // Take no snapshots after healing. With such a short log tail, a lagging replica would otherwise never catch up.
@@ -183,7 +183,7 @@ internal sealed partial class SimulatedServer
     {
         if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
         if (replica.IsExecutingLargeEntry) return;
-        if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _store!.Log.Base.Index) return;
+        if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _storage!.Log.Base.Index) return;
         _view = replica.State.OpenView();
         _snapshotAt = _view.Position.Index;
         var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
@@ -203,7 +203,7 @@ internal sealed partial class SimulatedServer
         {
             RunFileWork(FileWork.Snapshot, () =>
             {
-                using var writer = _store!.Snapshots.Create(view.Cluster, view.Position);
+                using var writer = _storage!.Snapshots.Create(view.Cluster, view.Position);
                 writer.Complete(view, Software);
             });
         }
@@ -228,13 +228,13 @@ internal sealed partial class SimulatedServer
     /// </summary>
     private void ActivateCheckpoint()
     {
-        if (_checkpoint is not { } position || _store!.Log.Last < position.Index) return;
+        if (_checkpoint is not { } position || _storage!.Log.Last < position.Index) return;
         if (_writing.Concat(_waiting).Any(record => Replaces(record, position))) return;
         _checkpoint = null;
-        if (position.Index <= _store.Log.Base.Index) return;
+        if (position.Index <= _storage.Log.Base.Index) return;
         RunFileWork(FileWork.Cleanup, () =>
         {
-            if (!_store.Log.TryCheckpoint(position)) return;
+            if (!_storage.Log.TryCheckpoint(position)) return;
             _cluster.Trace.Log($"{Id} has a snapshot up to {position}");
             var replica = Replica!;
             PostToReplica(() => replica.OnSnapshotTaken(position));

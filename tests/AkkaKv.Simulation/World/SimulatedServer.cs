@@ -39,7 +39,7 @@ internal sealed partial class SimulatedServer
 
     public ServerMembership Membership { get; private set; }
 
-    /// <summary>The highest epoch that any store on this machine has promised.</summary>
+    /// <summary>The highest epoch that any storage on this machine has promised.</summary>
     public Epoch HighestPromise { get; private set; }
 
     /// <summary>The change feed. It outlives the process, like a client that reconnects.</summary>
@@ -242,7 +242,7 @@ internal sealed partial class SimulatedServer
         {
             _replicaMailbox.Drain();
         }
-        catch (StoreRolledBackException found)
+        catch (StorageRolledBackException found)
         {
             RefuseDisk(found);
             return;
@@ -316,7 +316,7 @@ internal sealed partial class SimulatedServer
             _cluster.Checks.OnRecord(this, record);
             if (record.Kind == DurableRecordKind.Promise)
             {
-                _cluster.PromisedBefore[(_store!.Identity.StoreId, record.Promised)] = Memory!.Promised;
+                _cluster.PromisedBefore[(_storage!.Identity.StoreId, record.Promised)] = Memory!.Promised;
                 if (HighestPromise < record.Promised) HighestPromise = record.Promised;
             }
 
@@ -339,7 +339,7 @@ internal sealed partial class SimulatedServer
             _cluster.Corruption.OnNotice(this, notice);
             _cluster.Availability?.OnNotice(this, notice);
             if (notice is Notice.RosterChanged changed) Membership.OnChanged(changed);
-            if (notice is Notice.OriginChanged origin) OriginFile.Write(Disk, _store!.Identity.StoreId, origin.Origin);
+            if (notice is Notice.OriginChanged origin) OriginFile.Write(Disk, _storage!.Identity.StoreId, origin.Origin);
             if (notice is Notice.ProofChanged proof && _cluster.Plan.Bootstrap is not null) ProofFile.Write(Disk, proof.Members);
             if (notice is Notice.Removed) StopWhenRunning(Generation);
         }

@@ -37,8 +37,8 @@ internal sealed class StateCorruption(SimulatedCluster cluster)
     public void Corrupt(SimulatedServer server)
     {
         var state = server.Replica!.State;
-        var store = MutantCatalog.DatabasesOf(state).First;
-        store.Write(store.LookupForWrite(Key, state.Timestamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
+        var keyspace = MutantCatalog.DatabasesOf(state).First;
+        keyspace.Write(keyspace.LookupForWrite(Key, state.Timestamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
         _victims.Add(server);
         cluster.Trace.Log($"{server.Id} applies {state.Applied} differently");
     }

@@ -74,7 +74,7 @@ public sealed class SimulatedCrashException : Exception
 
 /// <summary>
 /// A deterministic in-memory disk that can lose unsynced data, fill up, fail calls, tear writes and corrupt bytes. The object survives
-/// simulated crashes: call <see cref="Kill"/> or <see cref="LosePower"/>, then reopen the store on it.
+/// simulated crashes: call <see cref="Kill"/> or <see cref="LosePower"/>, then reopen the storage on it.
 /// </summary>
 internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 {
@@ -183,7 +183,7 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     public IDisposable Lock(string name) => Execute(FileCall.Lock, name, () =>
     {
-        if (_isLocked) throw new StoreRefusedException("the simulated directory is in use by another process");
+        if (_isLocked) throw new StorageRefusedException("the simulated directory is in use by another process");
         _isLocked = true;
         return new SimulatedLock(this, _generation);
     });

@@ -29,7 +29,7 @@ internal static class CollectionAccess
         where T : struct, ICollectionValue<T>
     {
         target = x.LookupForWrite(key);
-        writer = x.Store.WriterFor(target);
+        writer = x.Keyspace.WriterFor(target);
         return TryRead(x, target.Item, out value);
     }
 
@@ -46,7 +46,7 @@ internal static class CollectionAccess
         var item = target.Item as CollectionItem;
         if (!value.IsEmpty)
         {
-            x.Store.Write(target, T.Type, value.Elements, value.Index, x.Index, item?.ExpireAt ?? Item.NoExpiry, isChange: true);
+            x.Keyspace.Write(target, T.Type, value.Elements, value.Index, x.Index, item?.ExpireAt ?? Item.NoExpiry, isChange: true);
             x.Events?.OnWritten(target, T.Type);
             return;
         }
@@ -72,7 +72,7 @@ internal static class CollectionAccess
             return;
         }
 
-        x.Store.Write(target, type, elements, index, x.Index, expireAt, isChange: false);
+        x.Keyspace.Write(target, type, elements, index, x.Index, expireAt, isChange: false);
         x.Events?.OnOverwritten(target, type);
         x.Events?.OnWritten(target, type);
     }

@@ -21,7 +21,7 @@ internal static class KeyAccess
             return;
         }
 
-        x.Store.Write(target, source, x.Index, expireAt);
+        x.Keyspace.Write(target, source, x.Index, expireAt);
         if (x.Events is not { } events) return;
         if (ReferenceEquals(source, target.Item))
         {
@@ -38,7 +38,7 @@ internal static class KeyAccess
     public static void Remove(this scoped in Execution x, Item? item, string? name = null)
     {
         if (item is null) return;
-        x.Store.Remove(item);
+        x.Keyspace.Remove(item);
         x.Events?.Raise(item.Key, name is null ? KeyEvent.Deleted : new KeyEvent(name, KeyEvents.Generic), null);
     }
 

@@ -57,7 +57,7 @@ internal static class StringAccess
 
     /// <summary>
     /// Opens a string for changes in place, and creates the key if it is absent. The span is valid until the next write. See
-    /// <see cref="ItemStore.Edit"/>.
+    /// <see cref="Keyspace.Edit"/>.
     /// </summary>
     /// <param name="length">The new length, which is at least the old one. Added bytes are zero.</param>
     public static Span<byte> Edit(this scoped ref Execution x, scoped in WriteTarget target, int length)
@@ -66,7 +66,7 @@ internal static class StringAccess
         // charged at an eighth.
         x.Budget.ChargeBytes(MustAllocate(x, target.Item, length) ? length : target.Item!.Version < x.Index ? length / 8 : 0);
         x.Events?.OnWritten(target, ItemType.String);
-        return x.Store.Edit(target, length, x.Index);
+        return x.Keyspace.Edit(target, length, x.Index);
     }
 
     private static bool MustAllocate(scoped in Execution x, Item? old, int length) =>
@@ -82,7 +82,7 @@ internal static class StringAccess
             return;
         }
 
-        x.Store.Write(target, value, array, x.Index, expireAt);
+        x.Keyspace.Write(target, value, array, x.Index, expireAt);
         x.Events?.OnStringWritten(target, expireAt);
     }
 }

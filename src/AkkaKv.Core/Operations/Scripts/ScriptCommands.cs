@@ -54,8 +54,8 @@ internal sealed class ScriptFlush() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryBeginDefinitionChange(flushesScripts: true)) return;
-        x.SetScriptTable(ScriptStore.Loaded, default);
-        x.SetScriptTable(ScriptStore.Recent, default);
+        x.SetScriptTable(ScriptTables.Loaded, default);
+        x.SetScriptTable(ScriptTables.Recent, default);
         x.Reply.Ok();
     }
 }
@@ -72,10 +72,10 @@ internal sealed class ScriptLimit() : Operation(
 
     /// <summary>Returns the instruction prices that currently apply.</summary>
     public static LuaPrices PricesIn(in Execution x) =>
-        x.GetScriptTable(ScriptStore.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
+        x.GetScriptTable(ScriptTables.LongLimit).IsEmpty ? x.State!.Rules.ScriptPrices : LuaPrices.Flat;
 
     public static void Set(ref Execution x, bool isLong) =>
-        x.SetScriptTable(ScriptStore.LongLimit, isLong ? default(HashValue).Put([], []) : default);
+        x.SetScriptTable(ScriptTables.LongLimit, isLong ? default(HashValue).Put([], []) : default);
 
     protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 2 || (arguments.Count == 3 && (arguments.Is(2, "SHORT"u8) || arguments.Is(2, "LONG"u8))) ? null : Errors.Syntax;

@@ -16,7 +16,7 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
 {
     internal override void Run(ref Execution x)
     {
-        x.Budget.ChargeBytes(x.Store.Clear());
+        x.Budget.ChargeBytes(x.Keyspace.Clear());
         x.Log.Databases.Notifier.AddAll(x.Database);
         x.Reply.Ok();
     }

@@ -14,7 +14,7 @@ internal sealed class ExpireIfUnchanged() : RemovalIfUnchanged(
     protected override bool TryRemove(ref Execution x, Item item)
     {
         if (item.DueAt > x.ExpiryTime) return false;
-        if (item.IsExpired(x.ExpiryTime)) x.Store.Expire(item, x.ExpiryTime);
+        if (item.IsExpired(x.ExpiryTime)) x.Keyspace.Expire(item, x.ExpiryTime);
         else Sweep(ref x, (CollectionItem)item);
         return true;
     }
@@ -24,8 +24,9 @@ internal sealed class ExpireIfUnchanged() : RemovalIfUnchanged(
     {
         var hash = HashValue.Of(item.Elements, item.Index, x.ExpiryTime).Sweep(Limits.FieldsPerSweep, out var removed);
         x.Budget.ChargeBytes(removed * Limits.ElementWriteBytes);
-        x.Store.ExpiredFields += removed;
-        x.Store.Put(item, new CollectionItem(item.KeyArray, item.Hash, item.Type, hash.Elements, hash.Index, item.Version, item.ExpireAt));
+        x.Keyspace.ExpiredFields += removed;
+        x.Keyspace.Put(
+            item, new CollectionItem(item.KeyArray, item.Hash, item.Type, hash.Elements, hash.Index, item.Version, item.ExpireAt));
         x.Events?.Raise(item.Key, KeyEvent.FieldsExpired, item.Type);
     }
 }
@@ -35,9 +36,9 @@ internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHA
 {
     protected override bool TryRemove(ref Execution x, Item item)
     {
-        x.Store.Evicted++;
-        x.Store.EvictedBytes += item.MemoryBytes;
-        x.Store.Remove(item);
+        x.Keyspace.Evicted++;
+        x.Keyspace.EvictedBytes += item.MemoryBytes;
+        x.Keyspace.Remove(item);
         x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
         return true;
     }
@@ -61,11 +62,11 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
     internal sealed override void Run(ref Execution x)
     {
         // An ordinary lookup would also remove an expired item of another version.
-        var item = x.Store.Table.Find(x[1], x.Store.Table.Hash(x[1]));
+        var item = x.Keyspace.Table.Find(x[1], x.Keyspace.Table.Hash(x[1]));
 
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;
-        if (hasMoved) x.Store.Drop(item!);
+        if (hasMoved) x.Keyspace.Drop(item!);
         x.Reply.Integer(!hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item) ? 1 : 0);
     }
 

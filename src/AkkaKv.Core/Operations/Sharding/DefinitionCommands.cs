@@ -82,12 +82,12 @@ internal sealed class ShardDefine() : ShardOperation(
         if (basis == 0)
         {
             Libraries.Clear(ref x);
-            x.SetScriptTable(ScriptStore.Loaded, default);
+            x.SetScriptTable(ScriptTables.Loaded, default);
         }
 
         if (flushedAt != held.FlushedAt)
         {
-            x.SetScriptTable(ScriptStore.Recent, default);
+            x.SetScriptTable(ScriptTables.Recent, default);
             x.SetScriptTable(DefinitionTables.Unshared, default);
         }
 
@@ -114,11 +114,11 @@ internal sealed class ShardDefine() : ShardOperation(
         switch (part.Kind)
         {
             case DefinitionKind.Script:
-                x.SetScriptTable(ScriptStore.Loaded, x.GetScriptTable(ScriptStore.Loaded).Put(name, part.Value.Span));
+                x.SetScriptTable(ScriptTables.Loaded, x.GetScriptTable(ScriptTables.Loaded).Put(name, part.Value.Span));
                 RemoveScript(ref x, DefinitionTables.Unshared, name);
                 break;
             case DefinitionKind.ScriptRemoval:
-                RemoveScript(ref x, ScriptStore.Loaded, name);
+                RemoveScript(ref x, ScriptTables.Loaded, name);
                 break;
             case DefinitionKind.Library:
                 Libraries.Add(ref x, name, part.Value.Span);

@@ -124,11 +124,11 @@ internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Delete
         var (databases, items) = (x.Log.Databases, new List<Item>());
         var (database, partition) = Math.DivRem(x.Integer(2) % Cursors, KeyTable.PartitionCount);
         var next = 0L;
-        if (databases.Find((int)database) is { } store && store.Table.CountIn(shard.Leftover) > 0)
+        if (databases.Find((int)database) is { } keyspace && keyspace.Table.CountIn(shard.Leftover) > 0)
         {
-            next = store.Table.Scan(partition, VisitsMax, timestamp: 0, items);
+            next = keyspace.Table.Scan(partition, VisitsMax, timestamp: 0, items);
             foreach (var item in items)
-                if (shard.IsLeftover(item.Key)) store.Drop(item);
+                if (shard.IsLeftover(item.Key)) keyspace.Drop(item);
         }
 
         x.Budget.ChargeElements(items.Count + shard.Leftover.Count);

@@ -12,7 +12,7 @@ internal sealed class BootstrapGuard(
     /// <summary>How long one request of <c>init</c> permits a bootstrap. The subcommand repeats it for as long as it runs.</summary>
     public static readonly TimeSpan PermitDuration = TimeSpan.FromSeconds(3);
 
-    /// <summary>A store that its cluster has contacted this recently is being refilled. It needs no operator, and no bootstrap.</summary>
+    /// <summary>Storage that its cluster has contacted this recently is being refilled. It needs no operator, and no bootstrap.</summary>
     private static readonly TimeSpan RefillTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>The minimum interval between notices of claims that change nothing. A claimant repeats itself every second.</summary>
@@ -20,7 +20,7 @@ internal sealed class BootstrapGuard(
 
     private readonly Instant _listensUntil = (settings.ListeningSince ?? clock.Now) + settings.BootstrapDelay;
 
-    /// <summary>The claim on an empty store. It does not expire, because its claimant may merely have become unreachable.</summary>
+    /// <summary>The claim on an empty server. It does not expire, because its claimant may merely have become unreachable.</summary>
     private Claim? _claim;
 
     private Instant _permittedUntil = Instant.LongAgo;
@@ -109,7 +109,7 @@ internal sealed class BootstrapGuard(
         return OnClaim(new Claim(ClaimKind.Member, message.Claimant, message.Cluster, isProven));
     }
 
-    /// <summary>Takes a message that names a cluster as an unproven claim on an empty store. Older releases make no other.</summary>
+    /// <summary>Takes a message that names a cluster as an unproven claim on an empty server. Older releases make no other.</summary>
     public void OnContact(ClusterId cluster, ulong configuration)
     {
         if (acceptor.Mode == StoreMode.Voter || cluster == ClusterId.None) return;
@@ -131,13 +131,13 @@ internal sealed class BootstrapGuard(
         return null;
     }
 
-    /// <summary>Records that the store has been nominated for a new cluster.</summary>
+    /// <summary>Records that the storage has been nominated for a new cluster.</summary>
     public void OnNominated()
     {
         if (clock.Now < _permittedUntil) Confirm();
     }
 
-    /// <summary>Records that the leader of an existing cluster has reached this store.</summary>
+    /// <summary>Records that the leader of an existing cluster has reached this server.</summary>
     public void OnLeader()
     {
         if (acceptor.Mode != StoreMode.Voter) _refilledUntil = clock.Now + RefillTimeout;

@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// A replica's durable identity and promise, which decide whose messages it accepts: promises (R1), uninitialized and rolled-back stores
+/// A replica's durable identity and promise, which decide whose messages it accepts: promises (R1), uninitialized and rolled-back storage
 /// (R12), bootstrap (R15) and configuration checks (R17).
 /// </summary>
 internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules, IClock clock, Ready ready, PersistQueue disk)
@@ -11,11 +11,11 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     /// <summary>The ticket of the newest promise or identity record.</summary>
     private long _settlesAt;
 
-    public StoreId Store { get; private set; }
+    public StoreId Storage { get; private set; }
 
     public StoreMode Mode { get; private set; }
 
-    /// <summary>The store's cluster or, while the store is uninitialized, its nomination.</summary>
+    /// <summary>The storage's cluster or, while the storage is uninitialized, its nomination.</summary>
     public ClusterId Cluster { get; private set; }
 
     public Epoch Promised { get; private set; }
@@ -26,7 +26,7 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     public bool IsSettled => disk.IsDurable(_settlesAt);
 
     public void Recover(RecoveredReplica recovered) =>
-        (Store, Mode, Cluster, Promised) = (recovered.StoreId, recovered.Mode, recovered.ClusterId, recovered.Promised);
+        (Storage, Mode, Cluster, Promised) = (recovered.StoreId, recovered.Mode, recovered.ClusterId, recovered.Promised);
 
     /// <summary>
     /// R4: returns true if the message's epoch is the durably promised one. A later epoch must be promised first, and an earlier one is
@@ -62,11 +62,11 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
         return true;
     }
 
-    /// <summary>Returns true, and notifies the leader, if this store may not vote (rule R12).</summary>
+    /// <summary>Returns true, and notifies the leader, if this storage may not vote (rule R12).</summary>
     public bool RejectIfUninitialized(Epoch epoch)
     {
         if (MayVote) return false;
-        if (IsSettled) ready.ToLeader(epoch.Leader, new Message.Uninitialized(epoch, Store, Cluster));
+        if (IsSettled) ready.ToLeader(epoch.Leader, new Message.Uninitialized(epoch, Storage, Cluster));
         return true;
     }
 
@@ -79,10 +79,10 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
         _settlesAt = disk.LastTicket;
     }
 
-    /// <summary>Processes a nomination (R15). Returns false if it does not apply to this store.</summary>
+    /// <summary>Processes a nomination (R15). Returns false if it does not apply to this storage.</summary>
     public bool TryNominate(Message.Nominate nominate)
     {
-        if (nominate.Store != Store || Mode != StoreMode.Blank || nominate.Cluster == ClusterId.None) return false;
+        if (nominate.Storage != Storage || Mode != StoreMode.Blank || nominate.Cluster == ClusterId.None) return false;
 
         // Two leaders may bootstrap concurrently. The greater nomination wins, and both learn of it.
         if (Cluster.Value.CompareTo(nominate.Cluster.Value) < 0) SetIdentity(Mode, nominate.Cluster);
@@ -92,28 +92,28 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
     public void BecomeVoter(ClusterId cluster) => SetIdentity(StoreMode.Voter, cluster);
 
     /// <summary>
-    /// R12, hazard H33: another store has replaced this one. A majority has recorded that, so no leader will count this store again.
+    /// R12, hazard H33: this storage has been replaced. A majority has recorded that, so no leader will count this storage again.
     /// </summary>
     public void OnReplaced(Message.Replaced replaced)
     {
-        if (Mode != StoreMode.Voter || replaced.Store != Store || replaced.Epoch != Promised) return;
-        throw new StoreRolledBackException(
-            $"The store {Store} was replaced by {replaced.Known}, according to the leader of {replaced.Epoch}: "
+        if (Mode != StoreMode.Voter || replaced.Storage != Storage || replaced.Epoch != Promised) return;
+        throw new StorageRolledBackException(
+            $"The storage {Storage} was replaced by {replaced.Known}, according to the leader of {replaced.Epoch}: "
             + "an older copy of its files was put back");
     }
 
     /// <summary>
-    /// R12, hazard H33: detects a store that was restored from an older copy. Heartbeats go only to replicas that promised their epoch, and
+    /// R12, hazard H33: detects storage that was restored from an older copy. Heartbeats go only to replicas that promised their epoch, and
     /// report each replica's match index. Both were durable before the leader learned of them, and nothing acknowledged is truncated within
     /// an epoch. A lost disk is uninitialized, and votes only in a later epoch. So a voter that lacks either was rolled back.
     /// </summary>
-    public void ThrowIfStoreRolledBack(Message.Heartbeat heartbeat, LogPosition last)
+    public void ThrowIfStorageRolledBack(Message.Heartbeat heartbeat, LogPosition last)
     {
         if (Mode != StoreMode.Voter || heartbeat.Epoch < Promised) return;
         if (Promised < heartbeat.Epoch)
         {
-            throw new StoreRolledBackException(
-                $"The store {Store} promised {heartbeat.Epoch}, but its latest promise on disk is {Promised}: "
+            throw new StorageRolledBackException(
+                $"The storage {Storage} promised {heartbeat.Epoch}, but its latest promise on disk is {Promised}: "
                 + "an older copy of its files was put back");
         }
 
@@ -121,8 +121,8 @@ internal sealed class Acceptor(ReplicationSettings settings, ProtocolRules rules
         {
             if (peer.Id != settings.Self) continue;
             if (peer.Match <= last.Index) continue;
-            throw new StoreRolledBackException(
-                $"The store {Store} acknowledged entries up to {peer.Match} to the leader of {heartbeat.Epoch}, but its log ends at "
+            throw new StorageRolledBackException(
+                $"The storage {Storage} acknowledged entries up to {peer.Match} to the leader of {heartbeat.Epoch}, but its log ends at "
                 + $"{last}: an older copy of its files was put back");
         }
     }

@@ -10,7 +10,7 @@ internal sealed class FollowerLog(
     ProtocolRules rules, ReplicaLog log, LogApplier applier, PersistQueue disk, EntryTracer tracer, Ready ready)
 {
     /// <summary>The result of <see cref="FindNewestBarrier"/>; null if the barriers in the log have changed since.</summary>
-    private (LogIndex Index, StoreRegistry Stores)? _newestBarrier;
+    private (LogIndex Index, StoreRegistry Registry)? _newestBarrier;
 
     /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
     public LogIndex Verified { get; private set; } = applier.Applied;
@@ -78,9 +78,9 @@ internal sealed class FollowerLog(
     public bool HasPosition(LogPosition position) =>
         position.Index <= Applied || (log.KnowsPosition(position.Index) && log.PositionOf(position.Index) == position);
 
-    /// <summary>Returns the store registry of the newest barrier in the log, committed or not.</summary>
-    public StoreRegistry NewestStores() => (_newestBarrier ??= FindNewestBarrier()) is var (index, stores) && Applied < index
-        ? stores
+    /// <summary>Returns the <see cref="StoreRegistry"/> of the newest barrier in the log, committed or not.</summary>
+    public StoreRegistry NewestRegistry() => (_newestBarrier ??= FindNewestBarrier()) is var (index, registry) && Applied < index
+        ? registry
         : applier.State.Stores;
 
     /// <summary>Appends an entry unless the log has it. A conflicting entry and all later ones are removed first.</summary>
@@ -109,11 +109,11 @@ internal sealed class FollowerLog(
     }
 
     /// <summary>Returns the newest barrier that is not applied; index zero if there is none.</summary>
-    private (LogIndex Index, StoreRegistry Stores) FindNewestBarrier()
+    private (LogIndex Index, StoreRegistry Registry) FindNewestBarrier()
     {
         foreach (var barrier in log.BarriersAfter(Applied))
         {
-            if (StoreRegistry.TryDecode(barrier.Payload.Span, out var stores)) return (barrier.Index, stores);
+            if (StoreRegistry.TryDecode(barrier.Payload.Span, out var registry)) return (barrier.Index, registry);
         }
 
         return (LogIndex.Zero, StoreRegistry.Empty);

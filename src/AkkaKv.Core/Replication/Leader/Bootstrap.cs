@@ -1,34 +1,34 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Bootstraps a new cluster (R15). When two inspections of all configured servers find the same uninitialized stores, which all consent,
-/// they are nominated for one cluster. When every nomination is durable, the leader's own store becomes the first voter. Others follow.
+/// Bootstraps a new cluster (R15). When two inspections of all configured servers find the same uninitialized storage, and all consent,
+/// they are nominated for one cluster. When every nomination is durable, the leader's own storage becomes the first voter. Others follow.
 /// <para>
 /// The second inspection is needed because the first replies arrive at different times. Between them another leader may have bootstrapped
-/// the cluster, and a store that voted there may have been lost. The other stores then report as voters the second time.
+/// the cluster, and storage that voted there may have been lost. The other servers then report as voters the second time.
 /// </para>
 /// <para>
-/// Bootstrap may stop at any point, and another leader may continue it. A nominated store has never voted, so it may become a voter as soon
-/// as the cluster is decided. Nominations only increase, and the first voter needs the nomination of every store, so no other cluster can
-/// collect them all afterwards. A store that replaces a lost disk is not nominated.
+/// Bootstrap may stop at any point, and another leader may continue it. Nominated storage has never voted, so it may become a voter as soon
+/// as the cluster is decided. Nominations only increase, and the first voter needs the nomination of every server, so no other cluster can
+/// collect them all afterwards. Storage that replaces a lost disk is not nominated.
 /// </para>
 /// </summary>
 /// <param name="settings">The replication settings.</param>
 /// <param name="epoch">Identifies this inspection. Replies to an earlier one carry another epoch.</param>
-/// <param name="proposal">The cluster id to use if no store is nominated yet.</param>
+/// <param name="proposal">The cluster id to use if no storage is nominated yet.</param>
 /// <param name="ready">Receives the outgoing messages.</param>
-/// <param name="seen">The stores that the previous inspection found; empty for the first.</param>
+/// <param name="seen">The storage ids that the previous inspection found; empty for the first.</param>
 internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, ClusterId proposal, Ready ready, StoreId[] seen)
 {
     private readonly Message.Inspected?[] _inspected = new Message.Inspected?[settings.Roster.Members[^1].Ordinal.Ordinal + 1];
     private bool _hasReportedExclusion;
 
     /// <summary>
-    /// The stores, if all are uninitialized but differ from the previous inspection, which must then be repeated; otherwise null.
+    /// The storage ids, if all are uninitialized but differ from the previous inspection, which must then be repeated; otherwise null.
     /// </summary>
     public StoreId[]? Unconfirmed { get; private set; }
 
-    /// <summary>The reply of a store that is already a voter; null if there is none.</summary>
+    /// <summary>The reply of a replica that is already a voter; null if there is none.</summary>
     private Message.Inspected? Voter => Array.Find(_inspected, static inspected => inspected is { Mode: StoreMode.Voter });
 
     private bool HaveAllReplied => Replies.Count() == settings.Roster.Members.Length;
@@ -36,7 +36,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     private IEnumerable<Message.Inspected> Replies => _inspected.OfType<Message.Inspected>();
 
     /// <summary>
-    /// Inspects the stores that have not replied, and continues with what is known. If all have replied or a voter exists, all are
+    /// Inspects the replicas that have not replied, and continues with what is known. If all have replied or a voter exists, all are
     /// inspected again, because another leader may have made progress.
     /// </summary>
     public void Tick()
@@ -57,7 +57,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
         _inspected[from.Ordinal] = inspected;
         if (isFirstVoter)
         {
-            // Another leader has bootstrapped the cluster, and may have nominated the own store since it was inspected.
+            // Another leader has bootstrapped the cluster, and may have nominated the own storage since it was inspected.
             _inspected[settings.Self.Ordinal] = null;
             SendInspect(settings.Self);
         }
@@ -68,7 +68,7 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
     public void OnNominated(ReplicaId from, Message.Nominated nominated)
     {
         if (settings.Roster.Find(from) is null) return;
-        if (_inspected[from.Ordinal] is not { Mode: StoreMode.Blank } known || known.Store != nominated.Store) return;
+        if (_inspected[from.Ordinal] is not { Mode: StoreMode.Blank } known || known.Storage != nominated.Storage) return;
         _inspected[from.Ordinal] = known with { Cluster = nominated.Cluster };
         Advance();
     }
@@ -81,24 +81,24 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
         if (_inspected[settings.Self.Ordinal] is not { Mode: StoreMode.Blank } own) return;
         if (Voter is { } voter)
         {
-            // The cluster exists. The own store may join it if it was nominated during the bootstrap; otherwise a leader must seed it.
+            // The cluster exists. The own storage may join it if it was nominated during the bootstrap; otherwise a leader must seed it.
             if (own.Cluster != ClusterId.None)
             {
-                ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, voter.Cluster, Proven: true));
+                ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Storage, voter.Cluster, Proven: true));
             }
             else if (!_hasReportedExclusion)
             {
                 _hasReportedExclusion = true;
-                ready.Notices.Add(new Notice.OwnStoreUninitialized(own.Store));
+                ready.Notices.Add(new Notice.OwnStorageUninitialized(own.Storage));
             }
 
             return;
         }
 
-        // Nobody is nominated unless all consent, because a nominated store would later vote in the existing cluster without being seeded.
+        // Nobody is nominated unless all consent, because nominated storage would later vote in the existing cluster without being seeded.
         if (!HaveAllReplied || Replies.Any(static inspected => inspected.DeclinesBootstrap)) return;
-        StoreId[] stores = [.. Replies.Select(static inspected => inspected.Store)];
-        Unconfirmed = stores.AsSpan().SequenceEqual(seen) ? null : stores;
+        StoreId[] found = [.. Replies.Select(static inspected => inspected.Storage)];
+        Unconfirmed = found.AsSpan().SequenceEqual(seen) ? null : found;
         if (Unconfirmed is not null) return;
         var cluster = Replies.Max(static inspected => inspected.Cluster.Value) is var greatest && greatest != Guid.Empty
             ? new ClusterId(greatest)
@@ -108,10 +108,10 @@ internal sealed class Bootstrap(ReplicationSettings settings, Epoch epoch, Clust
         {
             var inspected = _inspected[replica.Ordinal]!;
             if (inspected.Cluster == cluster) nominated++;
-            else ready.ToReplica(replica, new Message.Nominate(epoch, inspected.Store, cluster));
+            else ready.ToReplica(replica, new Message.Nominate(epoch, inspected.Storage, cluster));
         }
 
         if (nominated == settings.Roster.Members.Length)
-            ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Store, cluster, Proven: false));
+            ready.ToReplica(settings.Self, new Message.Promote(epoch, own.Storage, cluster, Proven: false));
     }
 }

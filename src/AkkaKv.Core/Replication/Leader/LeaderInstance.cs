@@ -228,7 +228,7 @@ internal sealed class LeaderInstance
         }
 
         _bootstrap.OnInspected(from, inspected);
-        if (_bootstrap.Unconfirmed is { } stores) StartBootstrap(stores, _clock.Now);
+        if (_bootstrap.Unconfirmed is { } found) StartBootstrap(found, _clock.Now);
     }
 
     private void OnPromoted(ReplicaId from)
@@ -239,7 +239,7 @@ internal sealed class LeaderInstance
         }
         else if (_takeover?.HasPromised(_settings.Self) == true)
         {
-            // The store could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
+            // The storage could not promise when it was asked, but can now. Asking at once saves a new cluster the retry interval.
             RequestPromises(ReplicaSet.Empty.With(from));
         }
     }
@@ -305,12 +305,12 @@ internal sealed class LeaderInstance
         if (from == _settings.Self) return; // Only a voter takes over, so this is a late reply from its bootstrap.
         if (uninitialized.Nomination != ClusterId.None)
         {
-            // The store was nominated during this cluster's bootstrap, but missed its promotion.
-            Ready.ToReplica(from, new Message.Promote(Epoch, uninitialized.Store, _standby.Cluster, Proven: true));
+            // The storage was nominated during this cluster's bootstrap, but missed its promotion.
+            Ready.ToReplica(from, new Message.Promote(Epoch, uninitialized.Storage, _standby.Cluster, Proven: true));
             return;
         }
 
-        _takeover?.OnUninitialized(from, uninitialized.Store);
+        _takeover?.OnUninitialized(from, uninitialized.Storage);
         _term?.OnUninitialized(from, uninitialized);
     }
 
@@ -342,7 +342,7 @@ internal sealed class LeaderInstance
         else if (_rejoinAt <= now && term.RejoinCandidate is { } candidate)
         {
             _rejoinAt = now + (_settings.TakeoverTimeout * 5);
-            Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Store));
+            Ready.Notices.Add(new Notice.RejoinStarted(candidate.Id, candidate.Storage));
             _succession = term.Succeed(roster: null);
             StartRound(now);
         }

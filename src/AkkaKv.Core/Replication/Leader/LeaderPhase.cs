@@ -6,7 +6,7 @@ internal enum LeaderPhase : byte
     /// <summary>The instance is a standby, and waits until it is needed.</summary>
     Dormant = 1,
 
-    /// <summary>The own store is uninitialized. The singleton creates a cluster if all are, and otherwise waits to be seeded.</summary>
+    /// <summary>The own storage is uninitialized. The singleton creates a cluster if all are, and otherwise waits to be seeded.</summary>
     Bootstrapping,
 
     /// <summary>The leader collects promises.</summary>

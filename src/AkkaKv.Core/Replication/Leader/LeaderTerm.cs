@@ -33,10 +33,10 @@ internal sealed class LeaderTerm
     /// <summary>The replica whose promise had the best log.</summary>
     private readonly ReplicaId _best;
 
-    /// <summary>The stores and the roster that the takeover has determined.</summary>
-    private readonly StoreRegistry _stores;
+    /// <summary>The storage ids and the roster that the takeover has determined.</summary>
+    private readonly StoreRegistry _registry;
 
-    /// <summary>The store of each ordinal according to this term's barrier.</summary>
+    /// <summary>The storage of each ordinal according to this term's barrier.</summary>
     private StoreRegistry _recorded = StoreRegistry.Empty;
 
     /// <summary>The number of the last heartbeat that was sent.</summary>
@@ -57,7 +57,7 @@ internal sealed class LeaderTerm
         _time.Set(takeover.Time);
         _ready = ready;
         _cluster = cluster;
-        _stores = takeover.Stores;
+        _registry = takeover.Registry;
         _best = takeover.BestReplica;
         _reads = new ReadIndexRounds(rules, ready);
         _checksums = new ChecksumPoll(settings, rules, takeover.Roster);
@@ -96,10 +96,10 @@ internal sealed class LeaderTerm
     /// <param name="roster">The next roster; null for the same.</param>
     public Succession Succeed(Roster? roster)
     {
-        var (stores, uninitialized) = (RecordStores(roster ?? _replicas.Roster), new StoreId[Limits.ReplicasMax]);
+        var (registry, uninitialized) = (BuildRegistry(roster ?? _replicas.Roster), new StoreId[Limits.ReplicasMax]);
         foreach (var progress in _replicas.All.Where(static progress => progress.IsUninitialized))
-            uninitialized[progress.Id.Ordinal] = progress.Store;
-        return new Succession(_term.Epoch, _leases.LeasesUntil(), roster is null ? stores : stores.With(roster), uninitialized);
+            uninitialized[progress.Id.Ordinal] = progress.Storage;
+        return new Succession(_term.Epoch, _leases.LeasesUntil(), roster is null ? registry : registry.With(roster), uninitialized);
     }
 
     /// <summary>
@@ -158,21 +158,21 @@ internal sealed class LeaderTerm
     }
 
     /// <summary>
-    /// Processes a promise that arrives after the majority. It counts only if it comes from the store recorded for the ordinal.
+    /// Processes a promise that arrives after the majority. It counts only if it comes from the storage recorded for the ordinal.
     /// </summary>
     public void OnPromised(ReplicaId from, Message.Promised promised)
     {
         if (_replicas.Find(from) is not { HasPromised: false } progress) return;
-        var known = progress.IsUninitialized ? progress.Store : _stores[from];
-        if (known != StoreId.None && known != promised.Store)
+        var known = progress.IsUninitialized ? progress.Storage : _registry[from];
+        if (known != StoreId.None && known != promised.Storage)
         {
-            SendReplaced(from, promised.Store);
+            SendReplaced(from, promised.Storage);
             return;
         }
 
         progress.HasPromised = true;
         progress.IsUninitialized = false;
-        progress.Store = promised.Store;
+        progress.Storage = promised.Storage;
         progress.Transfer = 0;
         progress.Rewind(_term.Log.Last.Index.Next);
         progress.AckedAt = _clock.Now;
@@ -180,13 +180,13 @@ internal sealed class LeaderTerm
     }
 
     /// <summary>
-    /// Records that a replica's store is uninitialized, and seeds it if this epoch may (R12). The replica repeats its report while it runs,
-    /// and that repeats the order.
+    /// Records that a replica's storage is uninitialized, and seeds it if this epoch may (R12). The replica repeats its report while it
+    /// runs, and that repeats the order.
     /// </summary>
     public void OnUninitialized(ReplicaId from, Message.Uninitialized uninitialized)
     {
-        if (_replicas.Find(from) is not { } progress || !_replicas.TryMarkUninitialized(progress, uninitialized.Store)) return;
-        if (_replicas.MaySeed(progress)) _replicator.OrderSnapshot(progress, uninitialized.Store, _clock.Now);
+        if (_replicas.Find(from) is not { } progress || !_replicas.TryMarkUninitialized(progress, uninitialized.Storage)) return;
+        if (_replicas.MaySeed(progress)) _replicator.OrderSnapshot(progress, uninitialized.Storage, _clock.Now);
     }
 
     public void Tick(Instant now)
@@ -269,32 +269,32 @@ internal sealed class LeaderTerm
     }
 
     /// <summary>
-    /// Notifies a replaced store, but only once the replacement is committed. Until then the next leader may not know of it.
+    /// Notifies replaced storage, but only once the replacement is committed. Until then the next leader may not know of it.
     /// </summary>
-    private void SendReplaced(ReplicaId replica, StoreId store)
+    private void SendReplaced(ReplicaId replica, StoreId storage)
     {
         var recorded = _recorded[replica];
-        if (!IsBarrierCommitted || recorded == StoreId.None || recorded == store) return;
-        _ready.ToReplica(replica, new Message.Replaced(_term.Epoch, store, recorded));
+        if (!IsBarrierCommitted || recorded == StoreId.None || recorded == storage) return;
+        _ready.ToReplica(replica, new Message.Replaced(_term.Epoch, storage, recorded));
     }
 
-    /// <summary>Returns the registry with the store that each voter of a roster is known to have.</summary>
-    private StoreRegistry RecordStores(Roster roster)
+    /// <summary>Returns the registry with the storage that each voter of a roster is known to have.</summary>
+    private StoreRegistry BuildRegistry(Roster roster)
     {
-        var stores = _stores;
+        var registry = _registry;
         for (var ordinal = new ReplicaId(0); ordinal.Ordinal < Limits.ReplicasMax; ordinal = new ReplicaId((byte)(ordinal.Ordinal + 1)))
         {
-            if (!_rules.RecordsStore(roster, ordinal)) stores = stores.With(ordinal, StoreId.None);
-            else if (_replicas.Find(ordinal) is { } progress && progress.Store != StoreId.None)
-                stores = stores.With(ordinal, progress.Store);
+            if (!_rules.RecordsStorage(roster, ordinal)) registry = registry.With(ordinal, StoreId.None);
+            else if (_replicas.Find(ordinal) is { } progress && progress.Storage != StoreId.None)
+                registry = registry.With(ordinal, progress.Storage);
         }
 
-        return stores;
+        return registry;
     }
 
     private void BeginWriting(Instant now)
     {
-        _recorded = RecordStores(_replicas.Roster);
+        _recorded = BuildRegistry(_replicas.Roster);
         _term.AppendBarrier(_recorded);
         _heartbeatAt = now;
         _ready.Notices.Add(new Notice.Leading(_term.Epoch, _term.Log.Base));

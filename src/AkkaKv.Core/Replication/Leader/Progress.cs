@@ -23,9 +23,9 @@ internal sealed class Progress(ReplicaId id)
     /// <summary>Whether the replica has promised this epoch.</summary>
     public bool HasPromised { get; set; }
 
-    public StoreId Store { get; set; }
+    public StoreId Storage { get; set; }
 
-    /// <summary>Whether the replica reported an uninitialized store and has not promised since.</summary>
+    /// <summary>Whether the replica reported uninitialized storage and has not promised since.</summary>
     public bool IsUninitialized { get; set; }
 
     /// <summary>

@@ -2,7 +2,7 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The <see cref="Progress"/> of all members in one term, and what follows from them together: quorums, liveness, shared limits, and which
-/// uninitialized stores may be seeded (R12, M8).
+/// uninitialized storage may be seeded (R12, M8).
 /// </summary>
 internal sealed class ProgressTracker
 {
@@ -16,7 +16,7 @@ internal sealed class ProgressTracker
     /// <summary>See <see cref="Takeover.KnownUninitialized"/>.</summary>
     private ReplicaSet _knownUninitialized;
 
-    /// <summary>The members that have promised this epoch with any store.</summary>
+    /// <summary>The members that have promised this epoch with any storage.</summary>
     private ReplicaSet _everPromised;
 
     public ProgressTracker(ReplicationSettings settings, ProtocolRules rules, IClock clock, TermLog term, Takeover takeover)
@@ -30,7 +30,7 @@ internal sealed class ProgressTracker
                 Next = term.Log.Last.Index.Next,
                 HasPromised = takeover.HasPromised(id),
                 IsUninitialized = takeover.IsUninitialized(id),
-                Store = takeover.StoreOf(id),
+                Storage = takeover.StorageOf(id),
                 AckedAt = takeover.HasPromised(id) ? _startedAt : Instant.LongAgo,
             }),
         ];
@@ -52,7 +52,7 @@ internal sealed class ProgressTracker
     public ReplicaSet WithoutOldLease => Promised | (Uninitialized & _knownUninitialized);
 
     /// <summary>
-    /// A store that was found uninitialized during this epoch and that only a new epoch can seed; or null. For a voter's store, all other
+    /// Storage that was found uninitialized during this epoch and that only a new epoch can seed; or null. For a voter's storage, all other
     /// voters must respond.
     /// </summary>
     public Progress? RejoinCandidate
@@ -118,22 +118,22 @@ internal sealed class ProgressTracker
     /// <summary>R22: returns the highest feature level that all servers support; 0 while one is not responding.</summary>
     public int SupportedLevel(Instant now) => All.Min(progress => progress.HasPromised && IsAlive(progress, now) ? progress.Level : 0);
 
-    /// <summary>Records that a replica's store is uninitialized. Returns false if the report cannot be trusted yet.</summary>
-    public bool TryMarkUninitialized(Progress progress, StoreId store)
+    /// <summary>Records that a replica's storage is uninitialized. Returns false if the report cannot be trusted yet.</summary>
+    public bool TryMarkUninitialized(Progress progress, StoreId storage)
     {
-        if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return false; // The old store may hold a lease.
+        if (progress.HasPromised && progress.AckedAt + _settings.LeaseWait > _clock.Now) return false; // The old storage may hold a lease.
         if (progress.HasPromised) _everPromised = _everPromised.With(progress.Id);
         progress.HasPromised = false;
         progress.IsUninitialized = true;
         progress.Match = progress.Received = LogIndex.Zero; // The lost disk's entries no longer count.
-        if (progress.Store != store) _knownUninitialized = _knownUninitialized.Without(progress.Id);
-        progress.Store = store;
+        if (progress.Storage != storage) _knownUninitialized = _knownUninitialized.Without(progress.Id);
+        progress.Storage = storage;
         return true;
     }
 
     /// <summary>
-    /// Returns true if an uninitialized store may be filled in this epoch. Nothing depends on what a member without a vote has forgotten
-    /// (M8), unless late acknowledgements of its previous store could be taken for the new one's.
+    /// Returns true if uninitialized storage may be filled in this epoch. Nothing depends on what a member without a vote has forgotten
+    /// (M8), unless late acknowledgements of its previous storage could be taken for the new one's.
     /// </summary>
     public bool MaySeed(Progress progress)
     {

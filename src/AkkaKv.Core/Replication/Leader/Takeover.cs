@@ -24,7 +24,7 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
     /// <summary>The end of the wait for more promises, if the majority's clocks disagree; null without a majority.</summary>
     public Instant? ClockWaitEnd => _majorityAt + settings.RetryInterval;
 
-    /// <summary>The replicas whose stores were known to be uninitialized before any replica could learn of this epoch.</summary>
+    /// <summary>The replicas whose storage was known to be uninitialized before any replica could learn of this epoch.</summary>
     public ReplicaSet KnownUninitialized { get; private set; } = ReplicaSet.Of(
         succession?.Uninitialized.Index().Where(static known => known.Item != StoreId.None)
             .Select(static known => new ReplicaId((byte)known.Index)) ?? []);
@@ -40,20 +40,23 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
 
     public ReplicaId BestReplica { get; private set; }
 
-    /// <summary>Whether this server must not lead: the cluster has replaced its store (R12), or it is no voter (M7).</summary>
+    /// <summary>Whether this server must not lead: the cluster has replaced its storage (R12), or it is no voter (M7).</summary>
     public bool IsOwnRejected { get; private set; }
 
-    /// <summary>The stores and the roster for the barrier. They repeat the best log's, unless the leader succeeds itself (M3).</summary>
-    public StoreRegistry Stores => IsSuccession ? succession!.Stores : Best.Stores;
+    /// <summary>
+    /// The storage ids and the roster for the barrier. They repeat the best log's, unless the leader succeeds itself (M3).
+    /// </summary>
+    public StoreRegistry Registry => IsSuccession ? succession!.Registry : Best.Registry;
 
     /// <summary>The roster of the new epoch.</summary>
-    public Roster Roster => Stores.Roster ?? settings.Roster;
+    public Roster Roster => Registry.Roster ?? settings.Roster;
 
     /// <summary>The voters that have not promised yet. Until the own replica has promised, no other is asked (R2).</summary>
     public ReplicaSet Awaited =>
         HasPromised(settings.Self) ? (CountingRoster.Voters | Roster.Voters) - _promised : ReplicaSet.Empty.With(settings.Self);
 
-    private Roster CountingRoster => rules.TakeoverStores(Best.Stores, _promises[settings.Self.Ordinal]!.Stores).Roster ?? settings.Roster;
+    private Roster CountingRoster =>
+        rules.TakeoverRegistry(Best.Registry, _promises[settings.Self.Ordinal]!.Registry).Roster ?? settings.Roster;
 
     /// <summary>Whether the best log ends in this leader's previous epoch. Any rival that has committed since would be in it.</summary>
     private bool IsSuccession => succession is not null && rules.ContinuesPlan(Best.Last.Epoch, succession.Previous);
@@ -62,8 +65,8 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
 
     public bool IsUninitialized(ReplicaId replica) => _uninitialized[replica.Ordinal] != StoreId.None && !HasPromised(replica);
 
-    /// <summary>Returns the store that promised or reported that it is uninitialized.</summary>
-    public StoreId StoreOf(ReplicaId replica) => _promises[replica.Ordinal]?.Store ?? _uninitialized[replica.Ordinal];
+    /// <summary>Returns the storage that promised or reported that it is uninitialized.</summary>
+    public StoreId StorageOf(ReplicaId replica) => _promises[replica.Ordinal]?.Storage ?? _uninitialized[replica.Ordinal];
 
     public void OnPromised(ReplicaId from, Message.Promised promised, Instant now)
     {
@@ -72,21 +75,21 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
         FindBest();
     }
 
-    public void OnUninitialized(ReplicaId from, StoreId store)
+    public void OnUninitialized(ReplicaId from, StoreId storage)
     {
-        if (_uninitialized[from.Ordinal] == store) return;
+        if (_uninitialized[from.Ordinal] == storage) return;
         KnownUninitialized = KnownUninitialized.Without(from);
-        _uninitialized[from.Ordinal] = store;
+        _uninitialized[from.Ordinal] = storage;
     }
 
     /// <summary>
     /// Returns true, and computes the results, once a majority that includes the own replica has promised. If their clocks disagree, it
     /// waits briefly for the other voters.
     /// </summary>
-    /// <param name="rejected">Receives a notice for each promise from a replaced store (hazard H33). Such promises do not count.</param>
+    /// <param name="rejected">Receives a notice for each promise from replaced storage (hazard H33). Such promises do not count.</param>
     public bool IsComplete(Instant now, List<Notice> rejected)
     {
-        RejectReplacedStores(rejected);
+        RejectReplacedStorage(rejected);
         if (!HasPromised(settings.Self)) return false;
         var roster = CountingRoster;
         IsOwnRejected |= !Roster.Voters.Contains(settings.Self);
@@ -94,7 +97,7 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
         _majorityAt ??= now;
         if (!FindTime(roster.Voters, now) && !_promised.Contains(roster.Voters) && now < ClockWaitEnd) return false;
 
-        // If another leader has led since the stores were found uninitialized, they may have been seeded and lost again.
+        // If another leader has led since the replicas were found uninitialized, they may have been seeded and lost again.
         if (Best.Last.Epoch == succession?.Previous) return true;
         Array.Clear(_uninitialized);
         KnownUninitialized = ReplicaSet.Empty;
@@ -116,13 +119,13 @@ internal sealed class Takeover(ReplicationSettings settings, ProtocolRules rules
         return new OldLeases(rules, holders, [.. Enumerable.Repeat(end, Limits.ReplicasMax)]);
     }
 
-    private void RejectReplacedStores(List<Notice> rejected)
+    private void RejectReplacedStorage(List<Notice> rejected)
     {
         foreach (var replica in _promised)
         {
-            var (store, known) = (_promises[replica.Ordinal]!.Store, Best.Stores[replica]);
-            if (known == StoreId.None || known == store) continue;
-            rejected.Add(new Notice.StoreRejected(replica, store, known));
+            var (storage, known) = (_promises[replica.Ordinal]!.Storage, Best.Registry[replica]);
+            if (known == StoreId.None || known == storage) continue;
+            rejected.Add(new Notice.StorageRejected(replica, storage, known));
             (_promises[replica.Ordinal], _promised) = (null, _promised.Without(replica));
             IsOwnRejected |= replica == settings.Self;
             FindBest();

@@ -32,9 +32,9 @@ internal sealed class TermLog(ProtocolRules rules, IClock clock, ClusterClock ti
         Log.Append(new Entry(new LogPosition(Epoch, Log.Last.Index.Next), LastTimestamp, kind, payload));
     }
 
-    public void AppendBarrier(StoreRegistry stores)
+    public void AppendBarrier(StoreRegistry registry)
     {
-        Append(EntryKind.Barrier, stores.Encode());
+        Append(EntryKind.Barrier, registry.Encode());
         Barrier = Log.Last.Index;
     }
 }

@@ -4,7 +4,7 @@ using System.Text;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>A server that the cluster is to have.</summary>
-/// <param name="Id">The server's id. A member with this id keeps its ordinal and its store.</param>
+/// <param name="Id">The server's id. A member with this id keeps its ordinal and its storage.</param>
 /// <param name="Address">See <see cref="RosterMember.Address"/>.</param>
 /// <param name="IsVoter">False for a read replica.</param>
 internal sealed record DesiredMember(int Id, string Address, bool IsVoter);

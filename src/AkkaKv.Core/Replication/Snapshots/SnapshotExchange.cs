@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Decides which snapshots a replica sends and accepts: to catch up beyond the log (R4), to seed an uninitialized store (R12), or to repair
+/// Decides which snapshots a replica sends and accepts: to catch up beyond the log (R4), to seed uninitialized storage (R12), or to repair
 /// a diverged state (R25).
 /// </summary>
 internal sealed class SnapshotExchange(
@@ -12,7 +12,7 @@ internal sealed class SnapshotExchange(
 
     public SnapshotReceiver Receiver { get; } = new(settings, rules, ready);
 
-    /// <summary>The last entry in the store's newest snapshot.</summary>
+    /// <summary>The last entry in the storage's newest snapshot.</summary>
     public LogIndex Latest { get; private set; }
 
     public Instant NextWake(DiskRoom room) => Instant.Min(Sender.NextWake, Receiver.StallsAt(isLogBlocked: room == DiskRoom.None));
@@ -44,7 +44,7 @@ internal sealed class SnapshotExchange(
     public bool OnChunk(ReplicaId from, Message.SnapshotChunk chunk)
     {
         var wanted = acceptor.Mode == StoreMode.Blank
-            ? chunk.Seed == acceptor.Store && acceptor.Store != StoreId.None && acceptor.IsSettled
+            ? chunk.Seed == acceptor.Storage && acceptor.Storage != StoreId.None && acceptor.IsSettled
             : chunk.Epoch == acceptor.Promised && acceptor.IsSettled;
         if (!wanted) return false;
         if (acceptor.Mode == StoreMode.Voter && !Needs(chunk.Position))
@@ -61,14 +61,14 @@ internal sealed class SnapshotExchange(
     /// <summary>Ends a transfer whose snapshot is durable, and moves the log to it. The caller replaces the state.</summary>
     /// <param name="transfer">The transfer.</param>
     /// <param name="position">The last position that the snapshot covers.</param>
-    /// <param name="seeded">The cluster that an uninitialized store joins with this snapshot; null for a voter.</param>
+    /// <param name="seeded">The cluster that uninitialized storage joins with this snapshot; null for a voter.</param>
     /// <returns>False if the snapshot is no longer wanted.</returns>
     public bool TryInstall(SnapshotTransfer transfer, LogPosition position, out ClusterId? seeded)
     {
         var seed = Receiver.Seed;
         seeded = acceptor.Mode == StoreMode.Blank ? seed.Cluster : null;
         if (!Receiver.Finish(transfer, done: true) || !Needs(position)) return false;
-        if (seeded is not null && (seed.Store != acceptor.Store || transfer.Epoch <= acceptor.Promised)) return false;
+        if (seeded is not null && (seed.Storage != acceptor.Storage || transfer.Epoch <= acceptor.Promised)) return false;
 
         // R25: a repair replaces only the state. The entries after the snapshot may have been acknowledged, so they stay.
         if (log.HasPosition(position))

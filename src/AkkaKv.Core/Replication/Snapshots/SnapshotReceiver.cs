@@ -14,8 +14,8 @@ internal sealed class SnapshotReceiver(ReplicationSettings settings, ProtocolRul
     /// <summary>The transfer in progress; null if there is none.</summary>
     public SnapshotTransfer? Transfer => _length > 0 ? _transfer : null;
 
-    /// <summary>The uninitialized store that the incoming snapshot makes a voter, and its cluster.</summary>
-    public (StoreId Store, ClusterId Cluster) Seed { get; private set; }
+    /// <summary>The uninitialized storage that the incoming snapshot makes a voter, and its cluster.</summary>
+    public (StoreId Storage, ClusterId Cluster) Seed { get; private set; }
 
     /// <summary>
     /// Returns when the transfer is abandoned unless another chunk arrives. That is sooner while the log waits for the file's space.

@@ -32,7 +32,7 @@ internal sealed class PreVote(ReplicationSettings settings)
     }
 
     /// <summary>
-    /// Records another replica's reply. An uninitialized store abstains, because it could not promise. One that was nominated during the
+    /// Records another replica's reply. An uninitialized replica abstains, because it could not promise. One that was nominated during the
     /// bootstrap votes, because the takeover promotes it.
     /// </summary>
     public void OnReply(ReplicaId from, Message.Inspected reply, Instant now)

@@ -37,7 +37,7 @@ internal sealed class Standby(ReplicationSettings settings, ProtocolRules rules,
     /// <summary>This server's position in the order in which the singleton moves; 0 for the first, null if unknown.</summary>
     public int? Rank { get; set; }
 
-    /// <summary>The own store's cluster, once it is a voter.</summary>
+    /// <summary>The own storage's cluster, once it is a voter.</summary>
     public ClusterId Cluster { get; private set; }
 
     /// <summary>The highest round that any inspected replica has promised.</summary>

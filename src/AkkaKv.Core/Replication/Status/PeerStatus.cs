@@ -44,6 +44,6 @@ public enum PeerCondition : byte
     /// <summary>The replica is far behind, and receives older entries or a snapshot.</summary>
     CatchingUp,
 
-    /// <summary>The replica's store is uninitialized, and must be filled before it votes.</summary>
+    /// <summary>The replica's storage is uninitialized, and must be filled before it votes.</summary>
     Uninitialized,
 }

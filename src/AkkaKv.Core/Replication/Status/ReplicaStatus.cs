@@ -4,15 +4,16 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core;
 
-/// <summary>Whether a replica's store may vote (rule R12).</summary>
+/// <summary>Whether a replica's storage may vote (rule R12).</summary>
 public enum StoreMode : byte
 {
     /// <summary>
-    /// The store is uninitialized, because it is new or was lost. It cannot promise, acknowledge, hold a lease or lead until it is seeded.
+    /// The storage is uninitialized, because it is new or was lost. It cannot promise, acknowledge, hold a lease or lead until it is
+    /// seeded.
     /// </summary>
     Blank = 1,
 
-    /// <summary>The promises and entries of the store count towards majorities.</summary>
+    /// <summary>The promises and entries of the storage count towards majorities.</summary>
     Voter,
 }
 

@@ -10,10 +10,10 @@ internal sealed class DefinitionSet(KeyValueState state)
 {
     private readonly UserList? _users = state.Users;
     private readonly Tree _configured = TableOf(state, DefinitionTables.Configured);
-    private readonly Tree _scripts = TableOf(state, ScriptStore.Loaded);
+    private readonly Tree _scripts = TableOf(state, ScriptTables.Loaded);
     private readonly Tree _libraries = TableOf(state, Libraries.All);
     private readonly Tree _unshared = TableOf(state, DefinitionTables.Unshared);
-    private readonly bool _hasLongLimit = !TableOf(state, ScriptStore.LongLimit).IsEmpty;
+    private readonly bool _hasLongLimit = !TableOf(state, ScriptTables.LongLimit).IsEmpty;
 
     public DefinitionState State { get; } = state.Shard!.Definitions;
 

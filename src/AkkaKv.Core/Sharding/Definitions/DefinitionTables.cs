@@ -2,7 +2,7 @@ using AkkaKv.Core.Operations.Scripts;
 
 namespace AkkaKv.Core.Sharding;
 
-/// <summary>The hashes that only a shard has in its script database, beside those of <see cref="ScriptStore"/>.</summary>
+/// <summary>The hashes that only a shard has in its script database, beside those of <see cref="ScriptTables"/>.</summary>
 internal static class DefinitionTables
 {
     /// <summary>

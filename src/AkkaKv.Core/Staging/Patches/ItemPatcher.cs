@@ -24,11 +24,11 @@ internal static class ItemPatcher
         }
 
         x.Budget.ChargeBytes(cost);
-        var store = databases.Open(header.Database);
-        var target = store.LookupForWrite(header.Key, timestamp: 0);
+        var keyspace = databases.Open(header.Database);
+        var target = keyspace.LookupForWrite(header.Key, timestamp: 0);
         var isApplied = target.Item?.Type == header.Type.Code && (target.Item is CollectionItem
-            ? TryPatchCollection(store, target, header, body, x.Index)
-            : TryPatchString(ref x, store, target, header, body));
+            ? TryPatchCollection(keyspace, target, header, body, x.Index)
+            : TryPatchString(ref x, keyspace, target, header, body));
         return isApplied ? null : ItemValidator.Describe(header.Database, header.Key, "does not match its patch");
     }
 
@@ -46,7 +46,7 @@ internal static class ItemPatcher
     }
 
     private static bool TryPatchString(
-        ref Execution x, ItemStore store, scoped in WriteTarget target, ItemHeader header, scoped ReadOnlySpan<byte> edits)
+        ref Execution x, Keyspace keyspace, scoped in WriteTarget target, ItemHeader header, scoped ReadOnlySpan<byte> edits)
     {
         var length = target.Item!.Value.Length;
         var rest = edits;
@@ -58,23 +58,23 @@ internal static class ItemPatcher
             edits = rest;
         }
 
-        var value = store.Edit(target, length, x.Index);
+        var value = keyspace.Edit(target, length, x.Index);
         while (ReceivedEdit.TryTake(ref edits, out var edit))
         {
             if (edit.Kind != EditKind.Overwrite || edit.Position > length - edit.Value.Length) return false;
             edit.Value.CopyTo(value[(int)edit.Position..]);
         }
 
-        var edited = store.LookupForWrite(header.Key, timestamp: 0);
-        if (edited.Item!.ExpireAt != header.ExpireAt) store.Write(edited, edited.Item, x.Index, header.ExpireAt);
+        var edited = keyspace.LookupForWrite(header.Key, timestamp: 0);
+        if (edited.Item!.ExpireAt != header.ExpireAt) keyspace.Write(edited, edited.Item, x.Index, header.ExpireAt);
         return true;
     }
 
     private static bool TryPatchCollection(
-        ItemStore store, in WriteTarget target, ItemHeader header, ReadOnlySpan<byte> edits, LogIndex version)
+        Keyspace keyspace, in WriteTarget target, ItemHeader header, ReadOnlySpan<byte> edits, LogIndex version)
     {
         var item = (CollectionItem)target.Item!;
-        var (type, elements, index, writer) = (DataTypeTable.Of(item), item.Elements, item.Index, store.WriterFor(target));
+        var (type, elements, index, writer) = (DataTypeTable.Of(item), item.Elements, item.Index, keyspace.WriterFor(target));
         while (ReceivedEdit.TryTake(ref edits, out var edit))
         {
             var isValid = edit.Kind switch
@@ -90,7 +90,7 @@ internal static class ItemPatcher
         }
 
         if (elements.IsEmpty && !type.MayBeEmpty) return false;
-        store.Write(target, type.Code, elements, index, version, header.ExpireAt, isChange: true);
+        keyspace.Write(target, type.Code, elements, index, version, header.ExpireAt, isChange: true);
         return true;
     }
 

@@ -54,7 +54,7 @@ internal sealed class UndoLog
     /// Records that an item replaced another. <paramref name="old"/> is null for an insertion, and <paramref name="item"/> is null for a
     /// removal.
     /// </summary>
-    public void Record(ItemStore store, Item? old, Item? item)
+    public void Record(Keyspace keyspace, Item? old, Item? item)
     {
         if (!IsRecording) return;
         var isPreserved = old is not null && MustPreserve(old);
@@ -68,15 +68,15 @@ internal sealed class UndoLog
         }
 
         if (item is not null) _created[item] = _records.Count;
-        _records.Add(new UndoRecord(store, old, item, null));
+        _records.Add(new UndoRecord(keyspace, old, item, null));
         AllocatedBytes += RecordBytes;
     }
 
-    /// <summary>Records that the contents of a store were replaced.</summary>
-    public void Record(ItemStore store, StoreContents previous)
+    /// <summary>Records that the contents of a keyspace were replaced.</summary>
+    public void Record(Keyspace keyspace, KeyspaceContents previous)
     {
         if (!IsRecording) return;
-        Record(() => store.Exchange(previous));
+        Record(() => keyspace.Exchange(previous));
         AllocatedBytes += TableContents.EmptyBytes;
     }
 
@@ -103,14 +103,14 @@ internal sealed class UndoLog
     }
 
     /// <summary>Either a change of one key, or an action that undoes another change.</summary>
-    private readonly record struct UndoRecord(ItemStore? Store, Item? Old, Item? Item, Action? Undo)
+    private readonly record struct UndoRecord(Keyspace? Keyspace, Item? Old, Item? Item, Action? Undo)
     {
         public void RollBack()
         {
             (Old as CollectionItem)?.Ownership.ReleaseAsPinned();
-            if (Store is null) Undo!();
-            else if (Old is not null) Store.Put(Item, Old);
-            else Store.Remove(Item!);
+            if (Keyspace is null) Undo!();
+            else if (Old is not null) Keyspace.Put(Item, Old);
+            else Keyspace.Remove(Item!);
         }
     }
 }

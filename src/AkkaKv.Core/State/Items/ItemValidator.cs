@@ -30,7 +30,7 @@ internal static class ItemValidator
 
     /// <summary>Applies the additional rules for a field of one of the hashes in the script database.</summary>
     public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
-        ScriptStore.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
+        ScriptTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
         : !table.SequenceEqual(Libraries.All) || IsLibrary(NameTree.In(key), value);
 
     /// <summary>Returns an error message that names an item and its problem.</summary>

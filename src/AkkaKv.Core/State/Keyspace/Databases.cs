@@ -17,7 +17,7 @@ internal sealed class Databases
     /// <summary>In views and snapshots, this offset is added to the numbers of the staging area's databases.</summary>
     public const int FirstStaged = ScriptDatabase + 1;
 
-    private readonly ItemStore?[] _stores = new ItemStore?[ScriptDatabase + 1];
+    private readonly Keyspace?[] _keyspaces = new Keyspace?[ScriptDatabase + 1];
     private readonly List<PointInTimeView> _views;
     private readonly ClusterId _cluster;
 
@@ -34,7 +34,7 @@ internal sealed class Databases
     }
 
     /// <summary>Database 0.</summary>
-    public ItemStore First { get; }
+    public Keyspace First { get; }
 
     /// <summary>The limits on the work of one entry.</summary>
     public EntryBudget Budget { get; set; } = EntryBudget.Default;
@@ -58,30 +58,30 @@ internal sealed class Databases
     public WriteObservers Observers { get; }
 
     /// <summary>The number of keys in all databases that clients can select.</summary>
-    public long Count => Sum(static store => store.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
+    public long Count => Sum(static keyspace => keyspace.Table.Count) - (Find(ScriptDatabase)?.Table.Count ?? 0);
 
     /// <summary>
     /// The memory of all databases. Empty ones count as zero, so the value is the same on all replicas whichever of them exist.
     /// </summary>
-    public long MemoryBytes => Sum(static store => store.Table.Count == 0 ? 0 : store.Table.MemoryBytes);
+    public long MemoryBytes => Sum(static keyspace => keyspace.Table.Count == 0 ? 0 : keyspace.Table.MemoryBytes);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that locks occupy.</summary>
-    public long LockBytes => Sum(static store => store.Expiries.LockBytes);
+    public long LockBytes => Sum(static keyspace => keyspace.Expiries.LockBytes);
 
     /// <summary>The most bytes that the items of all databases take in a snapshot.</summary>
-    public long SnapshotBytes => Sum(static store => store.Table.SnapshotBytes);
+    public long SnapshotBytes => Sum(static keyspace => keyspace.Table.SnapshotBytes);
 
     /// <summary>The number of evicted keys.</summary>
-    public long Evicted => Sum(static store => store.Evicted);
+    public long Evicted => Sum(static keyspace => keyspace.Evicted);
 
-    /// <inheritdoc cref="ItemStore.EvictedBytes"/>
-    public long EvictedBytes => Sum(static store => store.EvictedBytes);
+    /// <inheritdoc cref="Keyspace.EvictedBytes"/>
+    public long EvictedBytes => Sum(static keyspace => keyspace.EvictedBytes);
 
     /// <summary>The number of keys removed by expiry.</summary>
-    public long Expired => Sum(static store => store.Expired);
+    public long Expired => Sum(static keyspace => keyspace.Expired);
 
     /// <summary>The number of hash fields removed by expiry.</summary>
-    public long ExpiredFields => Sum(static store => store.ExpiredFields);
+    public long ExpiredFields => Sum(static keyspace => keyspace.ExpiredFields);
 
     /// <summary>The earliest expiry in any database, in Unix milliseconds.</summary>
     public long SoonestExpiry
@@ -89,13 +89,13 @@ internal sealed class Databases
         get
         {
             var soonest = Item.NoExpiry;
-            foreach (var store in _stores) soonest = Math.Min(soonest, store?.Expiries.Soonest ?? Item.NoExpiry);
+            foreach (var keyspace in _keyspaces) soonest = Math.Min(soonest, keyspace?.Expiries.Soonest ?? Item.NoExpiry);
             return soonest;
         }
     }
 
     /// <summary>Returns a database, or null if it has not been created.</summary>
-    public ItemStore? Find(int number) => Volatile.Read(ref _stores[number]);
+    public Keyspace? Find(int number) => Volatile.Read(ref _keyspaces[number]);
 
     /// <summary>Returns the number of keys that all selectable databases have in a hash slot.</summary>
     public long CountIn(int slot)
@@ -105,17 +105,17 @@ internal sealed class Databases
         return count;
     }
 
-    public long CountIn(SlotSet slots) => Sum(store => store.Number == ScriptDatabase ? 0 : store.Table.CountIn(slots));
+    public long CountIn(SlotSet slots) => Sum(keyspace => keyspace.Number == ScriptDatabase ? 0 : keyspace.Table.CountIn(slots));
 
     /// <summary>Returns those of the slots that have a key.</summary>
     public SlotSet OccupiedIn(SlotSet slots) => SlotSet.Of(slots.Where(slot => CountIn(slot) > 0));
 
-    public ItemStore Open(int number)
+    public Keyspace Open(int number)
     {
-        if (_stores[number] is { } store) return store;
-        store = new ItemStore(number, new KeyTable(_cluster, _views), UndoLog, Observers, Notifier, Writer);
-        Volatile.Write(ref _stores[number], store);
-        return store;
+        if (_keyspaces[number] is { } keyspace) return keyspace;
+        keyspace = new Keyspace(number, new KeyTable(_cluster, _views), UndoLog, Observers, Notifier, Writer);
+        Volatile.Write(ref _keyspaces[number], keyspace);
+        return keyspace;
     }
 
     /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
@@ -133,8 +133,8 @@ internal sealed class Databases
     /// <summary>Sets the clock with which key accesses are recorded for eviction.</summary>
     public void SetClock(uint clock)
     {
-        foreach (var store in _stores)
-            if (store is not null) store.Clock = clock;
+        foreach (var keyspace in _keyspaces)
+            if (keyspace is not null) keyspace.Clock = clock;
     }
 
     /// <summary>Removes all keys from all databases, but keeps scripts and functions.</summary>
@@ -165,9 +165,9 @@ internal sealed class Databases
     /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
     public void ReplaceWith(Databases staged, Rules rules)
     {
-        for (var number = 0; number < _stores.Length; number++)
+        for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (staged.Find(number) is { } store) Open(number).Exchange(store.Contents);
+            if (staged.Find(number) is { } keyspace) Open(number).Exchange(keyspace.Contents);
             else Find(number)?.Clear();
 
             // Below level 6 an empty database counts as replaced only if the area has created it, which a snapshot does not show.
@@ -206,21 +206,21 @@ internal sealed class Databases
         // All tables share the list of views, because SWAPDB can move the viewed contents to any of them.
         _views.RemoveAll(static old => old.IsClosed);
         _views.Add(view);
-        for (var number = 0; number < _stores.Length; number++)
+        for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (_stores[number] is { } store && (only ?? number) == number) view.Add(number, store.Table.Contents);
+            if (_keyspaces[number] is { } keyspace && (only ?? number) == number) view.Add(number, keyspace.Table.Contents);
         }
 
-        for (var number = 0; number < _stores.Length; number++)
+        for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (staged?.Find(number) is { } store) view.Add(FirstStaged + number, store.Table.Contents);
+            if (staged?.Find(number) is { } keyspace) view.Add(FirstStaged + number, keyspace.Table.Contents);
         }
     }
 
-    private long Sum(Func<ItemStore, long> metric)
+    private long Sum(Func<Keyspace, long> metric)
     {
         var sum = 0L;
-        for (var number = 0; number < _stores.Length; number++) sum += Find(number) is { } store ? metric(store) : 0;
+        for (var number = 0; number < _keyspaces.Length; number++) sum += Find(number) is { } keyspace ? metric(keyspace) : 0;
         return sum;
     }
 

@@ -33,7 +33,7 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>See <see cref="KeyValueState.ExpiryTime"/>.</summary>
     public long ExpiryTime { get; init; }
 
-    public required StoreRegistry Stores { get; init; }
+    public required StoreRegistry Registry { get; init; }
 
     public required Rules Rules { get; init; }
 

@@ -16,7 +16,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private KeyValueState? _state;
     private LogPosition _position;
     private long _timestamp;
-    private StoreRegistry _stores = StoreRegistry.Empty;
+    private StoreRegistry _registry = StoreRegistry.Empty;
     private long _lastSessionId;
     private OutcomesImage? _outcomes;
     private long _itemsExpected;
@@ -81,7 +81,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         _sessionsExpected = payload.TakeInt32();
         if (index < LogIndex.Zero || _itemsExpected < 0 || _lastSessionId < 0 || _sessionsExpected < 0)
             throw Damaged("the header holds a negative number");
-        if (!StoreRegistry.TryDecode(payload, out _stores)) throw Damaged("the store registry is malformed");
+        if (!StoreRegistry.TryDecode(payload, out _registry)) throw Damaged("the store registry is malformed");
         _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
         _items = new SnapshotItemReader(
             Version, index, digest is null ? new SnapshotItemLoader(_state, onItem) : new SnapshotItemVerifier(digest));
@@ -175,7 +175,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (_sessionsRestored) return;
         if (_sessions.Count != _sessionsExpected || _results.Count != _resultsExpected) throw Damaged("sessions or results are missing");
         _sessionsRestored = true;
-        State.Restore(_position, _timestamp, _stores, _lastSessionId, _sessions, _outcomes);
+        State.Restore(_position, _timestamp, _registry, _lastSessionId, _sessions, _outcomes);
     }
 
     private void ReadItems(ReadOnlySpan<byte> payload)

@@ -156,7 +156,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
         PutInt64(view.Count);
         PutInt64(view.LastSessionId);
         PutInt32(view.Sessions.Count);
-        _block.Write(view.Stores.Encode());
+        _block.Write(view.Registry.Encode());
     }
 
     private void FillUpload(Upload upload)

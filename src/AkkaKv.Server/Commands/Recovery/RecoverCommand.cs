@@ -28,17 +28,17 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
     public int Run(Func<Roster?> configured, SurvivorAddress address, bool isConfirmed)
     {
         if (!Directory.Exists(directory))
-            throw new StoreRefusedException($"{directory} is not a directory");
+            throw new StorageRefusedException($"{directory} is not a directory");
         var files = LocalFiles.In(directory);
-        if (StoreReplacement.TryResume(files) is { } interrupted)
+        if (StorageReplacement.TryResume(files) is { } interrupted)
         {
             output.WriteLine($"Completed an interrupted recovery. The old files are in {Path.Combine(directory, interrupted)}.");
             return ExitCode.Success;
         }
 
-        using var store = StoppedStore.Open(files);
-        var data = SurvivingData.Read(store, directory, output);
-        var ordinal = store.Identity.Server;
+        using var storage = OfflineStorage.Open(files);
+        var data = SurvivingData.Read(storage, directory, output);
+        var ordinal = storage.Identity.Server;
 
         // The roster file can be ahead of the log, because a server also learns rosters from its peers (M10).
         var old = new[] { data.State.Stores.Roster, RosterFile.Read(files) }.MaxBy(static roster => roster?.Version) ?? configured();
@@ -51,24 +51,24 @@ internal sealed class RecoverCommand(string directory, TextWriter output, TextRe
 
         if (Detaches)
             data.State.Detach();
-        Replace(files, store, data.State, RosterOfOne(self, old));
+        Replace(files, storage, data.State, RosterOfOne(self, old));
         return ExitCode.Success;
     }
 
-    private void Replace(IFileSystem files, StoppedStore store, KeyValueState state, Roster roster)
+    private void Replace(IFileSystem files, OfflineStorage storage, KeyValueState state, Roster roster)
     {
         var self = roster.Members[0];
         var folder = string.Create(CultureInfo.InvariantCulture, $"before-recovery-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}");
         var cluster = new ClusterId(Guid.NewGuid());
-        var stores = StoreRegistry.Empty.With(self.Ordinal, new StoreId(Guid.NewGuid())).With(roster);
+        var registry = StoreRegistry.Empty.With(self.Ordinal, new StoreId(Guid.NewGuid())).With(roster);
         var (lastEpoch, lastIndex) = state.Applied;
         var position = new LogPosition(
             new Epoch(lastEpoch.Round + 1, self.Ordinal.Ordinal, (ulong)Random.Shared.NextInt64()), lastIndex + Limits.RecoveryIndexGap);
         output.WriteLine("Writing the new store...");
 
         // The new store will not show which release wrote the data.
-        InsecureClusterExemption.TryClaim(files, store);
-        StoreReplacement.Run(files, () => state.OpenViewForNewCluster(cluster, position, stores), folder);
+        InsecureClusterExemption.TryClaim(files, storage);
+        StorageReplacement.Run(files, () => state.OpenViewForNewCluster(cluster, position, registry), folder);
         output.WriteLine($"Server {self.Id} is now the only server of cluster {cluster}. Start it as before, then add servers.");
         output.WriteLine($"The old files are in {Path.Combine(directory, folder)}. Delete them when you no longer need them.");
     }

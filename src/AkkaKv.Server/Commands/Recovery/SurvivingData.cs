@@ -17,16 +17,16 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
     /// </summary>
     private const int UncommittedMax = ReplicationSettings.EntriesInFlightDefault + EntryWindow.EntriesMax;
 
-    /// <exception cref="StoreRefusedException">The store has no data, or was written by a later release.</exception>
-    /// <exception cref="DamagedDataException">The store is damaged.</exception>
-    public static SurvivingData Read(StoppedStore store, string directory, TextWriter output)
+    /// <exception cref="StorageRefusedException">The storage has no data, or was written by a later release.</exception>
+    /// <exception cref="DamagedDataException">The storage is damaged.</exception>
+    public static SurvivingData Read(OfflineStorage storage, string directory, TextWriter output)
     {
         try
         {
-            var data = Replay(store, new ProgressReporter(output, "Replaying the log", "entries"));
+            var data = Replay(storage, new ProgressReporter(output, "Replaying the log", "entries"));
             return data.State.AppliedIndex > LogIndex.Zero
                 ? data
-                : throw new StoreRefusedException($"{directory} has never received any data. Recover from another server's directory");
+                : throw new StorageRefusedException($"{directory} has never received any data. Recover from another server's directory");
         }
         catch (SnapshotDamagedException damaged)
         {
@@ -34,15 +34,15 @@ internal sealed record SurvivingData(KeyValueState State, LogIndex Committed)
         }
         catch (SoftwareTooOldException newer)
         {
-            throw new StoreRefusedException(newer.Message, newer);
+            throw new StorageRefusedException(newer.Message, newer);
         }
     }
 
-    private static SurvivingData Replay(StoppedStore store, ProgressReporter progress)
+    private static SurvivingData Replay(OfflineStorage storage, ProgressReporter progress)
     {
-        var state = store.LoadSnapshot();
+        var state = storage.LoadSnapshot();
         var (committed, barrier) = (state.AppliedIndex, state.AppliedIndex);
-        foreach (var entry in store.ReadAfter(state.AppliedIndex))
+        foreach (var entry in storage.ReadAfter(state.AppliedIndex))
         {
             if (entry.Epoch != state.Applied.Epoch) barrier = entry.Index;
             if (entry.Index - barrier >= UncommittedMax) committed = entry.Index + -UncommittedMax;

@@ -10,7 +10,7 @@ namespace AkkaKv.Server.Commands.Recovery;
 internal sealed record SurvivorAddress(int? Id, IReadOnlyDictionary<string, string> Changes)
 {
     /// <summary>Returns the only member of the new cluster.</summary>
-    /// <param name="ordinal">The ordinal of the server's store.</param>
+    /// <param name="ordinal">The ordinal of the server's storage.</param>
     /// <param name="known">The server according to its data or configuration; null if neither lists it.</param>
     /// <exception cref="ConfigurationProblemException">The id or the address is missing or invalid.</exception>
     public RosterMember Resolve(ReplicaId ordinal, RosterMember? known)

@@ -73,7 +73,7 @@ public sealed class DataTypeTests
     private static void AssertSnapshotLoads(TestLog source)
     {
         var verifier = SnapshotReader.Verifying(StateDigest.Of(source.State));
-        verifier.Append(TestStore.Encode(source.State));
+        verifier.Append(TestStorage.Encode(source.State));
         verifier.Complete();
 
         Assert.Equal(ItemsOf(source).Select(SnapshotTests.Describe), ItemsOf(source.Copy()).Select(SnapshotTests.Describe));

@@ -156,7 +156,7 @@ public sealed class PatchProperties
     private static TestLog Verified(TestLog log, TestLog expected)
     {
         var verifier = SnapshotReader.Verifying(StateDigest.Of(expected.State));
-        verifier.Append(TestStore.Encode(log.State));
+        verifier.Append(TestStorage.Encode(log.State));
         verifier.Complete();
         return log.Copy();
     }

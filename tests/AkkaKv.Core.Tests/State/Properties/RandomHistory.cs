@@ -59,7 +59,7 @@ internal sealed class RandomHistory
 
     /// <summary>Describes the libraries, the loaded scripts and the script limit.</summary>
     public static string CodeOf(KeyValueState state) => string.Join('\n',
-        new byte[][] { [.. Libraries.All], [.. Libraries.Functions], [.. ScriptStore.Loaded], [.. ScriptStore.LongLimit] }
+        new byte[][] { [.. Libraries.All], [.. Libraries.Functions], [.. ScriptTables.Loaded], [.. ScriptTables.LongLimit] }
             .Select(table => state.Find(table, Databases.ScriptDatabase) is { } item ? SnapshotTests.Describe(item) : ""));
 
     private int NextDatabase() => _random.Next(12) == 0 ? _random.Pick(UsedDatabases) : 0;
@@ -83,7 +83,7 @@ internal sealed class RandomHistory
     {
         var digest = StateDigest.Of(Steady.State);
         var verifier = SnapshotReader.Verifying(digest);
-        verifier.Append(TestStore.Encode(_restarted.State));
+        verifier.Append(TestStorage.Encode(_restarted.State));
         verifier.Complete();
         _restarted.Reload();
         Assert.Null(digest.FindDifference(StateDigest.Of(_restarted.State)));

@@ -27,7 +27,7 @@ internal sealed record TestRestore(long Id, string[] Mode, byte[] Records, param
         var records = new ArrayBufferWriter<byte>();
         var writer = new RecordWriter((record, _) => records.Write(record), fragmentElements);
         var backup = new SnapshotReader(loadsItems: false, writer.Write);
-        backup.Append(TestStore.Encode(state));
+        backup.Append(TestStorage.Encode(state));
         backup.Complete();
         foreach (var (database, command) in tail)
             writer.Write(database, RandomCommands.Find(command)!, RandomCommands.ArgumentsOf(command));

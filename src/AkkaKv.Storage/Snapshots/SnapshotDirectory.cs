@@ -5,10 +5,10 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Storage.Snapshots;
 
 /// <summary>
-/// Manages a store's snapshot files. A complete file becomes current only when a checkpoint or restart record refers to it. The previous
-/// file is retained until then, so a crash always leaves a complete current snapshot.
+/// Manages the storage's snapshot files. A complete file becomes current only when a checkpoint or restart record refers to it. The
+/// previous file is retained until then, so a crash always leaves a complete current snapshot.
 /// </summary>
-internal sealed class SnapshotStore
+internal sealed class SnapshotDirectory
 {
     private readonly IFileSystem _files;
     private readonly Lock _lock = new();
@@ -20,7 +20,7 @@ internal sealed class SnapshotStore
     /// <param name="files">The data directory.</param>
     /// <param name="pause">Throttles the writing of local snapshots; null for no throttling.</param>
     /// <param name="reserve">The space to use when the disk is full.</param>
-    internal SnapshotStore(IFileSystem files, Action<TimeSpan>? pause, DiskReserve reserve) =>
+    internal SnapshotDirectory(IFileSystem files, Action<TimeSpan>? pause, DiskReserve reserve) =>
         (_files, _pause, Reserve) = (files, pause, reserve);
 
     internal DiskReserve Reserve { get; }

@@ -13,13 +13,13 @@ namespace AkkaKv.Storage;
 /// A server's persistent state. It is opened and recovered at startup, and stays locked until the server stops. The directory contains
 /// <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (the preallocated next segment),
 /// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files, <c>roster</c> once the servers have changed, and
-/// <c>distrusted</c> if the store must not be used again.
+/// <c>distrusted</c> if the storage must not be used again.
 /// </summary>
 /// <remarks>
 /// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
 /// snapshot and the covered segments deleted. The identity file mirrors the log.
 /// </remarks>
-internal sealed class DurableStore : IDisposable
+internal sealed class ReplicaStorage : IDisposable
 {
     private readonly IDisposable _lock;
     private readonly IFileSystem _files;
@@ -33,15 +33,15 @@ internal sealed class DurableStore : IDisposable
     private long _cleanupDueAtStateBytes;
     private volatile bool _isSegmentRefused;
 
-    private DurableStore(
-        IDisposable directoryLock, IFileSystem files, StoreOptions options, StoreIdentity identity,
+    private ReplicaStorage(
+        IDisposable directoryLock, IFileSystem files, StorageOptions options, StorageIdentity identity,
         Func<SnapshotFileReader, KeyValueState>? load)
     {
         _lock = directoryLock;
         _files = files;
         _reserve = new DiskReserve(files);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
-        Snapshots = new SnapshotStore(files, options.PrepareInBackground ? PauseSnapshot : null, _reserve);
+        Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? PauseSnapshot : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
@@ -63,11 +63,11 @@ internal sealed class DurableStore : IDisposable
         }
     }
 
-    public StoreIdentity Identity { get; private set; }
+    public StorageIdentity Identity { get; private set; }
 
     public WriteAheadLog Log { get; }
 
-    public SnapshotStore Snapshots { get; }
+    public SnapshotDirectory Snapshots { get; }
 
     /// <summary>The entries after the snapshot, read from disk as they are enumerated. Nothing may be written meanwhile.</summary>
     /// <exception cref="DamagedDataException">An entry is corrupt.</exception>
@@ -82,7 +82,7 @@ internal sealed class DurableStore : IDisposable
                 yield return entry;
             }
 
-            // A read ends early if the store is closed. A replica with a shorter log would disown entries that it has acknowledged.
+            // A read ends early if the storage is closed. A replica with a shorter log would disown entries that it has acknowledged.
             Invariant.Holds(last == Log.Content.Last);
         }
     }
@@ -99,18 +99,18 @@ internal sealed class DurableStore : IDisposable
     /// <summary>Space for what the data still gains once growth is refused: the writes in flight, and locks (rule R32).</summary>
     private long LateGrowthBytes => _segmentBytes / 2;
 
-    /// <summary>Locks the directory and recovers the store. An empty directory becomes an uninitialized store.</summary>
+    /// <summary>Locks the directory and recovers the storage. An empty directory becomes uninitialized storage.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
-    /// <exception cref="StoreRefusedException">This server cannot use the directory.</exception>
+    /// <exception cref="StorageRefusedException">This server cannot use the directory.</exception>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     /// <param name="files">The data directory.</param>
-    /// <param name="options">The store's owner and layout.</param>
+    /// <param name="options">The storage's owner and layout.</param>
     /// <param name="preload">
     /// Reads the state from the newest snapshot on a separate thread while the log is being recovered, for <see cref="Load"/> to return.
     /// Pass null to do all work on the caller's thread.
     /// </param>
-    public static DurableStore Open(
-        IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? preload = null)
+    public static ReplicaStorage Open(
+        IFileSystem files, StorageOptions options, Func<SnapshotFileReader, KeyValueState>? preload = null)
     {
         Invariant.Holds(options.SegmentBytes >= SegmentFactory.SegmentBytesMin);
         Invariant.Holds(options.SegmentBytes % LogFormat.BlockBytes == 0);
@@ -118,7 +118,7 @@ internal sealed class DurableStore : IDisposable
         var directoryLock = files.Lock(FileNames.Lock);
         try
         {
-            StoreReplacement.ThrowIfSwitching(files);
+            StorageReplacement.ThrowIfSwitching(files);
             RemoveTemporaries(files);
 
             // A killed process may have left unsynced directory entries. Sync them before anything comes to depend on them.
@@ -130,9 +130,9 @@ internal sealed class DurableStore : IDisposable
             catch (DamagedDataException) when (options.DiscardDamagedInto is not null)
             {
                 Quarantine(files, options.DiscardDamagedInto);
-                var store = Recover(directoryLock, files, options, preload);
-                store.DiscardedInto = options.DiscardDamagedInto;
-                return store;
+                var storage = Recover(directoryLock, files, options, preload);
+                storage.DiscardedInto = options.DiscardDamagedInto;
+                return storage;
             }
         }
         catch
@@ -156,7 +156,7 @@ internal sealed class DurableStore : IDisposable
             state = load(reader);
         }
 
-        // Drop the reference. Otherwise the store would keep this state alive after the replica has replaced it.
+        // Drop the reference. Otherwise the storage would keep this state alive after the replica has replaced it.
         _state = null;
         return new RecoveredReplica
         {
@@ -231,8 +231,8 @@ internal sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// Marks the store as unusable because it is intact but older than what this server acknowledged (rule R12). Every later startup treats
-    /// it as damaged. Callable from any thread.
+    /// Marks the storage as unusable because it is intact but older than what this server acknowledged (rule R12). Every later startup
+    /// treats it as damaged. Callable from any thread.
     /// </summary>
     /// <param name="reason">The explanation for the operator.</param>
     /// <returns>The exception that the next startup will throw.</returns>
@@ -247,7 +247,7 @@ internal sealed class DurableStore : IDisposable
         }
         catch (StorageFailureException)
         {
-            // The marker could not be written. The leader will detect the stale store again after the next startup.
+            // The marker could not be written. The leader will detect the stale storage again after the next startup.
         }
 
         return new DamagedDataException(_files.PathOf(FileNames.Distrusted), 0, reason);
@@ -259,8 +259,8 @@ internal sealed class DurableStore : IDisposable
         _lock.Dispose();
     }
 
-    private static DurableStore Recover(
-        IDisposable directoryLock, IFileSystem files, StoreOptions options, Func<SnapshotFileReader, KeyValueState>? preload)
+    private static ReplicaStorage Recover(
+        IDisposable directoryLock, IFileSystem files, StorageOptions options, Func<SnapshotFileReader, KeyValueState>? preload)
     {
         var names = files.List();
         if (names.Contains(FileNames.Distrusted))
@@ -268,17 +268,17 @@ internal sealed class DurableStore : IDisposable
             throw new DamagedDataException(files.PathOf(FileNames.Distrusted), 0, ReadDistrustReason(files));
         }
 
-        if (!names.Contains(FileNames.Identity)) StoreCreation.Run(files, options, names);
+        if (!names.Contains(FileNames.Identity)) StorageCreation.Run(files, options, names);
 
-        var identity = StoreIdentity.Read(files);
+        var identity = StorageIdentity.Read(files);
         if (identity.Server != options.Server)
         {
-            throw new StoreRefusedException(
+            throw new StorageRefusedException(
                 $"the data in {files.Root} belongs to another server: it has position {identity.Server.Ordinal + 1} in id order, "
                 + $"but this server has position {options.Server.Ordinal + 1}");
         }
 
-        return new DurableStore(directoryLock, files, options, identity, preload);
+        return new ReplicaStorage(directoryLock, files, options, identity, preload);
     }
 
     private static string ReadDistrustReason(IFileSystem files)
@@ -296,7 +296,7 @@ internal sealed class DurableStore : IDisposable
     }
 
     /// <summary>
-    /// Moves the data files into <paramref name="folder"/>. The identity file goes first, so that a partly moved store is never mistaken
+    /// Moves the data files into <paramref name="folder"/>. The identity file goes first, so that partly moved storage is never mistaken
     /// for an intact one.
     /// </summary>
     private static void Quarantine(IFileSystem files, string folder)
@@ -309,7 +309,7 @@ internal sealed class DurableStore : IDisposable
     /// <summary>
     /// Copies the cluster id from the log to the identity file. Only a voter's cluster is recorded, because a nomination can still change.
     /// </summary>
-    private StoreIdentity UpdateIdentity(StoreIdentity identity, LogState content)
+    private StorageIdentity UpdateIdentity(StorageIdentity identity, LogState content)
     {
         var cluster = content.Mode == StoreMode.Voter ? content.ClusterId : ClusterId.None;
         if (identity.ClusterId == cluster) return identity;
@@ -326,7 +326,7 @@ internal sealed class DurableStore : IDisposable
         return updated;
     }
 
-    private ISegmentSource OpenSource(StoreOptions options, bool hasSpare)
+    private ISegmentSource OpenSource(StorageOptions options, bool hasSpare)
     {
         var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasSpare, TryAdmitSegment);
         return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;

@@ -7,22 +7,22 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// Replaces the store in a directory with a voter's store that consists of one snapshot, and moves the old files into a folder. The new
-/// store is written and verified beside the old one. The file <c>recovering</c> then marks the switch: before it exists, the old store is
-/// intact; while it exists, no store opens, and <see cref="TryResume"/> completes the switch.
+/// Replaces the storage in a directory with a voter's storage that consists of one snapshot, and moves the old files into a folder. The new
+/// storage is written and verified beside the old one. The file <c>recovering</c> then marks the switch: before it exists, the old storage
+/// is intact; while it exists, no storage opens, and <see cref="TryResume"/> completes the switch.
 /// </summary>
-internal static class StoreReplacement
+internal static class StorageReplacement
 {
     /// <summary>The first segment is small, to save disk space. The server continues with segments of its own size.</summary>
     private const int SegmentBytes = 2 * 1024 * 1024;
 
     private const int FolderBytesMax = 255;
 
-    /// <summary>Replaces the store. The caller must hold the directory's lock.</summary>
+    /// <summary>Replaces the storage. The caller must hold the directory's lock.</summary>
     /// <param name="files">The data directory.</param>
-    /// <param name="open">Opens the new state. The only member of its roster owns the new store, whose id its registry names.</param>
+    /// <param name="open">Opens the new state. The only member of its roster owns the new storage, whose id its registry names.</param>
     /// <param name="folder">The subdirectory for the old files.</param>
-    /// <exception cref="StoreRefusedException">The disk is too full. The old store is unchanged.</exception>
+    /// <exception cref="StorageRefusedException">The disk is too full. The old storage is unchanged.</exception>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
     public static void Run(IFileSystem files, Func<PointInTimeView> open, string folder)
     {
@@ -32,14 +32,14 @@ internal static class StoreReplacement
             var hasReserve = files.List().Contains(FileNames.Reserve);
             if (hasReserve) files.Delete(FileNames.Reserve);
             if (!hasReserve || !TryPrepare(files, open, folder))
-                throw new StoreRefusedException($"the disk of {files.Root} has no space for a copy of the data, which is unchanged");
+                throw new StorageRefusedException($"the disk of {files.Root} has no space for a copy of the data, which is unchanged");
         }
 
         Switch(files, folder);
     }
 
     /// <summary>Completes an interrupted switch, and returns the folder with the old files; null if no switch was interrupted.</summary>
-    /// <exception cref="StoreRefusedException">The switch is still in progress in another process.</exception>
+    /// <exception cref="StorageRefusedException">The switch is still in progress in another process.</exception>
     public static string? TryResume(IFileSystem files)
     {
         if (!IsSwitching(files)) return null;
@@ -54,16 +54,19 @@ internal static class StoreReplacement
         return folder;
     }
 
-    /// <exception cref="StoreRefusedException">The directory may hold parts of two stores.</exception>
+    /// <exception cref="StorageRefusedException">The directory may hold parts of the old and the new storage.</exception>
     public static void ThrowIfSwitching(IFileSystem files)
     {
         if (IsSwitching(files))
-            throw new StoreRefusedException($"the recovery of {files.Root} is incomplete: run 'akkakv recover --data {files.Root}' again");
+        {
+            throw new StorageRefusedException(
+                $"the recovery of {files.Root} is incomplete: run 'akkakv recover --data {files.Root}' again");
+        }
     }
 
     private static bool IsSwitching(IFileSystem files) => files.List().Contains(FileNames.Recovering);
 
-    /// <summary>Writes the new store and then the marker. Returns false, and leaves neither, if the disk is full.</summary>
+    /// <summary>Writes the new storage and then the marker. Returns false, and leaves neither, if the disk is full.</summary>
     private static bool TryPrepare(IFileSystem files, Func<PointInTimeView> open, string folder)
     {
         var replacement = new ReplacementFiles(files);
@@ -75,7 +78,7 @@ internal static class StoreReplacement
             files.Replace(FileNames.Recovering, Encoding.UTF8.GetBytes(folder));
             return true;
         }
-        catch (Exception e) when (e is StoreRefusedException or StorageFailureException { IsDiskFull: true } && !IsSwitching(files))
+        catch (Exception e) when (e is StorageRefusedException or StorageFailureException { IsDiskFull: true } && !IsSwitching(files))
         {
             replacement.Clear();
             return false;
@@ -84,30 +87,30 @@ internal static class StoreReplacement
 
     private static void Write(ReplacementFiles replacement, PointInTimeView view)
     {
-        var roster = view.Stores.Roster!;
+        var roster = view.Registry.Roster!;
         var ordinal = roster.Members.Single().Ordinal;
-        var options = new StoreOptions
+        var options = new StorageOptions
         {
             Server = ordinal,
-            NewStoreId = view.Stores[ordinal],
+            NewStoreId = view.Registry[ordinal],
             SegmentBytes = SegmentBytes,
             PrepareInBackground = false,
         };
-        using (var store = DurableStore.Open(replacement, options))
+        using (var storage = ReplicaStorage.Open(replacement, options))
         {
-            using (var file = store.Snapshots.Create(view.Cluster, view.Position)) file.Complete(view);
+            using (var file = storage.Snapshots.Create(view.Cluster, view.Position)) file.Complete(view);
             DurableRecord[] records =
             [
                 new() { Kind = DurableRecordKind.Identity, Ticket = 1, ClusterId = view.Cluster, Mode = StoreMode.Voter },
                 new() { Kind = DurableRecordKind.Promise, Ticket = 2, Promised = view.Position.Epoch },
                 new() { Kind = DurableRecordKind.Restart, Ticket = 3, Base = view.Position },
             ];
-            for (var written = 0; written < records.Length;) written += store.Log.Write(records.AsSpan(written));
+            for (var written = 0; written < records.Length;) written += storage.Log.Write(records.AsSpan(written));
         }
 
-        // Opening the store as a server does verifies it, and copies the cluster id to the identity file.
-        using (var store = DurableStore.Open(replacement, options))
-        using (var snapshot = store.OpenSnapshot()!)
+        // Opening the storage as a server does verifies it, and copies the cluster id to the identity file.
+        using (var storage = ReplicaStorage.Open(replacement, options))
+        using (var snapshot = storage.OpenSnapshot()!)
             snapshot.ReadState(includeItems: false);
         RosterFile.Write(replacement, roster);
     }
@@ -118,7 +121,7 @@ internal static class StoreReplacement
         var replacement = new ReplacementFiles(files);
         if (replacement.List().Contains(FileNames.Identity))
         {
-            foreach (var name in files.List().Where(FileNames.IsPartOfStore)) files.Quarantine(name, folder);
+            foreach (var name in files.List().Where(FileNames.IsPartOfStorage)) files.Quarantine(name, folder);
             replacement.Publish(FileNames.Identity);
         }
 

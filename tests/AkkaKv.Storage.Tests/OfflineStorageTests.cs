@@ -3,30 +3,30 @@ using AkkaKv.Core;
 namespace AkkaKv.Storage.Tests;
 
 /// <summary>Read-only access to a stopped server's data, as used for point-in-time backups.</summary>
-public sealed class StoppedStoreTests
+public sealed class OfflineStorageTests
 {
     private readonly SimulatedFileSystem _disk = new();
 
     [Fact]
     public void Snapshot_and_all_retained_entries_are_readable_without_any_write()
     {
-        using (var store = DurableStore.Open(_disk, Records.Options with { RetainedSegments = 2 }))
+        using (var storage = ReplicaStorage.Open(_disk, Records.Options with { RetainedSegments = 2 }))
         {
-            store.WriteAll(Records.Join());
-            store.WriteAll(Records.Appends(1, 1, 500));
-            store.WriteSnapshot(Records.At(1, 450));
-            Assert.True(store.Log.TryCheckpoint(Records.At(1, 450)));
-            store.CleanUp();
-            store.WriteAll(Records.Appends(1, 501, 510));
-            store.WriteAll(Records.Truncate(506));
-            store.WriteAll(Records.Appends(2, 506, 507));
+            storage.WriteAll(Records.Join());
+            storage.WriteAll(Records.Appends(1, 1, 500));
+            storage.WriteSnapshot(Records.At(1, 450));
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 450)));
+            storage.CleanUp();
+            storage.WriteAll(Records.Appends(1, 501, 510));
+            storage.WriteAll(Records.Truncate(506));
+            storage.WriteAll(Records.Appends(2, 506, 507));
         }
 
         _disk.Kill(); // The last batches may be unsynced, but a read-only open must not rewrite them.
         _disk.Inject = operation => operation.Call is FileCall.Lock or FileCall.List or FileCall.Open or FileCall.Read
             ? default
             : throw new InvalidOperationException($"{operation}");
-        using var stopped = StoppedStore.Open(_disk);
+        using var stopped = OfflineStorage.Open(_disk);
 
         Assert.Equal(Records.At(1, 450), stopped.Snapshot);
         using (var snapshot = stopped.OpenSnapshot())
@@ -44,8 +44,8 @@ public sealed class StoppedStoreTests
     [Fact]
     public void Empty_or_locked_directory_is_refused()
     {
-        Assert.Throws<StoreRefusedException>(() => StoppedStore.Open(_disk));
-        using var store = Records.Open(_disk);
-        Assert.Throws<StoreRefusedException>(() => StoppedStore.Open(_disk));
+        Assert.Throws<StorageRefusedException>(() => OfflineStorage.Open(_disk));
+        using var storage = Records.Open(_disk);
+        Assert.Throws<StorageRefusedException>(() => OfflineStorage.Open(_disk));
     }
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.State;
 /// <see cref="LookupForWrite"/>, which removes an item that has expired by the entry's timestamp. A command that acts on the absence of a
 /// key thus makes it absent for all readers.
 /// </summary>
-internal sealed class ItemStore(
+internal sealed class Keyspace(
     int number, KeyTable table, UndoLog undoLog, WriteObservers observers, ChangeNotifier notifier, TreeWriter writer)
 {
     /// <summary>The database number.</summary>
@@ -17,7 +17,7 @@ internal sealed class ItemStore(
 
     public ExpiryIndex Expiries { get; private set; } = new();
 
-    public StoreContents Contents => new(Table.Contents, Expiries);
+    public KeyspaceContents Contents => new(Table.Contents, Expiries);
 
     /// <summary>The current usage clock, see <see cref="Usage.ClockAfter"/>.</summary>
     public uint Clock { get; set; }
@@ -200,14 +200,14 @@ internal sealed class ItemStore(
     public long Clear()
     {
         if (Table.Count == 0) return 0;
-        Exchange(new StoreContents(TableContents.Empty(), new ExpiryIndex()));
+        Exchange(new KeyspaceContents(TableContents.Empty(), new ExpiryIndex()));
         return TableContents.EmptyBytes;
     }
 
-    /// <summary>Replaces the contents of the store in constant time.</summary>
-    public void Exchange(StoreContents contents)
+    /// <summary>Replaces the contents of the keyspace in constant time.</summary>
+    public void Exchange(KeyspaceContents contents)
     {
-        var previous = new StoreContents(Table.Exchange(contents.Table), Expiries);
+        var previous = new KeyspaceContents(Table.Exchange(contents.Table), Expiries);
         Expiries = contents.Expiries;
         observers.OnReplace(number);
         undoLog.Record(this, previous);
@@ -242,10 +242,10 @@ internal sealed class ItemStore(
     }
 }
 
-/// <summary>The keys and the expiry index of a store.</summary>
-internal sealed record StoreContents(TableContents Table, ExpiryIndex Expiries);
+/// <summary>The keys and the expiry index of a keyspace.</summary>
+internal sealed record KeyspaceContents(TableContents Table, ExpiryIndex Expiries);
 
-/// <summary>The result of <see cref="ItemStore.LookupForWrite"/>: a key, its hash and its current item.</summary>
+/// <summary>The result of <see cref="Keyspace.LookupForWrite"/>: a key, its hash and its current item.</summary>
 internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Item? item)
 {
     public ReadOnlySpan<byte> Key { get; } = key;

@@ -2,7 +2,7 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <content>Serving fetches, and detecting a store that was rolled back.</content>
+/// <content>Serving fetches, and detecting storage that was rolled back.</content>
 public sealed partial class ReplicaRuleTests
 {
     /// <summary>
@@ -27,31 +27,31 @@ public sealed partial class ReplicaRuleTests
     [InlineData(0, false)]
     [InlineData(2, false)]
     [InlineData(3, true)]
-    public void A_store_that_acknowledged_more_than_it_holds_ends_the_process(long acknowledged, bool ends)
+    public void Storage_that_acknowledged_more_than_it_holds_ends_the_process(long acknowledged, bool ends)
     {
         Promise(E1);
         Step(Replicate(E1, LogPosition.Start, 0, Put(E1, 1, "a"), Put(E1, 2, "b")));
         Persist();
         var heartbeat = Heartbeat(E1, 1) with { Peers = [Of(0, 9), Of(2, acknowledged)] };
-        if (ends) Assert.Throws<StoreRolledBackException>(() => Step(heartbeat));
+        if (ends) Assert.Throws<StorageRolledBackException>(() => Step(heartbeat));
         else Assert.IsType<Message.HeartbeatAcknowledged>(Assert.Single(Step(heartbeat)));
     }
 
     [Fact]
-    public void Store_that_lost_a_promise_ends_the_process()
+    public void Storage_that_lost_a_promise_ends_the_process()
     {
         Promise(E1);
-        Assert.Throws<StoreRolledBackException>(() => Step(Heartbeat(E2, 1)));
+        Assert.Throws<StorageRolledBackException>(() => Step(Heartbeat(E2, 1)));
     }
 
     [Fact]
-    public void Replaced_store_ends_the_process()
+    public void Replaced_storage_ends_the_process()
     {
         Promise(E1);
         var other = new StoreId(new Guid(4, 5, 6, new byte[8]));
-        Assert.Empty(Step(new Message.Replaced(E1, other, Store)));
-        Assert.Empty(Step(new Message.Replaced(E2, Store, other)));
-        Assert.Throws<StoreRolledBackException>(() => Step(new Message.Replaced(E1, Store, other)));
+        Assert.Empty(Step(new Message.Replaced(E1, other, Storage)));
+        Assert.Empty(Step(new Message.Replaced(E2, Storage, other)));
+        Assert.Throws<StorageRolledBackException>(() => Step(new Message.Replaced(E1, Storage, other)));
     }
 
     [Fact]

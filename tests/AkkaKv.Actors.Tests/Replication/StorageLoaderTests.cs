@@ -5,24 +5,24 @@ using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
-public sealed class StoreLoaderTests : IDisposable
+public sealed class StorageLoaderTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Dispose_closes_a_store_that_no_replica_has_taken()
+    public async Task Dispose_closes_storage_that_no_replica_has_taken()
     {
         await Begin().DisposeAsync();
 
-        // The first store's lock would block this one.
+        // The first storage's lock would block this one.
         await using var again = Begin();
-        Assert.Equal(2, (await again.Take(CreateReplica)).Store.Log.Incarnation);
+        Assert.Equal(2, (await again.Take(CreateReplica)).Storage.Log.Incarnation);
     }
 
     [Fact]
-    public async Task Store_can_be_taken_only_once()
+    public async Task Storage_can_be_taken_only_once()
     {
         await using var opening = Begin();
         await opening.Take(CreateReplica);
@@ -41,10 +41,11 @@ public sealed class StoreLoaderTests : IDisposable
         await opening.DisposeAsync();
     }
 
-    private static Replica CreateReplica(DurableStore store, RecoveredReplica recovered) =>
-        new(new() { Self = store.Identity.Server, Roster = Roster.Configured(1), Configuration = 1 }, recovered, nonce: 1, new BootClock());
+    private static Replica CreateReplica(ReplicaStorage storage, RecoveredReplica recovered) =>
+        new(new() { Self = storage.Identity.Server, Roster = Roster.Configured(1), Configuration = 1 }, recovered, nonce: 1,
+            new BootClock());
 
-    private StoreLoader Begin() => StoreLoader.Begin(
+    private StorageLoader Begin() => StorageLoader.Begin(
         new OsFileSystem(_folder.Root),
-        new StoreOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
+        new StorageOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
 }

@@ -8,22 +8,22 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage;
 
 /// <summary>Read-only access to the data directory of a stopped server.</summary>
-internal sealed class StoppedStore : IDisposable
+internal sealed class OfflineStorage : IDisposable
 {
     private readonly IFileSystem _files;
     private readonly IDisposable _lock;
-    private readonly SnapshotStore _snapshots;
+    private readonly SnapshotDirectory _snapshots;
     private readonly RecoveredLog _log;
 
-    private StoppedStore(IFileSystem files, IDisposable directoryLock)
+    private OfflineStorage(IFileSystem files, IDisposable directoryLock)
     {
         (_files, _lock) = (files, directoryLock);
-        Identity = StoreIdentity.Read(files);
-        _snapshots = new SnapshotStore(files, pause: null, new DiskReserve(files));
+        Identity = StorageIdentity.Read(files);
+        _snapshots = new SnapshotDirectory(files, pause: null, new DiskReserve(files));
         _log = LogRecovery.Run(files, Identity.StoreId, isReadOnly: true);
     }
 
-    public StoreIdentity Identity { get; }
+    public StorageIdentity Identity { get; }
 
     public StoreMode Mode => _log.Content.Mode;
 
@@ -35,17 +35,17 @@ internal sealed class StoppedStore : IDisposable
 
     /// <summary>Opens the directory and locks it, so that no server can start on it until the result is disposed.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged.</exception>
-    /// <exception cref="StoreRefusedException">The directory is in use, contains no store, or is inaccessible.</exception>
+    /// <exception cref="StorageRefusedException">The directory is in use, contains no storage, or is inaccessible.</exception>
     /// <exception cref="StorageFailureException">A disk operation failed.</exception>
-    public static StoppedStore Open(IFileSystem files)
+    public static OfflineStorage Open(IFileSystem files)
     {
-        StoreReplacement.ThrowIfSwitching(files);
+        StorageReplacement.ThrowIfSwitching(files);
         if (!files.List().Contains(FileNames.Identity))
-            throw new StoreRefusedException($"{files.Root} is not an AkkaKv data directory");
+            throw new StorageRefusedException($"{files.Root} is not an AkkaKv data directory");
         var directoryLock = files.Lock(FileNames.Lock);
         try
         {
-            return new StoppedStore(files, directoryLock);
+            return new OfflineStorage(files, directoryLock);
         }
         catch
         {

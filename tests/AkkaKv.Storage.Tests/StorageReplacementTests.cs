@@ -4,8 +4,8 @@ using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>Replacing a directory's store with that of a new cluster, as <c>recover</c> does.</summary>
-public sealed class StoreReplacementTests
+/// <summary>Replacing a directory's storage with that of a new cluster, as <c>recover</c> does.</summary>
+public sealed class StorageReplacementTests
 {
     private const string Folder = "old";
 
@@ -17,9 +17,9 @@ public sealed class StoreReplacementTests
     [InlineData(FaultKind.CrashAfter, PowerLoss.LosesAll)]
     [InlineData(FaultKind.CrashDuring, PowerLoss.KeepsSome)]
     [InlineData(FaultKind.Error, null)]
-    public void Interruption_leaves_the_old_store_or_the_new_one_or_a_switch_that_can_be_completed(FaultKind fault, PowerLoss? loss)
+    public void Interruption_leaves_the_old_storage_or_the_new_one_or_a_switch_that_can_be_completed(FaultKind fault, PowerLoss? loss)
     {
-        var original = CreateOldStore();
+        var original = CreateOldStorage();
         var (unchanged, resumed) = (0, 0);
         for (var writes = 0; ; writes++)
         {
@@ -35,15 +35,15 @@ public sealed class StoreReplacementTests
 
             if (disk.Names.Contains("recovering"))
             {
-                Assert.Contains("akkakv recover", Assert.Throws<StoreRefusedException>(() => Records.Open(disk)).Message);
-                Assert.Throws<StoreRefusedException>(() => StoppedStore.Open(disk));
-                Assert.Equal(Folder, StoreReplacement.TryResume(disk));
+                Assert.Contains("akkakv recover", Assert.Throws<StorageRefusedException>(() => Records.Open(disk)).Message);
+                Assert.Throws<StorageRefusedException>(() => OfflineStorage.Open(disk));
+                Assert.Equal(Folder, StorageReplacement.TryResume(disk));
                 resumed++;
             }
             else if (!disk.Names.Contains($"{Folder}/identity"))
             {
                 AssertOldFiles(original, disk, prefix: "");
-                Assert.Null(StoreReplacement.TryResume(disk));
+                Assert.Null(StorageReplacement.TryResume(disk));
                 Replace(disk);
                 unchanged++;
             }
@@ -57,11 +57,11 @@ public sealed class StoreReplacementTests
     [Fact]
     public void Full_disk_changes_no_data_and_the_reserve_is_used_if_it_suffices()
     {
-        var original = CreateOldStore();
+        var original = CreateOldStorage();
         var disk = original.Copy();
         disk.CapacityBytes = disk.UsedBytes + (1024 * 1024);
 
-        Assert.Contains("no space", Assert.Throws<StoreRefusedException>(() => Replace(disk)).Message);
+        Assert.Contains("no space", Assert.Throws<StorageRefusedException>(() => Replace(disk)).Message);
         AssertOldFiles(original, disk, prefix: "");
         Assert.Empty(disk.Names.Except(original.Names));
 
@@ -72,14 +72,14 @@ public sealed class StoreReplacementTests
         AssertReplaced(original, disk);
     }
 
-    private static SimulatedFileSystem CreateOldStore()
+    private static SimulatedFileSystem CreateOldStorage()
     {
         var disk = new SimulatedFileSystem();
-        using (var store = Records.Open(disk))
+        using (var storage = Records.Open(disk))
         {
-            store.WriteAll(Records.Join());
-            store.WriteAll(Records.Appends(1, 1, 200));
-            store.TakeSnapshot(50);
+            storage.WriteAll(Records.Join());
+            storage.WriteAll(Records.Appends(1, 1, 200));
+            storage.TakeSnapshot(50);
         }
 
         disk.LosePower(PowerLoss.KeepsAll);
@@ -97,8 +97,9 @@ public sealed class StoreReplacementTests
             TargetVoters = voters,
             LastOrdinal = ordinal,
         };
-        var stores = StoreRegistry.Empty.With(ordinal, new StoreId(NewCluster.Value)).With(roster);
-        StoreReplacement.Run(disk, () => new KeyValueState(Records.Cluster).OpenViewForNewCluster(NewCluster, NewPosition, stores), Folder);
+        var registry = StoreRegistry.Empty.With(ordinal, new StoreId(NewCluster.Value)).With(roster);
+        StorageReplacement.Run(
+            disk, () => new KeyValueState(Records.Cluster).OpenViewForNewCluster(NewCluster, NewPosition, registry), Folder);
     }
 
     private static void AssertOldFiles(SimulatedFileSystem original, SimulatedFileSystem disk, string prefix) => Assert.All(
@@ -107,8 +108,8 @@ public sealed class StoreReplacementTests
     private static void AssertReplaced(SimulatedFileSystem original, SimulatedFileSystem disk)
     {
         AssertOldFiles(original, disk, $"{Folder}/");
-        using var store = Records.Open(disk);
-        var replica = store.Load(static file => file!.ReadState());
+        using var storage = Records.Open(disk);
+        var replica = storage.Load(static file => file!.ReadState());
         Assert.Equal((StoreMode.Voter, NewCluster, NewPosition), (replica.Mode, replica.ClusterId, replica.State.Applied));
         Assert.Equal((NewPosition.Epoch, FeatureLevel.V4), (replica.Promised, replica.State.Level));
         Assert.Equal(1, RosterFile.Read(disk)?.Version);

@@ -5,35 +5,35 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage.Recovery;
 
 /// <summary>
-/// Creates an uninitialized store in a directory that has no identity file. The first segment is written and renamed before the identity
+/// Creates uninitialized storage in a directory that has no identity file. The first segment is written and renamed before the identity
 /// file, so after a crash there is no identity and the next startup begins again.
 /// </summary>
-internal static class StoreCreation
+internal static class StorageCreation
 {
     private static readonly string First = FileNames.Segment(LogIndex.Zero.Next);
 
-    public static void Run(IFileSystem files, StoreOptions options, IReadOnlyList<string> names)
+    public static void Run(IFileSystem files, StorageOptions options, IReadOnlyList<string> names)
     {
         RemoveUnfinished(files, names);
         using (var source = new SegmentFactory(files, new DiskReserve(files), options.SegmentBytes))
-        using (var file = source.Take() ?? throw new StoreRefusedException(
-            $"the disk of {files.Root} is full: a new store needs {options.SegmentBytes / (1024 * 1024)} MiB"))
+        using (var file = source.Take() ?? throw new StorageRefusedException(
+            $"the disk of {files.Root} is full: a new data directory needs {options.SegmentBytes / (1024 * 1024)} MiB"))
         {
             WriteHeader(file, options.NewStoreId);
         }
 
         files.Rename(FileNames.NextSegment, First);
         files.SyncDirectory();
-        new StoreIdentity(options.Server, options.NewStoreId, ClusterId.None).Write(files);
+        new StorageIdentity(options.Server, options.NewStoreId, ClusterId.None).Write(files);
     }
 
-    private static void WriteHeader(IFile file, StoreId store)
+    private static void WriteHeader(IFile file, StoreId storage)
     {
         var header = new SegmentHeader(
-            store, ClusterId.None, StoreMode.Blank, Incarnation: 0, Epoch.None, LogPosition.Start, LogIndex.Zero, file.Length,
+            storage, ClusterId.None, StoreMode.Blank, Incarnation: 0, Epoch.None, LogPosition.Start, LogIndex.Zero, file.Length,
             Previous: default);
         var builder = new BatchBuilder();
-        builder.Begin(LogFormat.Seed(store, segment: 1), offset: 0);
+        builder.Begin(LogFormat.Seed(storage, segment: 1), offset: 0);
         builder.AddSegmentHeader(header);
         builder.Write(file, sequence: 1, new LogAddress(1, 0), chain: 0, out _);
         file.Sync();
@@ -59,7 +59,7 @@ internal static class StoreCreation
     }
 
     /// <summary>
-    /// Returns whether a segment contains at most its header. Data after the first block means that the store was in use.
+    /// Returns whether a segment contains at most its header. Data after the first block means that the storage was in use.
     /// </summary>
     private static bool IsUnused(IFileSystem files, string name)
     {

@@ -11,42 +11,42 @@ namespace AkkaKv.Storage.Tests;
 /// <param name="payloadBytesMax">
 /// The largest payload. Large values fill a segment in a few steps, so that truncations span several segments.
 /// </param>
-internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int payloadBytesMax = 450)
+internal sealed class StorageWorkload(SimulatedFileSystem disk, ulong seed, int payloadBytesMax = 450)
 {
     private ulong _random = seed;
     private ulong _round = 1;
-    private StoreModel? _durable;
-    private List<StoreModel> _inFlight = [];
-    private DurableStore? _store;
+    private StorageModel? _durable;
+    private List<StorageModel> _inFlight = [];
+    private ReplicaStorage? _storage;
 
     public void Run(int steps)
     {
-        _store = Records.Open(disk);
-        if (_durable is not null) Assert.Equal(_durable.ToString(), StoreModel.Describe(_store));
-        _durable ??= new StoreModel();
-        if (_store.Log.Mode == StoreMode.Blank) Write(Records.Join(), Records.Promise(_round));
+        _storage = Records.Open(disk);
+        if (_durable is not null) Assert.Equal(_durable.ToString(), StorageModel.Describe(_storage));
+        _durable ??= new StorageModel();
+        if (_storage.Log.Mode == StoreMode.Blank) Write(Records.Join(), Records.Promise(_round));
         for (var step = 0; step < steps; step++) Step();
-        _store.Dispose();
+        _storage.Dispose();
     }
 
     /// <summary>
-    /// Reopens the store after a fault, asserts that its state is one of the allowed ones, and continues from that state.
+    /// Reopens the storage after a fault, asserts that its state is one of the allowed ones, and continues from that state.
     /// </summary>
     public void Check(string context)
     {
-        DurableStore store;
+        ReplicaStorage storage;
         try
         {
-            store = Records.Open(disk);
+            storage = Records.Open(disk);
         }
         catch (Exception failure)
         {
-            throw new InvalidOperationException($"{context}: the store could not be opened", failure);
+            throw new InvalidOperationException($"{context}: the storage could not be opened", failure);
         }
 
-        var found = StoreModel.Describe(store);
-        store.Dispose();
-        if (_durable is null) return; // The crash happened during creation, so any uninitialized store is valid.
+        var found = StorageModel.Describe(storage);
+        storage.Dispose();
+        if (_durable is null) return; // The crash happened during creation, so any uninitialized storage is valid.
         _durable = _inFlight.Find(state => state.ToString() == found) ?? _durable;
         Assert.True(
             found == _durable.ToString(), $"{context}: expected\n{_durable}\nor\n{string.Join("\nor\n", _inFlight)}\nbut found\n{found}");
@@ -72,7 +72,7 @@ internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int pa
                 Install();
                 break;
             case 4:
-                _store!.Log.MarkDurable();
+                _storage!.Log.MarkDurable();
                 break;
             default:
                 var first = _durable!.Last.Value + 1;
@@ -91,12 +91,12 @@ internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int pa
 
     private void Checkpoint(LogPosition position)
     {
-        _store!.WriteSnapshot(position, Next(3) * 40_000);
+        _storage!.WriteSnapshot(position, Next(3) * 40_000);
         var next = _durable!.WithCheckpoint(position);
         _inFlight = [next];
-        if (_store!.Log.TryCheckpoint(position)) _durable = next;
+        if (_storage!.Log.TryCheckpoint(position)) _durable = next;
         _inFlight = [];
-        _store.CleanUp();
+        _storage.CleanUp();
     }
 
     private void Install()
@@ -104,10 +104,10 @@ internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int pa
         _round++;
         var position = Records.At(_round, _durable!.Last.Value + 1 + Next(50) - Next(3));
         if (position.Index <= _durable.Base.Index) return;
-        _store!.WriteSnapshot(position, Next(3) * 40_000, received: true);
+        _storage!.WriteSnapshot(position, Next(3) * 40_000, received: true);
         var next = position.Index.Value + 1;
         Write([Records.Restart(position), Records.Promise(_round), .. Records.Appends(_round, next, next + 1)]);
-        _store!.CleanUp();
+        _storage!.CleanUp();
     }
 
     private void Write(params DurableRecord[] records)
@@ -115,7 +115,7 @@ internal sealed class StoreWorkload(SimulatedFileSystem disk, ulong seed, int pa
         while (records.Length > 0)
         {
             _inFlight = [.. Enumerable.Range(1, records.Length).Select(count => _durable!.With(records.AsSpan(0, count)))];
-            var written = _store!.Log.Write(records);
+            var written = _storage!.Log.Write(records);
             if (written == 0) break;
             _durable = _inFlight[written - 1];
             records = records[written..];

@@ -4,8 +4,8 @@ using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Storage.Tests;
 
-/// <summary>A reference model of the store's state that shares no logic with the implementation.</summary>
-internal sealed class StoreModel
+/// <summary>A reference model of the storage's state that shares no logic with the implementation.</summary>
+internal sealed class StorageModel
 {
     private ClusterId _cluster;
     private StoreMode _mode = StoreMode.Blank;
@@ -19,17 +19,17 @@ internal sealed class StoreModel
 
     public LogIndex Last => Entries is [.., var last] ? last.Index : Base.Index;
 
-    public StoreModel Copy() =>
+    public StorageModel Copy() =>
         new() { _cluster = _cluster, _mode = _mode, _promised = _promised, Base = Base, Entries = [.. Entries] };
 
-    public StoreModel With(params ReadOnlySpan<DurableRecord> records)
+    public StorageModel With(params ReadOnlySpan<DurableRecord> records)
     {
         var copy = Copy();
         foreach (ref readonly var record in records) copy.Apply(record);
         return copy;
     }
 
-    public StoreModel WithCheckpoint(LogPosition position)
+    public StorageModel WithCheckpoint(LogPosition position)
     {
         var copy = Copy();
         copy.Base = position;
@@ -40,8 +40,8 @@ internal sealed class StoreModel
     /// <summary>Describes the whole state, for comparison and for failure messages.</summary>
     public override string ToString() => Describe(_mode, _cluster, _promised, Base, Entries);
 
-    public static string Describe(DurableStore store) =>
-        Describe(store.Log.Mode, store.Log.ClusterId, store.Log.Promised, store.Log.Base, store.Entries);
+    public static string Describe(ReplicaStorage storage) =>
+        Describe(storage.Log.Mode, storage.Log.ClusterId, storage.Log.Promised, storage.Log.Base, storage.Entries);
 
     private static string Describe(StoreMode mode, ClusterId cluster, Epoch promised, LogPosition @base, IEnumerable<Entry> entries)
     {

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Tests.Replication;
 
 /// <summary>An in-memory disk. Only synced records survive a crash.</summary>
-internal sealed class TestStore(StoreId id)
+internal sealed class TestStorage(StoreId id)
 {
     private readonly Queue<DurableRecord> _unsynced = new();
 

@@ -3,18 +3,18 @@ using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Storage;
 
-/// <summary>A store's owner and on-disk layout.</summary>
-internal sealed record StoreOptions
+/// <summary>The storage's owner and on-disk layout.</summary>
+internal sealed record StorageOptions
 {
     /// <summary>The server that the directory must belong to.</summary>
     public required ReplicaId Server { get; init; }
 
-    /// <summary>The id to use if the store has to be created. It must be random and never used before.</summary>
+    /// <summary>The id to use if the storage has to be created. It must be random and never used before.</summary>
     public required StoreId NewStoreId { get; init; }
 
     /// <summary>
-    /// The folder into which damaged files are moved, after which the store starts uninitialized (rule R12). If null, opening a damaged
-    /// store fails. Damaged files are never deleted.
+    /// The folder into which damaged files are moved, after which the storage starts uninitialized (rule R12). If null, opening damaged
+    /// storage fails. Damaged files are never deleted.
     /// </summary>
     public string? DiscardDamagedInto { get; init; }
 

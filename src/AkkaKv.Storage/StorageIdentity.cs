@@ -6,13 +6,13 @@ using AkkaKv.Storage.FileSystem;
 namespace AkkaKv.Storage;
 
 /// <summary>
-/// The human-readable file <c>identity</c>, which records the store's owner. It is written last when a store is created, so if it exists,
+/// The human-readable file <c>identity</c>, which records the storage's owner. It is written last when storage is created, so if it exists,
 /// the log must exist too. The log is authoritative for the cluster id.
 /// </summary>
 /// <param name="Server">The server that owns the data.</param>
-/// <param name="StoreId">The store's unique id.</param>
-/// <param name="ClusterId">The cluster that the store has joined; none while it is uninitialized.</param>
-internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterId ClusterId)
+/// <param name="StoreId">The storage's unique id.</param>
+/// <param name="ClusterId">The cluster that the storage has joined; none while it is uninitialized.</param>
+internal sealed record StorageIdentity(ReplicaId Server, StoreId StoreId, ClusterId ClusterId)
 {
     /// <summary>The format version of the whole directory. Any other version is rejected.</summary>
     private const string FormatLine = "akkakv-store 2";
@@ -22,8 +22,8 @@ internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterI
     internal void Write(IFileSystem files) => files.Replace(FileNames.Identity, Encoding.ASCII.GetBytes(Format()));
 
     /// <exception cref="DamagedDataException">The file is corrupt.</exception>
-    /// <exception cref="StoreRefusedException">The format version is unsupported.</exception>
-    internal static StoreIdentity Read(IFileSystem files)
+    /// <exception cref="StorageRefusedException">The format version is unsupported.</exception>
+    internal static StorageIdentity Read(IFileSystem files)
     {
         var buffer = new byte[FileBytesMax];
         int length;
@@ -35,7 +35,7 @@ internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterI
 
         var lines = text.Split('\n');
         if (lines[0] != FormatLine)
-            throw new StoreRefusedException($"the data in {files.Root} has unsupported format '{lines[0]}' (expected '{FormatLine}')");
+            throw new StorageRefusedException($"the data in {files.Root} has unsupported format '{lines[0]}' (expected '{FormatLine}')");
         return Parse(lines) ?? throw Damage(files);
     }
 
@@ -59,14 +59,14 @@ internal sealed record StoreIdentity(ReplicaId Server, StoreId StoreId, ClusterI
     private static DamagedDataException Damage(IFileSystem files) =>
         new(files.PathOf(FileNames.Identity), 0, "the identity file is corrupt");
 
-    private static StoreIdentity? Parse(string[] lines) =>
-        lines is [_, var server, var store, var cluster, ..]
+    private static StorageIdentity? Parse(string[] lines) =>
+        lines is [_, var server, var storage, var cluster, ..]
         && server.StartsWith("server ", StringComparison.Ordinal)
         && byte.TryParse(server.AsSpan(7), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
-        && store.StartsWith("store ", StringComparison.Ordinal)
-        && Guid.TryParseExact(store.AsSpan(6), "N", out var storeId)
+        && storage.StartsWith("store ", StringComparison.Ordinal)
+        && Guid.TryParseExact(storage.AsSpan(6), "N", out var storageId)
         && cluster.StartsWith("cluster ", StringComparison.Ordinal)
         && Guid.TryParseExact(cluster.AsSpan(8), "N", out var clusterId)
-            ? new StoreIdentity(new ReplicaId(ordinal), new StoreId(storeId), new ClusterId(clusterId))
+            ? new StorageIdentity(new ReplicaId(ordinal), new StoreId(storageId), new ClusterId(clusterId))
             : null;
 }

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// The hashes that store scripts and functions, in a database that clients cannot select. Snapshots include them and changes to them can be
 /// rolled back, so a script that was loaded at one server can be called at any server, also after a restart.
 /// </summary>
-internal static class ScriptStore
+internal static class ScriptTables
 {
     /// <summary>Maps SHA-1s to the sources from SCRIPT LOAD, until SCRIPT FLUSH.</summary>
     public static ReadOnlySpan<byte> Loaded => "loaded"u8;
@@ -30,10 +30,10 @@ internal static class ScriptStore
     public static void SetScriptTable(this scoped ref Execution x, scoped ReadOnlySpan<byte> name, HashValue content)
     {
         x.Budget.ChargeBytes(Limits.ElementWriteBytes);
-        var store = x.Log.Databases.Open(Databases.ScriptDatabase);
-        var target = store.LookupForWrite(name, x.Now);
-        if (!content.IsEmpty) store.Write(target, ItemType.Hash, content.Elements, null, x.Index, Item.NoExpiry, isChange: false);
-        else if (target.Item is not null) store.Remove(target.Item);
+        var keyspace = x.Log.Databases.Open(Databases.ScriptDatabase);
+        var target = keyspace.LookupForWrite(name, x.Now);
+        if (!content.IsEmpty) keyspace.Write(target, ItemType.Hash, content.Elements, null, x.Index, Item.NoExpiry, isChange: false);
+        else if (target.Item is not null) keyspace.Remove(target.Item);
     }
 
     /// <summary>Finds the source of a script.</summary>

@@ -4,18 +4,18 @@ namespace AkkaKv.Storage;
 /// The data directory is intact but this server cannot use it: another process has locked it, it belongs to another server, its format
 /// version is unsupported, or access is denied. Nothing was modified.
 /// </summary>
-internal sealed class StoreRefusedException : Exception
+internal sealed class StorageRefusedException : Exception
 {
-    public StoreRefusedException()
+    public StorageRefusedException()
     {
     }
 
-    public StoreRefusedException(string message)
+    public StorageRefusedException(string message)
         : base(message)
     {
     }
 
-    public StoreRefusedException(string message, Exception innerException)
+    public StorageRefusedException(string message, Exception innerException)
         : base(message, innerException)
     {
     }

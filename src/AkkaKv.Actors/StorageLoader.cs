@@ -1,0 +1,104 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using AkkaKv.Core.Replication;
+using AkkaKv.Storage;
+using AkkaKv.Storage.Wal;
+
+namespace AkkaKv.Actors;
+
+/// <summary>
+/// Opens and recovers a replica's storage in the background. Recovering much data takes seconds, so it starts before the actor system does.
+/// This object owns the storage until it is disposed.
+/// </summary>
+internal sealed class StorageLoader : IAsyncDisposable
+{
+    // The recovered state may be replaced later, so this reference is cleared once the replica has taken it.
+    private Task<(ReplicaStorage Storage, RecoveredReplica Content)>? _recovered;
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private Task _done;
+    private ReplicaStorage? _storage;
+
+    private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
+    {
+        Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
+        Origins = new("the origin of the store", origin => OriginFile.Write(files, _storage!.Identity.StoreId, origin));
+        Proofs = new("the list of servers that have run", members => ProofFile.Write(files, members));
+        _recovered = Task.Factory.StartNew(
+            () => Open(files, options, mayBootstrapItself), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _done = _recovered.ContinueWith(static _ => { }, TaskScheduler.Default);
+    }
+
+    /// <summary>Writes the roster file of the storage's directory.</summary>
+    public SideFileWriter<Roster> Rosters { get; }
+
+    /// <summary>Writes the origin file of the storage's directory, once the storage is open.</summary>
+    public SideFileWriter<StoreOrigin> Origins { get; }
+
+    /// <summary>Writes the proof file of the storage's directory.</summary>
+    public SideFileWriter<ImmutableArray<RosterMember>> Proofs { get; }
+
+    /// <summary>Starts opening the storage in a directory. Failures are reported through <see cref="Take"/>.</summary>
+    /// <param name="files">The directory.</param>
+    /// <param name="options">The storage's layout and owner.</param>
+    /// <param name="mayBootstrapItself">Whether empty storage may bootstrap a cluster without an operator.</param>
+    public static StorageLoader Begin(IFileSystem files, StorageOptions options, bool mayBootstrapItself = false) =>
+        new(files, options, mayBootstrapItself);
+
+    /// <summary>
+    /// Hands the storage and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
+    /// <see cref="StorageRefusedException"/> or <see cref="StorageFailureException"/>.
+    /// </summary>
+    /// <param name="createReplica">Runs on a dedicated thread, because it reads the log.</param>
+    /// <exception cref="InvalidOperationException">Another replica has taken the storage.</exception>
+    internal Task<RecoveryResult> Take(Func<ReplicaStorage, RecoveredReplica, Replica> createReplica)
+    {
+        var recovered = Interlocked.Exchange(ref _recovered, null)
+            ?? throw new InvalidOperationException("Another replica has already taken this storage.");
+        var result = recovered.ContinueWith(
+            opened =>
+            {
+                var (storage, content) = opened.GetAwaiter().GetResult();
+                return new RecoveryResult(storage, createReplica(storage, content), Stopwatch.GetElapsedTime(_startedAt));
+            },
+            CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
+        _done = result.ContinueWith(static _ => { }, TaskScheduler.Default);
+        return result;
+    }
+
+    /// <summary>Waits for recovery to end and closes the storage, which must no longer be in use.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _done.ConfigureAwait(false);
+        await Rosters.DisposeAsync().ConfigureAwait(false);
+        await Origins.DisposeAsync().ConfigureAwait(false);
+        await Proofs.DisposeAsync().ConfigureAwait(false);
+        _storage?.Dispose();
+    }
+
+    private (ReplicaStorage Storage, RecoveredReplica Content) Open(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
+    {
+        var storage = ReplicaStorage.Open(files, options, SnapshotFiles.Load);
+        try
+        {
+            var content = storage.Load(file => SnapshotFiles.Load(file, storage.Identity.ClusterId));
+            var origin = OriginFile.Prepare(files, content.StoreId, content.Mode, mayBootstrapItself);
+            _storage = storage;
+            return (storage, content with { Origin = origin, Proven = ProofFile.Read(files) });
+        }
+        catch
+        {
+            storage.Dispose();
+            throw;
+        }
+    }
+}
+
+/// <summary>The result of recovery.</summary>
+/// <param name="Storage">The open storage.</param>
+/// <param name="Replica">The replica, which has not run yet.</param>
+/// <param name="Duration">The duration of recovery.</param>
+internal sealed record RecoveryResult(ReplicaStorage Storage, Replica Replica, TimeSpan Duration)
+{
+    /// <summary>Starts a writer that appends to the storage's log.</summary>
+    public LogWriter StartWriter(ILogWriterListener listener) => new(Storage, listener);
+}
