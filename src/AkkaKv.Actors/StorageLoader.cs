@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Wal;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Storage;

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Replication;
+using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests;
 

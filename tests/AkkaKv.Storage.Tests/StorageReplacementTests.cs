@@ -1,5 +1,4 @@
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Storage.Tests;

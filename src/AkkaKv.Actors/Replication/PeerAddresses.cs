@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using Akka.Actor;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
 

@@ -1,4 +1,5 @@
 using Akka.Event;
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;

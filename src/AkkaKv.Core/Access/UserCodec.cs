@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Text;
-using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.Access;
 

@@ -1,4 +1,4 @@
-namespace AkkaKv.Core.Replication;
+namespace AkkaKv.Core;
 
 /// <summary>
 /// Majority arithmetic (M1). A quorum is a majority of both sets of voters, which are equal except during a change. The protocol depends on

@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace AkkaKv.Core.Replication;
+namespace AkkaKv.Core;
 
 /// <summary>A set of replicas, with one bit for each ordinal.</summary>
 internal readonly record struct ReplicaSet(uint Bits)

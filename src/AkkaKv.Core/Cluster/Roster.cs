@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using AkkaKv.Core.Replication;
 
-namespace AkkaKv.Core.Replication;
+namespace AkkaKv.Core;
 
 /// <summary>A server in a <see cref="Roster"/>.</summary>
 /// <param name="Ordinal">The server's ordinal, which it keeps for as long as it is a member.</param>

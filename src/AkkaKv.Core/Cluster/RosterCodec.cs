@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 
-namespace AkkaKv.Core.Replication;
+namespace AkkaKv.Core;
 
 /// <summary>
 /// The encoding of a roster in barriers, snapshots and messages, little-endian:

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Numerics;
 
-namespace AkkaKv.Core.Operations;
+namespace AkkaKv.Core;
 
 /// <summary>
 /// Variable-length integers (LEB128): seven bits per byte, lowest first, with the high bit set if more follow. Signed numbers are

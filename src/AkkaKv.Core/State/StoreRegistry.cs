@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.State;
 

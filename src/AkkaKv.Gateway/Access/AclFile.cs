@@ -5,7 +5,7 @@ using System.Text.Unicode;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Gateway;
+namespace AkkaKv.Gateway.Access;
 
 /// <summary>
 /// A users file as an editor saves it. <see cref="UserList.Read"/> is part of the replicated state machine and cannot change, so the

@@ -1,6 +1,5 @@
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Resp;

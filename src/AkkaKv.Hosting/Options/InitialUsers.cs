@@ -1,5 +1,5 @@
 using AkkaKv.Core.Access;
-using AkkaKv.Gateway;
+using AkkaKv.Gateway.Access;
 
 namespace AkkaKv.Hosting;
 

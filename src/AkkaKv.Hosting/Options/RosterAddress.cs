@@ -1,6 +1,6 @@
 using System.Globalization;
 using AkkaKv.Actors;
-using AkkaKv.Core.Replication;
+using AkkaKv.Core;
 using AkkaKv.Gateway.Members;
 
 namespace AkkaKv.Hosting;

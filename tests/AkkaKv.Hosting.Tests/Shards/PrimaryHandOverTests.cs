@@ -1,7 +1,6 @@
 using Akka.Event;
 using AkkaKv.Actors;
 using AkkaKv.Core;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Server.Commands;

@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Simulation.Mutants;

@@ -1,4 +1,4 @@
-namespace AkkaKv.Core;
+namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Caches the newest log entries for change stream readers. Readers that are up to date all request the same few entries, which are thus

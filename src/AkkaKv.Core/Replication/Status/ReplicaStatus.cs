@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core;
 

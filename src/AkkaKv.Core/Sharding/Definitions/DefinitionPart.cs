@@ -1,6 +1,5 @@
 using System.Buffers;
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 

@@ -1,5 +1,3 @@
-using AkkaKv.Core.Replication;
-
 namespace AkkaKv.Core.State;
 
 /// <summary>The outcome of a request when its entry is applied (rule R9).</summary>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.State.Collections;
 
