@@ -20,6 +20,7 @@ using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
+using AkkaKv.Polling;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway;
@@ -35,14 +36,15 @@ internal sealed class GatewayContext
 
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
-        (View, KeyValue) = (view, keyValue);
+        (View, KeyValue, Time) = (view, keyValue, settings.Time);
+        Clients = new ClientRegistry(Time);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         CatchUp = new CatchUpProgress(view);
-        RequestBudget = new RequestBudget(settings.RequestBufferBytesMax);
-        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax);
+        RequestBudget = new RequestBudget(settings.RequestBufferBytesMax, Time);
+        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
-        Backups = new BackupService(keyValue);
+        Backups = new BackupService(keyValue, Time);
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);
@@ -62,13 +64,19 @@ internal sealed class GatewayContext
     /// <summary>The settings, with the size limits of the highest feature level.</summary>
     public GatewaySettings NewestSettings => _settingsByLevel[^1];
 
+    /// <inheritdoc cref="GatewaySettings.Time"/>
+    public TimeProvider Time { get; }
+
+    /// <summary>The current <see cref="Time"/> in milliseconds. A connection uses the time of its loop, which is cheaper to read.</summary>
+    public long Now => Time.GetMilliseconds();
+
     public RuntimeSettings Runtime { get; }
 
     public ServerTopology Topology { get; }
 
     public BackupService Backups { get; }
 
-    public ClientRegistry Clients { get; } = new();
+    public ClientRegistry Clients { get; }
 
     public CatchUpProgress CatchUp { get; }
 

@@ -157,6 +157,12 @@ internal sealed record GatewaySettings
     /// <summary>The time allowed for the TLS handshake, and for authentication where it is required.</summary>
     public TimeSpan LoginDeadline { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>
+    /// The clock of the clients' deadlines and the commands' durations. It must tick at
+    /// <see cref="System.Diagnostics.Stopwatch.Frequency"/>.
+    /// </summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <summary>The object through which the gateway exposes its statistics.</summary>
     public GatewayFigures Statistics { get; init; } = new();
 

@@ -98,7 +98,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             var sentinel = _gateway.Settings.SentinelEndpoint;
             _gateway.Sentinel = new SentinelService(_gateway, sentinel is null ? null : Listen(sentinel));
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
-            _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable);
+            _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable, _gateway.Time);
             _gateway.Statistics.Loops = _loops;
         }
         catch (Exception failure) when (failure is SocketException or IOException)
@@ -308,7 +308,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private void OnSweep()
     {
-        var now = EventLoop.Clock;
+        var now = _gateway.Now;
         _handshakes.EndExpired();
         _inProcess.Sweep(now);
         var summary = default(ClientSummary);
@@ -340,7 +340,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         if (_gateway.Sentinel is not { IsInUse: true } sentinel)
             return;
-        sentinel.Multiplexers.Check(sentinel.Refresh(), EventLoop.Clock);
+        sentinel.Multiplexers.Check(sentinel.Refresh(), _gateway.Now);
         if (!sentinel.Channels.IsEmpty)
             Timers.StartSingleTimer(nameof(RefreshSentinel), new RefreshSentinel(), LeaderCheckInterval);
     }
@@ -350,7 +350,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _drainRequester = Sender;
         StopAccepting();
         SignalAll(ClientSignals.Drain);
-        _leaderSeenAt = EventLoop.Clock;
+        _leaderSeenAt = _gateway.Now;
         Timers.StartSingleTimer(nameof(DrainExpired), new DrainExpired(), drain.Within);
         Timers.StartPeriodicTimer(nameof(CheckLeader), new CheckLeader(), LeaderCheckInterval);
         ReplyIfDrained();
@@ -359,7 +359,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// <summary>Fails the pending requests of a drain if there is no leader, because nothing can commit without one.</summary>
     private void OnCheckLeader()
     {
-        var now = EventLoop.Clock;
+        var now = _gateway.Now;
         if (_gateway.View.Status.Leader is not null)
             _leaderSeenAt = now;
         if (now - _leaderSeenAt < LeaderlessMilliseconds)
@@ -404,7 +404,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
 
     private sealed record ConnectionEnded(ClientState Client, Exception? Failure);
 
-    private sealed record SweepTick;
+    /// <summary>Makes the actor check all deadlines.</summary>
+    internal sealed record SweepTick;
 
     private sealed record CheckLeader;
 

@@ -12,6 +12,7 @@ internal class EventLoop : IDisposable
     private const long NotBusy = long.MaxValue;
 
     private readonly Poller _poller;
+    private readonly TimeProvider _time;
     private readonly PriorityQueue<LoopMember, long> _timers = new();
     private List<LoopMember> _nextSlices = [];
     private List<LoopMember> _currentSlices = [];
@@ -25,7 +26,7 @@ internal class EventLoop : IDisposable
     /// <summary>1 while the thread may be blocked in the poller, in which case a post must wake it.</summary>
     private int _isAsleep;
 
-    /// <summary>The <see cref="Clock"/> at the start of the current iteration; <see cref="NotBusy"/> while the thread polls.</summary>
+    /// <summary>The time at the start of the current iteration; <see cref="NotBusy"/> while the thread polls.</summary>
     private long _busySince = NotBusy;
 
     private volatile bool _isStopping;
@@ -33,8 +34,11 @@ internal class EventLoop : IDisposable
 
     /// <param name="name">The thread's name.</param>
     /// <param name="isPortable">Uses the portable poller even on Linux, so that it can be tested there.</param>
-    public EventLoop(string name, bool isPortable = false)
+    /// <param name="time">The source of <see cref="Now"/> and of the timers; null for <see cref="Clock"/>.</param>
+    public EventLoop(string name, bool isPortable = false, TimeProvider? time = null)
     {
+        _time = time ?? TimeProvider.System;
+        Now = _time.GetMilliseconds();
         IsNative = OperatingSystem.IsLinux() && !isPortable && !IsPortable;
         _poller = IsNative ? new EpollPoller() : new SelectPoller();
         _thread = new Thread(Run) { Name = name, IsBackground = true };
@@ -53,11 +57,11 @@ internal class EventLoop : IDisposable
     /// </summary>
     public static long Clock => Stopwatch.GetTimestamp() / (Stopwatch.Frequency / 1000);
 
-    /// <summary>The value of <see cref="Clock"/> when the loop last woke up.</summary>
-    public long Now { get; private set; } = Clock;
+    /// <summary>The time in milliseconds when the loop last woke up.</summary>
+    public long Now { get; private set; }
 
     /// <summary>How long the loop has been running callbacks without polling; zero while it waits. Readable from any thread.</summary>
-    public TimeSpan BusyFor => TimeSpan.FromMilliseconds(Math.Max(0, Clock - Volatile.Read(ref _busySince)));
+    public TimeSpan BusyFor => TimeSpan.FromMilliseconds(Math.Max(0, _time.GetMilliseconds() - Volatile.Read(ref _busySince)));
 
     /// <summary>The number of times the loop has polled. Events in the same iteration are handled one after another.</summary>
     public long Iterations { get; private set; }
@@ -187,7 +191,7 @@ internal class EventLoop : IDisposable
         while (!_isStopping || Load > 0)
         {
             var count = Wait();
-            Now = Clock;
+            Now = _time.GetMilliseconds();
             Volatile.Write(ref _busySince, Now);
             Iterations++;
             IsDispatchingBatch = count > 1;
@@ -227,7 +231,7 @@ internal class EventLoop : IDisposable
     }
 
     private int MillisecondsToNextTimer() =>
-        _timers.TryPeek(out _, out var time) ? (int)Math.Clamp(time - Clock, 0, int.MaxValue) : -1;
+        _timers.TryPeek(out _, out var time) ? (int)Math.Clamp(time - _time.GetMilliseconds(), 0, int.MaxValue) : -1;
 
     private void Dispatch(ulong key, int ready)
     {

@@ -70,6 +70,14 @@ internal sealed class GatewayFixture : IDisposable
         return client;
     }
 
+    /// <summary>Advances the <see cref="TestClock"/> of the settings, and returns once the gateway has checked its deadlines.</summary>
+    public void Advance(TimeSpan time)
+    {
+        Assert.IsType<TestClock>(Context.Time).Advance(time);
+        Gateway.Tell(new TcpGatewayActor.SweepTick(), ActorRefs.NoSender);
+        Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Timeout).GetAwaiter().GetResult();
+    }
+
     /// <summary>Sends a blocking command and returns once the client is blocked.</summary>
     public RawClient SendAndBlock(string command, RawClient? client = null)
     {

@@ -5,9 +5,8 @@ internal sealed class TestClock : TimeProvider
 {
     private long _ticks;
 
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
     public override long GetTimestamp() => Volatile.Read(ref _ticks);
 
-    public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
+    public void Advance(TimeSpan time) =>
+        Interlocked.Add(ref _ticks, (long)((Int128)time.Ticks * TimestampFrequency / TimeSpan.TicksPerSecond));
 }

@@ -12,7 +12,7 @@ namespace AkkaKv.Gateway.Backups;
 /// download, so a backup expires when the client stops requesting chunks.
 /// </summary>
 /// <param name="number">Distinguishes this backup from earlier ones.</param>
-internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
+internal sealed class BackupDownload(long number, TimeProvider time) : IClientReadSink, IDisposable
 {
     public const string ExpiredError = "ERR there is no such backup: it was replaced by a newer one, or was not read for 30 seconds";
 
@@ -22,7 +22,7 @@ internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
 
     private readonly Lock _lock = new();
     private readonly ArrayBufferWriter<byte> _chunk = new();
-    private long _lastRequestedAt = EventLoop.Clock;
+    private long _lastRequestedAt = time.GetMilliseconds();
     private PointInTimeView? _view;
     private SnapshotWriter? _writer;
     private ReplyStatus? _rejection;
@@ -55,7 +55,7 @@ internal sealed class BackupDownload(long number) : IClientReadSink, IDisposable
     {
         lock (_lock)
         {
-            Volatile.Write(ref _lastRequestedAt, EventLoop.Clock);
+            Volatile.Write(ref _lastRequestedAt, time.GetMilliseconds());
             if (_rejection is { } rejection)
             {
                 reply.Error(StatusErrors.For(rejection));

@@ -5,7 +5,7 @@ namespace AkkaKv.Gateway.Backups;
 
 /// <summary>Keeps the one backup that a server offers for download at a time. Callable from any thread.</summary>
 /// <param name="keyValue">The replica's actor.</param>
-internal sealed class BackupService(IActorRef keyValue)
+internal sealed class BackupService(IActorRef keyValue, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private long _lastNumber;
@@ -19,7 +19,7 @@ internal sealed class BackupService(IActorRef keyValue)
     /// <summary>Starts a backup, and cancels the previous one.</summary>
     public BackupDownload Begin()
     {
-        var backup = new BackupDownload(Interlocked.Increment(ref _lastNumber));
+        var backup = new BackupDownload(Interlocked.Increment(ref _lastNumber), time);
         lock (_lock)
         {
             Current?.Dispose();

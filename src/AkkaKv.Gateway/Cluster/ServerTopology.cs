@@ -21,7 +21,7 @@ internal sealed class ServerTopology(GatewaySettings settings, IReplicaView view
     /// The listing of the cluster, without a version; null while it is unknown. Each read takes a lock and allocates, so it does not belong
     /// on the path of a data command.
     /// </summary>
-    public ShardListing? OwnListing => _listings.Observe(view.Status with { Primary = null }, Servers, EventLoop.Clock);
+    public ShardListing? OwnListing => _listings.Observe(view.Status with { Primary = null }, Servers, settings.Time.GetMilliseconds());
 
     /// <summary>The id of this server; 0 if it is not among the current servers.</summary>
     public int OwnServerId => Find(view.Status.Id)?.Id ?? 0;

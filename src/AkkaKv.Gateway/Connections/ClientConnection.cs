@@ -43,7 +43,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         (_gateway, _loop, _onEnded) = (gateway, loop, onEnded);
         Client = new ClientState(gateway, this, id, incoming.Remote, incoming.Local);
-        _socket = new ClientSocket(loop, incoming);
+        _socket = new ClientSocket(loop, incoming, Client.ConnectedAt);
         _processor = new CommandProcessor(gateway, Client, loop);
         _deadlines = new ConnectionDeadlines(gateway.Settings, gateway.Runtime, Client);
         _timer = new ConnectionTimer(this);
@@ -82,7 +82,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     }
 
     /// <summary>Checks the deadlines. The gateway actor calls this periodically, on its own thread.</summary>
-    /// <param name="now">Milliseconds of <see cref="EventLoop.Clock"/>.</param>
+    /// <param name="now">Milliseconds of <see cref="GatewayContext.Now"/>.</param>
     public void Sweep(long now)
     {
         if (_deadlines.IsDue(now))

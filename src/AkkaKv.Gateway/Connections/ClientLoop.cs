@@ -20,8 +20,8 @@ internal sealed class ClientLoop : EventLoop, ILoopResources
     private long _round;
     private int _sentInRound;
 
-    public ClientLoop(string name, bool isPortable = false)
-        : base(name, isPortable)
+    public ClientLoop(string name, bool isPortable = false, TimeProvider? time = null)
+        : base(name, isPortable, time)
     {
         Deliveries = new DeliveryScheduler(this);
         Batch = new ConnectionBatch(Lookahead);

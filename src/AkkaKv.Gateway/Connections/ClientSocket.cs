@@ -18,7 +18,7 @@ internal enum SendOutcome
 /// Moves bytes between one client's TCP or TLS connection and its buffers. Used only on the loop's thread; any thread may read the
 /// properties.
 /// </summary>
-internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming) : IDisposable
+internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, long connectedAt) : IDisposable
 {
     private readonly InputBacklog _backlog = new();
     private PolledConnection? _connection;
@@ -38,7 +38,7 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming) : I
 
     public long BytesSent { get; private set; }
 
-    public long LastReceivedAt { get; private set; } = EventLoop.Clock;
+    public long LastReceivedAt { get; private set; } = connectedAt;
 
     /// <summary>Registers the socket with the loop, unless that has been done.</summary>
     public void Open(LoopMember member) => _connection ??= incoming.Connect(member);

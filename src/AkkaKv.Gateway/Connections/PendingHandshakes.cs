@@ -32,7 +32,8 @@ internal sealed class PendingHandshakes(GatewaySettings settings, Action<Pending
     /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
     public void EndExpired()
     {
-        while (_all.First is { } oldest && EventLoop.Clock - oldest.Value.AcceptedAt > settings.LoginDeadline.TotalMilliseconds)
+        var now = settings.Time.GetMilliseconds();
+        while (_all.First is { } oldest && now - oldest.Value.AcceptedAt > settings.LoginDeadline.TotalMilliseconds)
             EndOldest();
     }
 

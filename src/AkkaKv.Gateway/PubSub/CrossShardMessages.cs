@@ -55,7 +55,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
         var giveUpAt = Deadline.Never;
         while (!batch.IsEmpty)
         {
-            var now = EventLoop.Clock;
+            var now = settings.Time.GetMilliseconds();
             var hasRoom = receipts.HasRoom(null, now);
             giveUpAt = hasRoom ? Deadline.Never : Math.Min(giveUpAt, Deadline.After(now, 2 * settings.PeerMessageWait));
             if ((hasRoom || now >= giveUpAt) && TryDeliverFirst(batch.Span, mayWait: hasRoom, now) is { } restBytes)

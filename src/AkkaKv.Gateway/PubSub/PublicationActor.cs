@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
-using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.PubSub;
 
@@ -43,7 +42,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
     private void OnBroadcast(Broadcast broadcast)
     {
         var rest = broadcast.Bytes.Span;
-        var now = EventLoop.Clock;
+        var now = _gateway.Now;
         while (Publications.TryRead(ref rest, out var kind, out var channel, out var content))
         {
             switch (kind)
@@ -85,7 +84,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
         scripts.ReportLosses();
         if (batch is not null)
         {
-            _remote.Release(EventLoop.Clock, batch.Index);
+            _remote.Release(_gateway.Now, batch.Index);
             scripts.Deliver(batch);
         }
 
@@ -95,7 +94,7 @@ internal sealed class PublicationActor : ReceiveActor, IWithTimers
 
     private void ReleaseRemoteMessages()
     {
-        _remote.Release(EventLoop.Clock);
+        _remote.Release(_gateway.Now);
         if (_remote.IsHolding && !Timers.IsTimerActive(nameof(HoldCheckInterval)))
             Timers.StartSingleTimer(nameof(HoldCheckInterval), ScriptMessages.Progress.Instance, HoldCheckInterval);
     }

@@ -4,7 +4,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
-using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Sentinel;
 
@@ -56,7 +55,7 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
             var servers = gateway.Topology.Servers;
             foreach (var server in servers)
                 _listings[server.Ordinal] = server;
-            foreach (var change in _policy.Observe(gateway.Topology.RoutingStatus, servers, EventLoop.Clock))
+            foreach (var change in _policy.Observe(gateway.Topology.RoutingStatus, servers, gateway.Now))
                 Deliver(change);
             if (_policy.View.Primary is not null)
                 _hasDisconnectedClients = false;
@@ -82,9 +81,9 @@ internal sealed class SentinelService(GatewayContext gateway, IPEndPoint? endpoi
         lock (_lock)
         {
             _wasQueried = true;
-            if (!isHere || EventLoop.Clock < _nextQueryBroadcast)
+            if (!isHere || gateway.Now < _nextQueryBroadcast)
                 return;
-            _nextQueryBroadcast = EventLoop.Clock + QueryBroadcastMilliseconds;
+            _nextQueryBroadcast = gateway.Now + QueryBroadcastMilliseconds;
             gateway.Publications.TryAdd(PublicationKind.SentinelQueried, default, default);
         }
     }

@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// The memory that a server holds for all clients: unsent replies and messages, unprocessed input, queued transaction commands and
 /// subscriptions. No deadline frees it, so clients are evicted when it exceeds <see cref="GatewaySettings.OutputBytesMax"/>. Thread-safe.
 /// </summary>
-internal sealed class ClientMemory(ClientRegistry clients, long bytesMax)
+internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, TimeProvider time)
 {
     /// <summary>A client whose input is below this fraction of the limit is always read ahead, whatever the others hold.</summary>
     private const int SmallInputDivisor = 16;
@@ -61,7 +61,7 @@ internal sealed class ClientMemory(ClientRegistry clients, long bytesMax)
 
     private List<MemoryHolder<ClientState>> FindHolders()
     {
-        var (now, bytesMin) = (EventLoop.Clock, bytesMax / NegligibleShareDivisor / Math.Max(1, clients.Count));
+        var (now, bytesMin) = (time.GetMilliseconds(), bytesMax / NegligibleShareDivisor / Math.Max(1, clients.Count));
         var holders = new List<MemoryHolder<ClientState>>();
         foreach (var client in clients.All)
         {

@@ -4,7 +4,7 @@ using AkkaKv.Polling;
 namespace AkkaKv.Gateway.Sessions;
 
 /// <summary>The connected clients, and their pause. Only the gateway actor adds and removes clients; any thread may do the rest.</summary>
-internal sealed class ClientRegistry
+internal sealed class ClientRegistry(TimeProvider time)
 {
     private readonly ConcurrentDictionary<long, ClientState> _clients = new();
     private volatile ClientPause? _pause;
@@ -43,7 +43,7 @@ internal sealed class ClientRegistry
     /// <param name="includesReads">True to pause reads as well as writes.</param>
     public void Pause(long milliseconds, bool includesReads)
     {
-        var now = EventLoop.Clock;
+        var now = time.GetMilliseconds();
         var before = _pause is { } pause && pause.Until > now ? pause : new ClientPause(0, false);
         var until = milliseconds > long.MaxValue - now ? long.MaxValue : now + milliseconds;
         _pause = new ClientPause(Math.Max(before.Until, until), before.IncludesReads || includesReads);

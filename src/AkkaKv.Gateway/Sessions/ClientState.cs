@@ -8,7 +8,6 @@ using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
-using AkkaKv.Polling;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -28,8 +27,8 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public long Id { get; } = id;
 
-    /// <summary>When the client connected, in milliseconds of <see cref="EventLoop.Clock"/>.</summary>
-    public long ConnectedAt { get; } = EventLoop.Clock;
+    /// <summary>When the client connected, in milliseconds of <see cref="GatewayContext.Now"/>.</summary>
+    public long ConnectedAt { get; } = gateway.Now;
 
     /// <summary>The client's endpoint; null if the client had already disconnected when it was accepted.</summary>
     public EndPoint? Remote => remote;
@@ -61,7 +60,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The role that INFO last reported to StackExchange.Redis outside cluster mode; null if it has reported none.</summary>
     public bool? IsReplicaInInfo { get; set; }
 
-    public Authentication Authentication { get; } = new(gateway, EventLoop.Clock, isOptional: gateway.IsSentinelPort(local));
+    public Authentication Authentication { get; } = new(gateway, gateway.Now, isOptional: gateway.IsSentinelPort(local));
 
     /// <inheritdoc cref="Authentication.User"/>
     public User? User => Authentication.User;
@@ -88,9 +87,9 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public bool IsResp3 { get; set; }
 
-    public long AgeSeconds => (EventLoop.Clock - ConnectedAt) / 1000;
+    public long AgeSeconds => (gateway.Now - ConnectedAt) / 1000;
 
-    public long IdleSeconds => Math.Max(0, EventLoop.Clock - connection.Status.LastReceivedAt) / 1000;
+    public long IdleSeconds => Math.Max(0, gateway.Now - connection.Status.LastReceivedAt) / 1000;
 
     public bool NoEvict { get; set; }
 

@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// the largest first. A request that still does not fit is discarded as it arrives and gets an error, so it never reaches the log. Clients
 /// use the budget through a <see cref="RequestClaim"/>. Thread-safe.
 /// </summary>
-internal sealed class RequestBudget(long bytesMax)
+internal sealed class RequestBudget(long bytesMax, TimeProvider time)
 {
     /// <summary>Requests and transactions up to this size need no claim, so long ones can never cause them to be refused.</summary>
     public const int FreeBytesMax = 1024 * 1024;
@@ -54,7 +54,7 @@ internal sealed class RequestBudget(long bytesMax)
             return true;
         lock (_lock)
         {
-            var stalled = FindEvictable(EventLoop.Clock);
+            var stalled = FindEvictable(time.GetMilliseconds());
             if (bytes > FreeBytes + stalled.Sum(static claim => claim.Bytes))
                 return false;
             foreach (var claim in stalled.TakeWhile(_ => bytes > FreeBytes))

@@ -44,15 +44,15 @@ internal static class CommandActivities
     /// <param name="name">The name of the command or pipeline.</param>
     /// <param name="count">The number of commands that completed together.</param>
     /// <param name="error">The prefix of the first error reply; null if there was none.</param>
-    /// <param name="since">The stopwatch timestamp at which execution began.</param>
+    /// <param name="elapsed">The time since execution began.</param>
     /// <param name="client">The client that sent the commands.</param>
     /// <param name="write">The timings of a write; null for a read.</param>
     internal static void Add(
-        string name, int count, string? error, long since, ClientState client, (EntryTimes Times, long RepliedAt)? write)
+        string name, int count, string? error, TimeSpan elapsed, ClientState client, (EntryTimes Times, long RepliedAt)? write)
     {
         var now = DateTime.UtcNow;
         using var command = Source.StartActivity(
-            name, ActivityKind.Server, parentContext: default, startTime: now - Stopwatch.GetElapsedTime(since));
+            name, ActivityKind.Server, parentContext: default, startTime: now - elapsed);
         if (command is not { IsAllDataRequested: true })
             return;
 

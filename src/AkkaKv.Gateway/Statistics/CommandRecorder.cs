@@ -22,6 +22,8 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
 
     private const double MicrosecondsPerSecond = 1e6;
 
+    private readonly TimeProvider _time = gateway.Time;
+
     /// <summary>The commands of the write batch in order, run-length encoded.</summary>
     private readonly List<(CommandSpec Command, int Count)> _batched = [];
 
@@ -40,10 +42,10 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
     private string? _error;
 
     /// <summary>The time since the client last started or completed work.</summary>
-    public TimeSpan IdleTime => Stopwatch.GetElapsedTime(_since);
+    public TimeSpan IdleTime => _time.GetElapsedTime(_since);
 
     /// <summary>Excludes the time that has passed, which the client spent waiting, from the next command's latency.</summary>
-    public void RestartClock() => _since = Stopwatch.GetTimestamp();
+    public void RestartClock() => _since = _time.GetTimestamp();
 
     /// <summary>Ends the current run of commands if the next one is of another type.</summary>
     public void BeginCommand(CommandSpec command)
@@ -70,7 +72,7 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
     {
         if (_completedCount == 0)
             return;
-        var (now, count) = (Stopwatch.GetTimestamp(), _completedCount);
+        var (now, count) = (_time.GetTimestamp(), _completedCount);
         if (CommandActivities.HasListeners)
             Trace(_completed!.Name, count, null);
         var ticks = now - _since;
@@ -114,7 +116,7 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
     /// <param name="trace">See <see cref="ReplicaCall.Trace"/>.</param>
     public void CountBatch(ReadOnlySpan<byte> submitted, (EntryTimes Times, long RepliedAt)? trace)
     {
-        var (now, count) = (Stopwatch.GetTimestamp(), 0);
+        var (now, count) = (_time.GetTimestamp(), 0);
         foreach (var run in _batched)
             count += run.Count;
         var share = (now - _since) / Math.Max(1, count);
@@ -149,7 +151,7 @@ internal sealed class CommandRecorder(GatewayContext gateway, ClientState client
     private void Trace(string name, int count, (EntryTimes Times, long RepliedAt)? write)
     {
         var operationName = (count > 1 ? $"PIPELINE {name}" : name).TrimEnd().ToUpperInvariant().Replace('|', ' ');
-        CommandActivities.Add(operationName, count, _error, _since, client, write);
+        CommandActivities.Add(operationName, count, _error, _time.GetElapsedTime(_since), client, write);
         _error = null;
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Access;
@@ -269,19 +268,19 @@ public class ClientConnectionTests
     {
         const int length = 32_000_000;
         var deadline = TimeSpan.FromSeconds(1);
-        using var fixture = Open(settings => settings with { IdleTimeout = deadline, ValueBytesMax = length });
+        using var fixture = Open(settings => settings with { IdleTimeout = deadline, ValueBytesMax = length, Time = new TestClock() });
         var slow = fixture.Connect();
+        slow.Socket.ReceiveBufferSize = 256 * 1024; // Most of the reply must wait at the server.
         Assert.Equal($"{length}", slow.Do("SETRANGE", "a", $"{length - 1}", "x"));
         slow.Send("GET a\r\n");
 
-        var (began, chunk, taken) = (Stopwatch.GetTimestamp(), new byte[256 * 1024], 0);
+        var (elapsed, chunk, taken) = (TimeSpan.Zero, new byte[256 * 1024], 0);
         var all = "$32000000\r\n".Length + length + 2;
         while (taken < all && slow.Receive(chunk) is > 0 and var count)
         {
             taken += count;
-            var ahead = (2.5 * deadline * taken / all) - Stopwatch.GetElapsedTime(began);
-            if (ahead > TimeSpan.Zero)
-                Thread.Sleep(ahead);
+            for (var step = deadline / 10; elapsed + step <= 2.5 * deadline * taken / all; elapsed += step)
+                fixture.Advance(step);
         }
 
         Assert.Equal(all, taken);
@@ -346,11 +345,15 @@ public class ClientConnectionTests
     [Fact]
     public void Client_waiting_for_a_reply_is_not_idle()
     {
-        using var fixture = Open(settings => settings with { IdleTimeout = TimeSpan.FromMilliseconds(200) });
+        var deadline = TimeSpan.FromSeconds(1);
+        using var fixture = Open(settings => settings with { IdleTimeout = deadline, Time = new TestClock() });
         fixture.Replica.Gate.Reset();
-        var client = fixture.Connect();
+        var (client, idle) = (fixture.Connect(), fixture.Connect());
         client.Send("SET a 1\r\n");
-        Assert.Equal("", fixture.Connect().ReadToEnd());
+        Assert.True(fixture.Replica.AtGate.Wait(RawClient.Timeout));
+        idle.Run("PING => PONG");
+        fixture.Advance(deadline);
+        Assert.Equal("", idle.ReadToEnd());
         fixture.Replica.Gate.Set();
         client.Expect("+OK\r\n");
     }
@@ -370,12 +373,15 @@ public class ClientConnectionTests
     [Fact]
     public void Replica_timeout_is_extended_while_large_commands_run()
     {
-        using var fixture = Open(settings => settings with { ReplicaReplyDeadline = TimeSpan.FromMilliseconds(200) });
+        var deadline = TimeSpan.FromSeconds(1);
+        using var fixture = Open(settings => settings with { ReplicaReplyDeadline = deadline, Time = new TestClock() });
         fixture.Replica.HasLargeCommands = true;
         fixture.Replica.Gate.Reset();
         var client = fixture.Connect();
         client.Send("SET a 1\r\n");
-        Thread.Sleep(TimeSpan.FromSeconds(2.5));
+        Assert.True(fixture.Replica.AtGate.Wait(RawClient.Timeout));
+        for (var i = 0; i < 20; i++)
+            fixture.Advance(deadline);
         fixture.Replica.Gate.Set();
         Assert.Equal("OK", client.Read().ToString());
     }

@@ -7,7 +7,7 @@ public sealed class ClientLoopGroupTests
     [Fact]
     public void New_connections_go_to_the_least_loaded_loop()
     {
-        var loops = new ClientLoopGroup(3, isPortable: false);
+        var loops = new ClientLoopGroup(3, isPortable: false, TimeProvider.System);
         var chosen = new List<ClientLoop>();
         for (var i = 0; i < 9; i++)
         {

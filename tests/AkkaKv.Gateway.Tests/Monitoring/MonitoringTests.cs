@@ -78,23 +78,26 @@ public sealed class MonitoringTests : IDisposable
     [Fact]
     public void Slow_commands_are_recorded()
     {
-        _client.Run("CONFIG SET latency-monitor-threshold 5 slowlog-max-len 3 => OK", "LATENCY LATEST => []");
-        _fixture.Replica.Gate.Reset();
-        _client.Send($"SET a {new string('v', 200)}\r\n");
-        Thread.Sleep(20); // Make the command slow.
-        _fixture.Replica.Gate.Set();
-        Assert.Equal("OK", _client.Read().ToString());
-        var slow = _client.Request("SLOWLOG", "GET").Items[0].Items;
-        Assert.InRange(slow[2].Integer, 10_000, 60_000_000);
+        using var fixture = new GatewayFixture(static settings => settings with { Time = new TestClock() });
+        var client = fixture.Connect();
+        client.Run("CONFIG SET latency-monitor-threshold 5 slowlog-max-len 3 => OK", "LATENCY LATEST => []");
+        fixture.Replica.Gate.Reset();
+        client.Send($"SET a {new string('v', 200)}\r\n");
+        Assert.True(fixture.Replica.AtGate.Wait(RawClient.Timeout));
+        fixture.Advance(TimeSpan.FromMilliseconds(20));
+        fixture.Replica.Gate.Set();
+        Assert.Equal("OK", client.Read().ToString());
+        var slow = client.Request("SLOWLOG", "GET").Items[0].Items;
+        Assert.Equal(20_000, slow[2].Integer);
         Assert.Equal($"[SET, a, {new string('v', 128)}... (72 more bytes)]", slow[3].ToString());
-        Assert.Equal(_client.Socket.LocalEndPoint!.ToString(), slow[4].Text);
-        Assert.InRange(_client.Request("LATENCY", "LATEST").Items[0].Items[3].Integer, 10, 60_000);
-        Assert.Equal("1", _client.Do("LATENCY", "RESET"));
+        Assert.Equal(client.Socket.LocalEndPoint!.ToString(), slow[4].Text);
+        Assert.Equal(20, client.Request("LATENCY", "LATEST").Items[0].Items[3].Integer);
+        Assert.Equal("1", client.Do("LATENCY", "RESET"));
 
-        _client.Run("CONFIG SET slowlog-log-slower-than 0 => OK", "GET none => nil", "MULTI => OK", "SET b 1 => QUEUED", "EXEC => [OK]");
-        Assert.Equal("[EXEC]", _client.Request("SLOWLOG", "GET", "1").Items[0].Items[3].ToString(), ignoreCase: true);
-        _client.Run("SLOWLOG LEN => 3", "CONFIG SET slowlog-log-slower-than -1 => OK");
-        _client.Run("SLOWLOG RESET => OK", "GET none => nil", "SLOWLOG LEN => 0");
+        client.Run("CONFIG SET slowlog-log-slower-than 0 => OK", "GET none => nil", "MULTI => OK", "SET b 1 => QUEUED", "EXEC => [OK]");
+        Assert.Equal("[EXEC]", client.Request("SLOWLOG", "GET", "1").Items[0].Items[3].ToString(), ignoreCase: true);
+        client.Run("SLOWLOG LEN => 3", "CONFIG SET slowlog-log-slower-than -1 => OK");
+        client.Run("SLOWLOG RESET => OK", "GET none => nil", "SLOWLOG LEN => 0");
     }
 
     [Fact]

@@ -100,14 +100,24 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Reset_restarts_the_login_timeout()
     {
+        var deadline = TimeSpan.FromSeconds(10);
         using var fixture = new GatewayFixture(
-            settings => settings with { Users = Users, LoginDeadline = TimeSpan.FromSeconds(2) });
-        var client = fixture.Connect();
-        Assert.Equal("OK", client.Do("AUTH", "secret"));
-        Thread.Sleep(TimeSpan.FromSeconds(2.1)); // The initial login timeout has expired.
-        Assert.Equal("RESET", client.Do("RESET"));
-        Thread.Sleep(TimeSpan.FromSeconds(0.6)); // The server has checked its timeouts at least once.
-        Assert.Equal("OK", client.Do("AUTH", "secret"));
+            settings => settings with { Users = Users, LoginDeadline = deadline, Time = new TestClock() });
+        var (client, late) = (fixture.Connect(), fixture.Connect());
+        client.Run("AUTH secret => OK");
+        late.Run("AUTH secret => OK");
+        fixture.Advance(2 * deadline);
+        client.Run("RESET => RESET");
+        late.Run("RESET => RESET");
+
+        fixture.Advance(deadline - TimeSpan.FromMilliseconds(1));
+        // A loop may answer one more request before it acts on a deadline.
+        Assert.StartsWith("-NOAUTH", client.Do("GET", "a"), StringComparison.Ordinal);
+        client.Run("AUTH secret => OK");
+
+        fixture.Advance(TimeSpan.FromMilliseconds(1));
+        Assert.Equal("", late.ReadToEnd());
+        client.Run("PING => PONG");
     }
 
     [Fact]

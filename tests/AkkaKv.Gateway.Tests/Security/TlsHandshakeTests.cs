@@ -44,8 +44,7 @@ public sealed class TlsHandshakeTests : IDisposable
     [Fact]
     public void Unfinished_handshakes_neither_lock_out_clients_nor_leak()
     {
-        using var fixture = new GatewayFixture(
-            settings => settings with { MaxClients = 50, LoginDeadline = TimeSpan.FromSeconds(3) }, _certificates);
+        using var fixture = new GatewayFixture(settings => settings with { MaxClients = 50, Time = new TestClock() }, _certificates);
         byte[][] prefixes = [[], [22], [22, 3, 1, 0, 200, 1, 0], "PING\r\n"u8.ToArray(), [22, 3, 1, 255, 255, 1]];
         var pending = new List<Socket>();
         for (var i = 0; i < 3000; i++)
@@ -58,6 +57,8 @@ public sealed class TlsHandshakeTests : IDisposable
                 Assert.Equal("PONG", fixture.Connect().Do("PING"));
         }
 
+        Assert.Equal("PONG", fixture.Connect().Do("PING")); // The earlier connections have been accepted too.
+        fixture.Advance(2 * fixture.Context.Settings.LoginDeadline);
         Assert.True(SpinWait.SpinUntil(() => pending.TrueForAll(HasEnded), RawClient.Timeout));
         Assert.Equal("PONG", fixture.Connect().Do("PING"));
         pending.ForEach(socket => socket.Dispose());

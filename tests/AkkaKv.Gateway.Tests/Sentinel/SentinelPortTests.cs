@@ -114,8 +114,7 @@ public sealed class SentinelPortTests
     [Fact]
     public void Password_is_optional_but_must_be_correct()
     {
-        using var fixture = Start(
-            settings => settings with { Users = UserList.WithPassword("secret"), LoginDeadline = TimeSpan.FromSeconds(2) });
+        using var fixture = Start(settings => settings with { Users = UserList.WithPassword("secret"), Time = new TestClock() });
         var anonymous = Connect(fixture);
         var admin = fixture.Connect();
         admin.Run("AUTH secret => OK", "ACL SETUSER app on >word -@all resetchannels => OK");
@@ -125,7 +124,10 @@ public sealed class SentinelPortTests
             "AUTH wrong => -WRONGPASS invalid username-password pair or user is disabled.", "AUTH secret => OK", "AUTH app word => OK",
             $"{GetAddress} => [kv1, 6379]", "SUBSCRIBE +sdown => [subscribe, +sdown, 1]");
         admin.Run("ACL SETUSER other on => OK");
-        Assert.Equal("", fixture.Connect().ReadToEnd()); // The login timeout has expired for a later client of the client port.
+        var late = fixture.Connect();
+        Assert.StartsWith("-NOAUTH", late.Do("GET", "a"), StringComparison.Ordinal);
+        fixture.Advance(fixture.Context.Settings.LoginDeadline);
+        Assert.Equal("", late.ReadToEnd()); // The login timeout has expired for a later client of the client port.
 
         Assert.Contains("mode, sentinel", anonymous.Do("HELLO", "3", "SETNAME", "web"), StringComparison.Ordinal);
         anonymous.Run($"{GetAddress} => [kv1, 6379]", "CLIENT GETNAME => web");
