@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>The result of matching a key against a pattern.</summary>
@@ -59,6 +61,7 @@ internal static class GlobPattern
     }
 
     /// <summary>Matches one byte against the pattern element at <paramref name="p"/>, and advances past that element.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool MatchOne(ReadOnlySpan<byte> pattern, ref int p, byte keyByte, ref int stepsLeft)
     {
         switch (pattern[p])
