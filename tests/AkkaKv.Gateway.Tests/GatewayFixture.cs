@@ -12,9 +12,16 @@ namespace AkkaKv.Gateway.Tests;
 /// <summary>Runs a gateway on a free port, backed by a fake replica, and owns the clients that connect to it.</summary>
 internal sealed class GatewayFixture : IDisposable
 {
+    /// <summary>The certificates of all tests that bring none. Creating them takes longer than most tests do.</summary>
+    private static readonly Lazy<(CertificateFolder Folder, ServerCertificate Server)> SharedCertificates = new(static () =>
+    {
+        var folder = new CertificateFolder();
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Dispose();
+        return (folder, IssueServerCertificate(folder));
+    });
+
     private readonly ActorSystem _system = ActorSystem.Create("gateway");
     private readonly List<RawClient> _clients = [];
-    private readonly CertificateFolder? _ownedCertificates;
     private readonly CertificateFolder? _certificates;
 
     /// <param name="change">Overrides the default settings.</param>
@@ -24,15 +31,17 @@ internal sealed class GatewayFixture : IDisposable
         Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current)
     {
         Replica.Level = level;
-        _ownedCertificates = certificates is null && IsSecure ? new CertificateFolder() : null;
-        _certificates = certificates ??= _ownedCertificates;
+        ServerCertificate? certificate = null;
+        if (certificates is not null)
+            (_certificates, certificate) = (certificates, IssueServerCertificate(certificates));
+        else if (IsSecure)
+            (_certificates, certificate) = SharedCertificates.Value;
         var settings = new GatewaySettings
         {
             Endpoint = new IPEndPoint(IPAddress.Loopback, 0),
             Servers = static () => [.. Listings(3).Select(static server => server with { AnnouncedSentinelPort = 0 })],
+            Certificate = certificate,
         };
-        if (certificates?.Write("server") is var (certificate, key))
-            settings = settings with { Certificate = new ServerCertificate(certificate, key, certificates.AuthorityFile) };
         settings = change?.Invoke(settings) ?? settings;
         var keyValue = _system.ActorOf(Replica.Props(), "key-value");
         Gateway = _system.ActorOf(TcpGatewayActor.Props(settings, Replica, keyValue), "gateway");
@@ -106,6 +115,11 @@ internal sealed class GatewayFixture : IDisposable
         Replica.StoreGate.Set();
         _clients.ForEach(client => client.Dispose());
         _system.Terminate().Wait(RawClient.Timeout);
-        _ownedCertificates?.Dispose();
+    }
+
+    private static ServerCertificate IssueServerCertificate(CertificateFolder folder)
+    {
+        var (certificate, key) = folder.Write("server");
+        return new ServerCertificate(certificate, key, folder.AuthorityFile);
     }
 }
