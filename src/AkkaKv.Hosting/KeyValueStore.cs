@@ -6,6 +6,7 @@ using Akka.Event;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway;
@@ -157,6 +158,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
                 Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
+                LateGrowthBytesMin = LockScripts.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
             },

@@ -25,6 +25,7 @@ internal sealed class ReplicaStorage : IDisposable
     private readonly IFileSystem _files;
     private readonly DiskReserve _reserve;
     private readonly int _segmentBytes;
+    private readonly long _lateGrowthBytesMin;
     private readonly int _retainedSegments;
     private KeyValueState? _state;
     private DiskRoom _diskSpace = DiskRoom.Enough;
@@ -41,6 +42,7 @@ internal sealed class ReplicaStorage : IDisposable
         _files = files;
         _reserve = new DiskReserve(files);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
+        _lateGrowthBytesMin = options.LateGrowthBytesMin;
         Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? PauseSnapshot : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
@@ -96,8 +98,8 @@ internal sealed class ReplicaStorage : IDisposable
     /// <summary><see cref="StateSnapshotBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
     private long ExpectedSnapshotBytes => StateSnapshotBytes + (StateSnapshotBytes / 1_000);
 
-    /// <summary>Space for what the data still gains once growth is refused: the writes in flight, and locks (rule R32).</summary>
-    private long LateGrowthBytes => _segmentBytes / 2;
+    /// <summary>Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users.</summary>
+    private long LateGrowthBytes => Math.Max(_segmentBytes / 2, _lateGrowthBytesMin);
 
     /// <summary>Locks the directory and recovers the storage. An empty directory becomes uninitialized storage.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>

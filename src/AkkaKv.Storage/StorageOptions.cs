@@ -26,6 +26,9 @@ internal sealed record StorageOptions
     /// </summary>
     public int ReserveBytes { get; init; } = 1024 * 1024;
 
+    /// <summary>The data that clients may still add while the disks are full. At least this much space is kept for it (rule R19).</summary>
+    public long LateGrowthBytesMin { get; init; }
+
     /// <summary>
     /// The number of segments to retain after a snapshot covers them, so that change feed consumers can catch up. Ignored when disk space
     /// is low.

@@ -105,6 +105,21 @@ public sealed class FullDiskTests
         _cluster.Run(200);
     }
 
+    [Fact]
+    public void Long_script_is_not_uploaded_to_full_disks()
+    {
+        _cluster.Drops = static (from, outgoing) => outgoing.Message is Message.Forward && from.Ordinal == 1;
+        var argument = new string('x', 2 * Limits.EntryBytesTarget);
+        var begun = _cluster.Submit(1, writer => writer.Add("EVAL", "return 1", "0", argument));
+        _cluster.Run(50);
+        Fill(0, 1, 2);
+        _cluster.Heal();
+        var late = _cluster.Submit(2, writer => writer.Add("EVAL", "return 1", "0", argument));
+
+        Assert.All([begun, late], reply => Assert.Equal(ReplyStatus.DiskFull, Settle(reply)));
+        Assert.Equal(0, _cluster.Servers[0].Replica!.State.Uploads.MemoryBytes);
+    }
+
     private TestReply Delete(int ordinal) => _cluster.Submit(ordinal, static writer => writer.Add("DEL", "k"));
 
     private ReplyStatus? Settle(TestReply reply)

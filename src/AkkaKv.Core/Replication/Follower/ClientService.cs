@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -36,7 +35,7 @@ internal sealed class ClientService(
     /// <summary>Takes the limits from a heartbeat, before the <see cref="LeaderView"/> records it.</summary>
     public void OnHeartbeat(Message.Heartbeat heartbeat)
     {
-        if (heartbeat.DiskFull && leader.AreDisksFull != true) forwarder.RefuseUnsent(Shortage.Disk.RefusedFlags, ReplyStatus.DiskFull);
+        if (heartbeat.DiskFull && leader.AreDisksFull != true) admission.OnDisksFull();
         forwarder.LargeCommands.OnClusterLimit(heartbeat.CommandMemoryBytesMax);
     }
 

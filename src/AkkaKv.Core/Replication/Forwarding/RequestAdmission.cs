@@ -57,20 +57,29 @@ internal sealed class RequestAdmission(
     /// <summary>Refuses the requests that wait for eviction.</summary>
     public void RefuseWaiting(ReplyStatus status) => _evictionQueue.RefuseAll(status);
 
+    /// <summary>Refuses the requests that need disk space and have not been sent to a leader.</summary>
+    public void OnDisksFull() => forwarder.RefuseUnsent(request => IsRefused(request, Shortage.Disk), ReplyStatus.DiskFull);
+
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
     public void Kill(KillScripts kill)
     {
-        var (killed, left) = forwarder.RefuseUnsent(CommandFlags.Script, ReplyStatus.Killed);
+        var (killed, left) = forwarder.RefuseUnsent(
+            request => _commands.AnyIs(request.Commands.Span, CommandFlags.Script), ReplyStatus.Killed);
         kill.Done(killed + _evictionQueue.Refuse(CommandFlags.Script, ReplyStatus.Killed), left);
     }
 
     private bool TryRefuse(ClientRequest request, ReplyStatus? refusal)
     {
-        if (refusal is null && ShortageFor(request) is { } shortage && _commands.AnyIs(request.Commands.Span, shortage.RefusedFlags))
-            refusal = shortage.Status;
+        if (refusal is null && ShortageFor(request) is { } shortage && IsRefused(request, shortage)) refusal = shortage.Status;
         if (refusal is { } status) request.Sink.OnReply(new ClientReply(status, default));
         return refusal is not null;
     }
+
+    /// <summary>An upload is part of the state, and so of snapshots, whatever its command does.</summary>
+    private bool IsRefused(ClientRequest request, Shortage shortage) =>
+        _commands.AnyIs(request.Commands.Span, shortage.RefusedFlags) || (shortage == Shortage.Disk && NeedsUpload(request));
+
+    private bool NeedsUpload(ClientRequest request) => State.Rules.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request);
 
     private Shortage? ShortageFor(ClientRequest request) =>
         RefusesGrowth ? Shortage.Disk : IsOutOfMemory || IsStagingOutOfMemory(request) ? Shortage.Memory : null;
@@ -80,7 +89,7 @@ internal sealed class RequestAdmission(
 
     private void Forward(ClientRequest request)
     {
-        if (State.Rules.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request)) forwarder.AddUpload(request);
+        if (NeedsUpload(request)) forwarder.AddUpload(request);
         else forwarder.Add(request, ServiceTime);
     }
 }

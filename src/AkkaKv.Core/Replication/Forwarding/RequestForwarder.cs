@@ -233,16 +233,15 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         }
     }
 
-    /// <summary>Refuses the unsent requests that contain a command with one of the flags.</summary>
+    /// <summary>Refuses the unsent requests that match.</summary>
     /// <returns>The number of matching requests that were refused, and the number that were already sent.</returns>
-    public (int Refused, int Sent) RefuseUnsent(CommandFlags flags, ReplyStatus status)
+    public (int Refused, int Sent) RefuseUnsent(Predicate<ClientRequest> match, ReplyStatus status)
     {
-        var reader = new OperationReader();
         var (refused, sent) = (0, 0);
         var end = _pending.Next;
         for (var sequence = _pending.Low; sequence < end; sequence++)
         {
-            if (_pending[sequence] is not { } request || !reader.AnyIs(request.Request.Commands.Span, flags)) continue;
+            if (_pending[sequence] is not { } request || !match(request.Request)) continue;
             if (request.Sent)
             {
                 sent++;
@@ -253,14 +252,14 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             Complete(sequence, new ClientReply(status, default));
         }
 
-        foreach (var waiting in _lowPriority.RemoveWhere(waiting => reader.AnyIs(waiting.Request.Commands.Span, flags)))
+        foreach (var waiting in _lowPriority.RemoveWhere(waiting => match(waiting.Request)))
         {
             refused++;
             Refuse(waiting, status);
         }
 
-        refused += LargeCommands.Refuse(waiting => reader.AnyIs(waiting.Commands.Span, flags), status);
-        if (LargeCommands.Committing is { } uploaded && reader.AnyIs(uploaded.Commands.Span, flags)) sent++;
+        refused += LargeCommands.Refuse(match, status);
+        if (LargeCommands.Committing is { } uploaded && match(uploaded)) sent++;
         return (refused, sent);
     }
 
