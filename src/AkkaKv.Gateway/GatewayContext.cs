@@ -39,7 +39,7 @@ internal sealed class GatewayContext
         (View, KeyValue, Time) = (view, keyValue, settings.Time);
         Clients = new ClientRegistry(Time);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
-        CatchUp = new CatchUpProgress(view);
+        CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
         RequestBudget = new RequestBudget(settings.RequestBufferBytesMax, Time);
         ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time);
         Runtime = new RuntimeSettings(settings);
@@ -93,6 +93,9 @@ internal sealed class GatewayContext
 
     /// <summary>The ACL users: the replicated list, or the configured one until an ACL command changes it.</summary>
     public UserList Users => View.State.Users ?? Settings.Users;
+
+    /// <summary>True if clients must wait for a change of users that is in the log, and may be in effect on other servers.</summary>
+    public bool AwaitsUserChange => View.State.AreUsersChanging && !CatchUp.IsOverdue;
 
     /// <summary>The user of a client that has not authenticated; null if authentication is required.</summary>
     public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;

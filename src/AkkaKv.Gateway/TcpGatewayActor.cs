@@ -45,6 +45,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly PrimaryAnnouncer _primaries;
     private ClientLoopGroup? _loops;
     private UserList? _users;
+    private bool _hasCaughtUp;
     private GatewayMessage _bound = new GatewayMessage.NotBound("not started yet");
     private IActorRef? _drainRequester;
     private IChangeListener[] _changeListeners = [];
@@ -331,8 +332,19 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             SignalAll(ClientSignals.UsersChanged);
         }
 
+        if (!_hasCaughtUp)
+            CheckCatchUp(now);
         _primaries.Check();
         OnRefreshSentinel();
+    }
+
+    /// <summary>Resumes the subscribers whose messages have waited for <see cref="CatchUpProgress.AwaitsUsers"/>.</summary>
+    private void CheckCatchUp(long now)
+    {
+        _gateway.CatchUp.Sweep(now);
+        _hasCaughtUp = _gateway.CatchUp.IsComplete;
+        foreach (var connection in _connections.Values.Where(static connection => connection.Client.Messages?.Count > 0))
+            connection.Signal(ClientSignals.Message);
     }
 
     /// <summary>Between sweeps, the status is polled only while a client waits for Sentinel events, so an idle server sleeps.</summary>

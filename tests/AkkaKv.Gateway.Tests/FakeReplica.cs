@@ -5,7 +5,6 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Gateway.Tests;
@@ -79,7 +78,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
     public bool AreDisksFull { get; set; }
 
-    public StoreStage Stage { get; set; } = StoreStage.Initialized;
+    public StoreMode Mode { get; set; } = StoreMode.Voter;
 
     /// <summary>The result that the replica reports for SCRIPT KILL.</summary>
     public (int Killed, int Left) ScriptsToKill { get; set; }
@@ -129,7 +128,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     {
         Id = new ReplicaId(0),
         Role = ReplicaRole.Leader,
-        Mode = StoreMode.Voter,
+        Mode = Mode,
         ClusterId = Cluster,
         Epoch = Epoch.None,
         Leader = Leader,
@@ -148,7 +147,6 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Peers = Peers,
         Primary = Primary,
         Roster = Roster,
-        Stage = Stage,
     };
 
     public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0)
@@ -235,7 +233,6 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
                 Sender.Tell(level);
             });
             Receive<KillScripts>(kill => kill.Done(replica.ScriptsToKill.Killed, replica.ScriptsToKill.Left));
-            Receive<InitStore>(init => init.Done("this server has data already"));
             Receive<ChangeMembers>(
                 request => request.Done(request.Change.FindProblem(replica.Roster!, ReplicaSet.Empty.With(replica.Status.Id))));
             Receive<SubscribeToBroadcasts>(_ => replica.Gateway = Sender);

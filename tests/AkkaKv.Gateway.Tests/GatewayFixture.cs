@@ -27,10 +27,12 @@ internal sealed class GatewayFixture : IDisposable
     /// <param name="change">Overrides the default settings.</param>
     /// <param name="certificates">The certificate authority, which enables TLS. If null, <see cref="IsSecure"/> decides.</param>
     /// <param name="level">The feature level of the cluster.</param>
+    /// <param name="startsAs">The mode of a server that has not caught up; null for one that is ready.</param>
     public GatewayFixture(
-        Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current)
+        Func<GatewaySettings, GatewaySettings>? change = null, CertificateFolder? certificates = null, int level = FeatureLevel.Current,
+        StoreMode? startsAs = null)
     {
-        Replica.Level = level;
+        (Replica.Level, Replica.IsReady, Replica.Mode) = (level, startsAs is null, startsAs ?? StoreMode.Voter);
         ServerCertificate? certificate = null;
         if (certificates is not null)
             (_certificates, certificate) = (certificates, IssueServerCertificate(certificates));

@@ -15,6 +15,9 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     private long _unauthenticatedSince = connectedAt;
     private bool _isPermanent;
 
+    /// <summary>The hash of the password with which the client logged in; null if it gave none.</summary>
+    private string? _passwordHash;
+
     /// <summary>False if <see cref="User"/> was looked up before the store had the users of a deployment. It is set first.</summary>
     private bool _isOfDeployment = gateway.View.State.Shard?.HasDefinitions == true;
 
@@ -38,7 +41,7 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// <summary>True if the user was looked up in the server's current list.</summary>
     public bool IsCurrent => ReferenceEquals(_users, gateway.Users);
 
-    public void LogIn(User user) => User = user;
+    public void LogIn(User user, ReadOnlySpan<byte> password) => (User, _passwordHash) = (user, User.HashOf(password));
 
     /// <summary>Sets a user that is not in the server's list, so that no ACL command affects the client.</summary>
     public void LogInPermanently(User user) => (User, _isPermanent) = (user, true);
@@ -48,13 +51,13 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     {
         if (User is not null)
             _unauthenticatedSince = now; // An unauthenticated client cannot extend its login timeout.
-        User = gateway.ImplicitUser;
+        (User, _passwordHash) = (gateway.ImplicitUser, null);
     }
 
     /// <summary>Marks the user as stale if the users have changed, or a change is in the log.</summary>
     public void InvalidateIfChanged()
     {
-        if ((IsProvisional && gateway.CatchUp.IsComplete) || !IsCurrent || gateway.View.State.AreUsersChanging)
+        if ((IsProvisional && gateway.CatchUp.IsComplete) || !IsCurrent || gateway.AwaitsUserChange)
             _users = null;
     }
 
@@ -72,15 +75,10 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
             return true;
         User = _users.Find(user.Name);
         var hasReceivedUsers = !wasOfDeployment && gateway.View.State.Shard is { IsFounder: false };
-        if ((hasReceivedUsers || wasProvisional) && User is { } current && !ReferenceEquals(current, user)
-            && !AcceptsLoginsOf(current, user))
-        {
+        if ((hasReceivedUsers || wasProvisional) && User is { } current && !ReferenceEquals(current, user) && !AcceptsLogin(current))
             User = null;
-        }
-
         return User is not null;
     }
 
-    private static bool AcceptsLoginsOf(User user, User old) =>
-        user.IsOpen || (user.IsEnabled && !old.NeedsNoPassword && old.Passwords.All(user.Passwords.Contains));
+    private bool AcceptsLogin(User user) => user.IsOpen || (user.IsEnabled && _passwordHash is { } hash && user.Passwords.Contains(hash));
 }

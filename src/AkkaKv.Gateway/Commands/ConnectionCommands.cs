@@ -150,7 +150,7 @@ internal static class ConnectionCommands
         var known = context.Gateway.Users.Find(name);
         if ((known ?? DummyUser).IsPassword(password) && known is not null)
         {
-            context.Client.Authentication.LogIn(known);
+            context.Client.Authentication.LogIn(known, password);
             return null;
         }
 

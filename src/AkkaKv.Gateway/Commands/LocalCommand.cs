@@ -50,8 +50,8 @@ internal sealed class LocalCommand(
     /// </summary>
     public Func<RequestArguments, bool>? NeedsCatchUp { get; init; }
 
-    /// <summary>True for an administrative command that a starting server answers before it knows its users.</summary>
-    public bool ReportsStatus { get; init; }
+    /// <summary>True for an administrative command that watches or initializes a server, and so runs before it knows its users.</summary>
+    public bool ServesStartup { get; init; }
 
     /// <summary>Returns the timeout of a request in milliseconds: 0 for no timeout, null if it is missing or invalid.</summary>
     public Func<RequestArguments, long?> GetTimeout { get; init; } =

@@ -20,13 +20,13 @@ internal static class MemberCommands
     public static readonly LocalCommand[] Commands =
     [
         new("server", "MEMBER|LIST", "Returns the cluster's servers with their roles, addresses and conditions.", Flags, List)
-        { ReportsStatus = true },
+        { ServesStartup = true },
         ReplicaVerdict.Declare(
             "server", MemberChangeSyntax.Line, "Requests that the cluster consist of these servers, each a VOTER or a READ_REPLICA.", Flags,
             Request, "UNCERTAIN the replica is busy; the request may still reach the leader"),
         ReplicaVerdict.Declare(
             "server", "MEMBER|INIT [FORCE]", "Permits this server to bootstrap a new cluster during the next seconds, if it has no data.",
-            Flags, Init, "TRYAGAIN the replica is busy; repeat the request"),
+            Flags, Init, "TRYAGAIN the replica is busy; repeat the request", servesStartup: true),
         new("server", "MEMBER|ROSTER", "Returns what a server needs to join: the cluster id, the encoded roster and the shared settings.",
             Flags, WriteRoster),
     ];

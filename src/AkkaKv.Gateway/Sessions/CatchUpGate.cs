@@ -40,9 +40,9 @@ internal sealed class CatchUpGate(GatewayContext gateway)
         command is not LocalCommand local || (local.NeedsCatchUp?.Invoke(arguments) ?? local.Compose is not null);
 
     /// <summary>
-    /// Subscribing is not privileged, because clients that subscribe again after a restart do not retry an error. A subscriber's login is
-    /// checked again before it gets a message.
+    /// Subscribing is not privileged, because clients that subscribe again after a restart do not retry an error. The subscriber's messages
+    /// wait instead.
     /// </summary>
     private static bool IsPrivileged(CommandSpec command) =>
-        (command.Is(CommandFlags.Admin) && command is not LocalCommand { ReportsStatus: true }) || PubSubCommands.IsPublish(command);
+        (command.Is(CommandFlags.Admin) && command is not LocalCommand { ServesStartup: true }) || PubSubCommands.IsPublish(command);
 }

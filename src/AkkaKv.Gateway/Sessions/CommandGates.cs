@@ -57,10 +57,9 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
         if (_client.Authentication.IsProvisional)
             _client.Authentication.InvalidateIfChanged();
 
-        // A change of users that is in the log may already be in effect on other servers, so the client waits for it to be applied.
         if (_client.Authentication.IsStale)
         {
-            if (!_gateway.View.State.AreUsersChanging)
+            if (!_gateway.AwaitsUserChange)
                 return RefreshUser();
             return waits.Synchronize(Continuation.AfterUserSync);
         }
@@ -100,12 +99,27 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
     /// <summary>Appends queued push messages to the replies. Returns true if more remain.</summary>
     public bool WriteMessages()
     {
-        if (_client.Messages is not { } messages)
+        if (_client.Messages is not { } messages || (_client.Authentication.IsProvisional && !MayReceiveMessages()))
             return false;
         if (_client.Subscriptions is { HasLostSlots: true } subscriptions)
             _gateway.ShardChannels.Unsubscribe(_client, subscriptions);
         pushes.Write(context.Replies, CommandProcessor.OutputBytesMax);
         return messages.Count > 0;
+    }
+
+    /// <summary>
+    /// Checks the login of a client that subscribed at a starting server. Its messages wait until the server knows the users, and the
+    /// gateway actor then signals it.
+    /// </summary>
+    private bool MayReceiveMessages()
+    {
+        if (_gateway.CatchUp.AwaitsUsers)
+            return _client.IsSentinel;
+        if (_client.IsStillAuthorized())
+            return true;
+        _client.StopMessages();
+        _client.Connection.Signal(ClientSignals.Abort);
+        return false;
     }
 
     /// <summary>Returns the step that keeps a command's messages behind the client's earlier ones; null if there is none.</summary>

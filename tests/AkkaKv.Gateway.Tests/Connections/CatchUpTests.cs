@@ -1,7 +1,9 @@
+using System.Buffers;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Transactions;
-using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.PubSub;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
@@ -34,8 +36,8 @@ public sealed class CatchUpTests
     public void Script_of_a_restricted_user_waits_for_the_level_that_logs_its_permissions()
     {
         Assert.Null(UserList.Read("user app on >secret ~app:* +@all", out var users));
-        using var fixture = new GatewayFixture(settings => settings with { Users = users }, level: FeatureLevel.V2);
-        fixture.Replica.IsReady = false;
+        using var fixture = new GatewayFixture(
+            settings => settings with { Users = users }, level: FeatureLevel.V2, startsAs: StoreMode.Voter);
         var client = fixture.Connect();
         Assert.Equal("OK", client.Do("AUTH", "app", "secret"));
 
@@ -83,17 +85,59 @@ public sealed class CatchUpTests
     [InlineData("CLIENT SETNAME app", true)]
     [InlineData("INFO persistence", true)]
     [InlineData("ROLE", true)]
-    public void Privileged_commands_wait_until_the_server_has_read_its_users(string command, bool isServedAtOnce)
+    public void Privileged_commands_wait_until_a_server_with_data_has_given_up_catching_up(string command, bool isServedAtOnce)
+    {
+        using var fixture = Restarting(StoreMode.Blank);
+        fixture.Replica.RejectWith = ReplyStatus.Loading;
+        PassTimeout(fixture);
+        Assert.Equal(isServedAtOnce, IsServed());
+
+        fixture.Replica.Mode = StoreMode.Voter;
+        Assert.Equal(isServedAtOnce, IsServed());
+        PassTimeout(fixture);
+        Assert.True(IsServed());
+
+        bool IsServed() => !fixture.Connect().Do(command.Split(' ')).StartsWith('-');
+    }
+
+    [Fact]
+    public void Server_that_cannot_apply_a_change_of_users_reports_its_status_but_grants_no_privilege()
     {
         using var fixture = Restarting();
-        (fixture.Replica.Stage, fixture.Replica.RejectWith) = (StoreStage.Loading, ReplyStatus.Loading);
-        var early = fixture.Connect().Do(command.Split(' '));
+        var (commands, payload) = (new OperationWriter(), new ArrayBufferWriter<byte>());
+        commands.Add("ACL", "DELUSER", "", "app");
+        RequestCodec.Write(payload, 1, 1, 1, commands.Count, commands.Written);
+        var position = fixture.Replica.State.Applied;
+        fixture.Replica.State.MarkPending(
+            new Entry(position with { Index = position.Index.Next }, 1, EntryKind.Requests, payload.WrittenMemory));
+        Assert.True(fixture.Replica.State.AreUsersChanging);
+        fixture.Replica.RejectWith = ReplyStatus.NoReplicas;
+        PassTimeout(fixture);
+        var client = fixture.Connect();
 
-        fixture.Replica.Stage = StoreStage.Initialized;
-        var late = fixture.Connect().Do(command.Split(' '));
+        Assert.Contains("akkakv_version", client.Do("INFO", "server"), StringComparison.Ordinal);
+        Assert.StartsWith("-NOREPLICAS ", client.Do("CLIENT", "PAUSE", "1000"), StringComparison.Ordinal);
+    }
 
-        Assert.Equal(isServedAtOnce, !early.StartsWith("-LOADING ", StringComparison.Ordinal));
-        Assert.False(late.StartsWith('-'), late);
+    [Theory]
+    [InlineData("secret", true)]
+    [InlineData("guess", false)]
+    public void Early_subscriber_gets_its_messages_once_its_password_has_been_checked(string password, bool isCorrect)
+    {
+        using var fixture = Restarting();
+        var subscriber = fixture.Connect();
+        Assert.Equal("OK", subscriber.Do("AUTH", "default", password));
+        subscriber.Do("SUBSCRIBE", "news");
+        fixture.Context.Channels.Publish(ChannelKind.Channel, "news"u8, "private"u8);
+        Assert.Equal("[pong, ]", subscriber.Do("PING"));
+
+        Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
+        PassTimeout(fixture);
+
+        if (isCorrect)
+            Assert.Equal("[message, news, private]", subscriber.Read().ToString());
+        else
+            Assert.Equal("", subscriber.ReadToEnd());
     }
 
     /// <summary>Clients retry after LOADING, but give up after a wrong password.</summary>
@@ -116,6 +160,7 @@ public sealed class CatchUpTests
     {
         using var fixture = Restarting();
         fixture.Replica.RejectWith = ReplyStatus.Loading;
+        PassTimeout(fixture);
         var client = fixture.Connect();
 
         client.Send("INCREX k\r\nPING\r\nMULTI\r\nSET k v\r\nEXEC\r\nCONFIG SET slowlog-max-len 5\r\nCONFIG SET maxmemory 0\r\n");
@@ -135,8 +180,7 @@ public sealed class CatchUpTests
     [InlineData("-flushall", true)]
     public void Login_at_a_restarting_server_is_checked_again_under_the_users_of_the_log(string rule, bool stays)
     {
-        using var fixture = new GatewayFixture();
-        fixture.Replica.IsReady = false;
+        using var fixture = new GatewayFixture(startsAs: StoreMode.Voter);
         var early = fixture.Connect();
         Assert.Equal("PONG", early.Do("PING"));
 
@@ -152,8 +196,7 @@ public sealed class CatchUpTests
     [Fact]
     public void Client_that_connected_early_may_set_a_password_once_the_server_has_caught_up()
     {
-        using var fixture = new GatewayFixture();
-        fixture.Replica.IsReady = false;
+        using var fixture = new GatewayFixture(startsAs: StoreMode.Voter);
         var client = fixture.Connect();
 
         Assert.Equal("OK", client.Do("CONFIG", "SET", "requirepass", "secret"));
@@ -194,10 +237,12 @@ public sealed class CatchUpTests
     }
 
     /// <summary>Returns a server that has not yet applied the entry which raised the feature level.</summary>
-    private static GatewayFixture Restarting()
+    private static GatewayFixture Restarting(StoreMode mode = StoreMode.Voter) => new(
+        static settings => settings with { ValueBytesMax = 512 << 20, Time = new TestClock() }, level: FeatureLevel.V2, startsAs: mode);
+
+    private static void PassTimeout(GatewayFixture fixture)
     {
-        var fixture = new GatewayFixture(static settings => settings with { ValueBytesMax = 512 << 20 }, level: FeatureLevel.V2);
-        fixture.Replica.IsReady = false;
-        return fixture;
+        fixture.Advance(TimeSpan.Zero);
+        fixture.Advance(fixture.Context.Settings.RequestTimeout);
     }
 }
