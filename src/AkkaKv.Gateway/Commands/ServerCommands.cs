@@ -87,7 +87,8 @@ internal static class ServerCommands
     /// <summary>Resets <c>rdb_changes_since_last_save</c>, for which backup scripts wait.</summary>
     private static void Save(CommandContext context, ReadOnlySpan<byte> reply)
     {
-        context.Gateway.Backups.SavedIndex = context.Gateway.View.State.AppliedIndex.Value;
+        // A write gets its reply just before the applied index shows it.
+        context.Gateway.Backups.SavedIndex = context.Gateway.View.State.LastLogIndex.Value;
         context.Replies.SimpleString(reply);
     }
 
