@@ -65,7 +65,10 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
     /// Looks up the user's current permissions. Returns false if the user has been deleted, or if the client's login would have failed
     /// had the server been up to date, or a shard of the deployment that it has joined since.
     /// </summary>
-    public bool TryRefresh()
+    /// <param name="mayLogOut">
+    /// True to log out, rather than refuse, a client that a starting server has admitted without a password. It may be about to send one.
+    /// </param>
+    public bool TryRefresh(bool mayLogOut)
     {
         var (wasOfDeployment, wasProvisional) = (_isOfDeployment, IsProvisional);
         IsProvisional = !gateway.CatchUp.IsComplete;
@@ -75,9 +78,10 @@ internal sealed class Authentication(GatewayContext gateway, long connectedAt, b
             return true;
         User = _users.Find(user.Name);
         var hasReceivedUsers = !wasOfDeployment && gateway.View.State.Shard is { IsFounder: false };
-        if ((hasReceivedUsers || wasProvisional) && User is { } current && !ReferenceEquals(current, user) && !AcceptsLogin(current))
-            User = null;
-        return User is not null;
+        if (!(hasReceivedUsers || wasProvisional) || User is not { } current || ReferenceEquals(current, user) || AcceptsLogin(current))
+            return User is not null;
+        (User, _unauthenticatedSince) = (null, gateway.Now);
+        return mayLogOut && wasProvisional && _passwordHash is null;
     }
 
     private bool AcceptsLogin(User user) => user.IsOpen || (user.IsEnabled && _passwordHash is { } hash && user.Passwords.Contains(hash));

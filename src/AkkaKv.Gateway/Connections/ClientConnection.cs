@@ -408,6 +408,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         if (_phase is ConnectionPhase.Receiving or ConnectionPhase.Waiting or ConnectionPhase.Sending && !Client.IsStillAuthorized())
             End(null);
+        else if (_phase == ConnectionPhase.Receiving && Client.Authentication.IsPending)
+            AwaitInput(); // A client that has just been logged out gets a login deadline.
     }
 
     private void StartDraining()

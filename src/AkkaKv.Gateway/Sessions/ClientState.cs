@@ -222,7 +222,10 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     /// <summary>Looks up the user again. Returns false if it was deleted, or may no longer access a subscribed channel.</summary>
     public bool IsStillAuthorized() =>
-        User is null || (Authentication.TryRefresh() && (IsSentinel || Subscriptions?.AreAllowed(User) != false));
+        User is null || (TryRefreshUser() && (IsSentinel || User is not { } user || Subscriptions?.AreAllowed(user) != false));
+
+    /// <summary>Returns false if the client must be disconnected; see <see cref="Authentication.TryRefresh"/>.</summary>
+    public bool TryRefreshUser() => Authentication.TryRefresh(mayLogOut: Messages is null);
 
     /// <summary>Creates the message queue if it does not exist yet. Callable from any thread.</summary>
     public void ExpectMessages()

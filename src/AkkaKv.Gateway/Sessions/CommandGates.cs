@@ -78,7 +78,7 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
 
     public ProcessorStep RefreshUser()
     {
-        if (!_client.Authentication.TryRefresh())
+        if (!_client.TryRefreshUser())
             _client.Close();
         return ProcessorStep.Continue;
     }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Net.Sockets;
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
@@ -190,7 +191,32 @@ public sealed class CatchUpTests
         Assert.Equal("OK", admin.Do("SET", "k", "v"));
 
         early.SendInline("GET k", "QUIT");
-        Assert.Equal(stays ? "$1\r\nv\r\n+OK\r\n" : "", early.ReadToEnd());
+        Assert.Equal(stays ? "$1\r\nv\r\n+OK\r\n" : "-NOAUTH Authentication required.\r\n+OK\r\n", early.ReadToEnd());
+    }
+
+    [Fact]
+    public void Silent_client_that_connected_early_gets_a_login_deadline()
+    {
+        using var fixture = Restarting();
+        var early = fixture.Connect();
+        Assert.Equal("PONG", early.Do("PING"));
+        Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
+
+        while (!early.Socket.Poll(TimeSpan.FromMilliseconds(10), SelectMode.SelectRead) && fixture.Context.Uptime < RawClient.Timeout)
+            fixture.Advance(fixture.Context.Settings.LoginDeadline);
+
+        Assert.Equal("", early.ReadToEnd());
+    }
+
+    [Fact]
+    public void Client_that_connected_early_can_still_log_in_with_a_stored_password()
+    {
+        using var fixture = Restarting();
+        var early = fixture.Connect();
+        Assert.Equal("PONG", early.Do("PING"));
+        Assert.Equal("OK", fixture.Connect().Do("CONFIG", "SET", "requirepass", "secret"));
+
+        early.Run("AUTH secret => OK", "SET k v => OK");
     }
 
     [Fact]
