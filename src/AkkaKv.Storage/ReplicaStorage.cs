@@ -98,8 +98,11 @@ internal sealed class ReplicaStorage : IDisposable
     /// <summary><see cref="StateSnapshotBytes"/> with the framing of a snapshot file, which adds less than a thousandth.</summary>
     private long ExpectedSnapshotBytes => StateSnapshotBytes + (StateSnapshotBytes / 1_000);
 
-    /// <summary>Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users.</summary>
-    private long LateGrowthBytes => Math.Max(_segmentBytes / 2, _lateGrowthBytesMin);
+    /// <summary>
+    /// Space for what the data still gains once growth is refused: writes in flight, locks, cached scripts and users. Data counts twice,
+    /// because a snapshot is written beside the previous one.
+    /// </summary>
+    private long LateGrowthBytes => Math.Max(_segmentBytes / 2, 2 * _lateGrowthBytesMin);
 
     /// <summary>Locks the directory and recovers the storage. An empty directory becomes uninitialized storage.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>

@@ -26,7 +26,7 @@ internal sealed record StorageOptions
     /// </summary>
     public int ReserveBytes { get; init; } = 1024 * 1024;
 
-    /// <summary>The data that clients may still add while the disks are full. At least this much space is kept for it (rule R19).</summary>
+    /// <summary>The data that clients may still add while the disks are full, for which space is kept (rule R19).</summary>
     public long LateGrowthBytesMin { get; init; }
 
     /// <summary>
