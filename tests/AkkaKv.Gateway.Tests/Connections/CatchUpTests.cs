@@ -57,8 +57,7 @@ public sealed class CatchUpTests
         Assert.Equal("QUEUED", client.Read().ToString());
 
         var oldLimit = Transaction.CommandsMaxAt(Rules.V2);
-        for (var queued = 1; queued <= oldLimit; queued++)
-            Assert.Equal("QUEUED", client.Do("INCR", "n"));
+        client.RequireAll([.. Enumerable.Repeat<string[]>(["INCR", "n"], oldLimit)]);
 
         Assert.EndsWith($", {oldLimit + 1}]", client.Do("EXEC"), StringComparison.Ordinal);
     }
