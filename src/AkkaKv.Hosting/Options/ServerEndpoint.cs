@@ -1,9 +1,6 @@
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Gateway;
 
@@ -151,18 +148,5 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
         if (AnnounceSentinelPort != 0 && SentinelPort == 0)
             throw ConfigurationProblemException.ForKey($"{key}.announce-sentinel-port", "requires sentinel-port");
         return this;
-    }
-
-    /// <summary>Keeps the text of <see cref="ToString"/> as released. The compiler's version would add <see cref="Ordinal"/>.</summary>
-    [SuppressMessage("Style", "IDE0051", Justification = "The record's generated ToString calls it.")]
-    private bool PrintMembers(StringBuilder builder)
-    {
-        var culture = CultureInfo.CurrentCulture;
-        builder.Append(culture, $"Id = {Id}, Host = {Host}, ClusterPort = {ClusterPort}, ClientPort = {ClientPort}, ")
-            .Append(culture, $"StreamPort = {StreamPort}, HttpPort = {HttpPort}, HttpHost = {HttpHost}, SentinelPort = {SentinelPort}, ")
-            .Append(culture, $"AnnounceHost = {AnnounceHost}, AnnounceClientPort = {AnnounceClientPort}, ")
-            .Append(culture, $"AnnounceSentinelPort = {AnnounceSentinelPort}, Slot = {Ordinal}, Ports = {Ports}, ")
-            .Append(culture, $"HttpAddress = {HttpAddress}, HttpPlace = {HttpAddress}");
-        return true;
     }
 }

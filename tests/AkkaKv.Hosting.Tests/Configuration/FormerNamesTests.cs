@@ -79,18 +79,6 @@ public sealed class FormerNamesTests
         Assert.All(Parse("").Servers, server => Assert.Equal(server.Ordinal, server.Slot));
     }
 
-    [Fact]
-    public void An_endpoint_prints_its_released_members()
-    {
-        var server = new ServerEndpoint(2, "kv", 4051, 7001) { HttpPort = 8001, Ordinal = new ReplicaId(1) };
-
-        Assert.Equal(
-            "ServerEndpoint { Id = 2, Host = kv, ClusterPort = 4051, ClientPort = 7001, StreamPort = 4151, HttpPort = 8001, HttpHost = kv, "
-            + "SentinelPort = 0, AnnounceHost = , AnnounceClientPort = 0, AnnounceSentinelPort = 0, Slot = r1, "
-            + $"Ports = {server.Ports}, HttpAddress = kv:8001, HttpPlace = kv:8001 }}",
-            server.ToString());
-    }
-
     private static KeyValueStoreOptions Parse(string settings) => SettingsReader.Parse(Sample.With(settings), "test");
 
     private static string ErrorOf(string settings) => Assert.Throws<ConfigurationProblemException>(() => Parse(settings)).Message;
