@@ -4,12 +4,13 @@ namespace AkkaKv.Simulation;
 public sealed class AvailabilityTests
 {
     [Theory]
-    [InlineData(3, 150)]
-    [InlineData(5, 50)]
-    public void Healthy_majority_commits_writes_within_a_bound(int servers, int schedules)
+    [InlineData(3, 30, 150)]
+    [InlineData(5, 12, 50)]
+    public void Healthy_majority_commits_writes_within_a_bound(int servers, int usual, int inLongRun)
     {
+        var schedules = LongRun.Count(usual, inLongRun);
         var (preVotes, handOvers) = (0, 0);
-        Schedules.AssertAllPass(1, (ulong)schedules, new() { Servers = servers, SickMinority = true }, cluster =>
+        Schedules.AssertAllPass(1, schedules, new() { Servers = servers, SickMinority = true }, cluster =>
         {
             preVotes += cluster.Availability!.Takeovers.PreVotes;
             handOvers += cluster.Availability.Takeovers.HandOvers;

@@ -4,12 +4,13 @@ namespace AkkaKv.Simulation;
 public sealed class MembershipScheduleTests
 {
     [Theory]
-    [InlineData(1, 80)]
-    [InlineData(3, 160)]
-    public void No_schedule_with_changing_servers_violates_an_invariant(int founders, int schedules)
+    [InlineData(1, 20, 80)]
+    [InlineData(3, 40, 160)]
+    public void No_schedule_with_changing_servers_violates_an_invariant(int founders, int usual, int inLongRun)
     {
+        var schedules = LongRun.Count(usual, inLongRun);
         var (versions, withoutFounders) = (0L, 0);
-        Schedules.AssertAllPass(1, (ulong)schedules, new() { Founders = founders }, cluster =>
+        Schedules.AssertAllPass(1, schedules, new() { Founders = founders }, cluster =>
         {
             versions += cluster.Roster.Version;
             withoutFounders += cluster.Roster.Members.All(member => member.Id > founders) ? 1 : 0;

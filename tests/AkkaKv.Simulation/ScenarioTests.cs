@@ -67,6 +67,7 @@ public sealed class ScenarioTests
         ["promises count after the deadline"] = (ClockScenarios.LeaderPausesAfterAllServersRestarted, Plan.ForScenario(3), "I10"),
         ["a hand-over ignores which servers answer the singleton"] = (LeaderScenarios.SingletonBehindACutLink, Plan.ForScenario(3), "I13"),
         ["a recent promise does not count as being led"] = (LeaderScenarios.SlowAdoption, Plan.ForScenario(3), "I13"),
+        [StandbyMutants.NoVotes] = (LeaderScenarios.LeaderDiesWithTheSingleton, Plan.ForScenario(3), "I12"),
     };
 
     /// <summary>A plan with one entry per message, as in figure 8 of the Raft paper.</summary>
@@ -212,6 +213,9 @@ public sealed class ScenarioTests
     [Fact]
     public void Emptied_read_replica_yields_to_a_member_without_a_majority() =>
         AssertCaught("a second store never yields", BootstrapScenarios.ReadReplicaAfterAPowerFailure, GuardedPlan, "R15: a second");
+
+    [Fact]
+    public void Standby_that_gets_no_votes_is_caught() => AssertCaught(StandbyMutants.NoVotes);
 
     [Fact]
     public void Hand_over_that_cuts_a_server_off_is_caught() => AssertCaught("a hand-over ignores which servers answer the singleton");

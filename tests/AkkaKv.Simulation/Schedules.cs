@@ -39,7 +39,7 @@ internal static class Schedules
     /// <summary>Runs many seeds in parallel. Each run stays on one thread.</summary>
     public static void RunMany(
         ulong from, ulong count, int threads, ScheduleOptions options, Func<bool> shouldContinue,
-        Action<ulong, SimulatedCluster, Exception?> report)
+        Action<ulong, SimulatedCluster, Exception?> report, Func<ulong, bool>? includes = null)
     {
         var next = from - 1;
         var workers = Enumerable.Range(0, threads).Select(_ => new Thread(() =>
@@ -48,6 +48,7 @@ internal static class Schedules
             {
                 var seed = Interlocked.Increment(ref next);
                 if (seed - from >= count) return;
+                if (includes?.Invoke(seed) == false) continue;
                 var cluster = Create(seed, options);
                 report(seed, cluster, Run(cluster));
             }
@@ -57,18 +58,22 @@ internal static class Schedules
     }
 
     /// <summary>Runs seeds for a test, which fails at the first violation. The callback runs for one cluster at a time.</summary>
-    public static void AssertAllPass(ulong from, ulong count, ScheduleOptions options, Action<SimulatedCluster> onPassed)
+    /// <param name="includes">Selects some of the seeds; null for all.</param>
+    public static void AssertAllPass(
+        ulong from, int count, ScheduleOptions options, Action<SimulatedCluster> onPassed, Func<ulong, bool>? includes = null)
     {
         var failures = new ConcurrentQueue<string>();
-        RunMany(from, count, threads: 2, options, () => failures.IsEmpty, (seed, cluster, failure) =>
+        RunMany(from, (ulong)count, threads: 2, options, () => failures.IsEmpty, Report, includes);
+        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
+
+        void Report(ulong seed, SimulatedCluster cluster, Exception? failure)
         {
             lock (failures)
             {
                 if (failure is null) onPassed(cluster);
                 else failures.Enqueue(Describe(seed, failure, options));
             }
-        });
-        Assert.True(failures.IsEmpty, string.Join("\n\n", failures));
+        }
     }
 
     /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>

@@ -2,17 +2,20 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
 
-/// <summary>
-/// Runs about two thousand schedules with random faults, and checks that no write is lost or duplicated and no read is stale.
-/// </summary>
+/// <summary>Runs schedules with random faults, and checks that no write is lost or duplicated and no read is stale.</summary>
 public sealed class SeedTests
 {
     private const int ScheduleCount = 1_400;
-    private const int ScheduleCountOfFive = 200;
-    private const int ScheduleCountOfTransfers = 200;
+
+    /// <summary>Beyond this seed, only the long run has schedules without an upgrade. Few upgrades get as far as the new command.</summary>
+    private const ulong LastUsualSeed = 200;
+
     private const int TransfersOfSchedule = 4;
     private const int ScheduleCountOfScripts = 140;
     private const int ScriptersOfSchedule = 3;
+
+    private static readonly int ScheduleCountOfFive = LongRun.Count(40, 200);
+    private static readonly int ScheduleCountOfTransfers = LongRun.Count(40, 200);
 
     /// <summary>
     /// Seeds that found a bug, each with its description. They reproduce it only with <see cref="Faults.OfFiles"/> disabled.
@@ -37,9 +40,13 @@ public sealed class SeedTests
     [Fact]
     public void No_schedule_violates_an_invariant()
     {
-        var newCommands = 0;
-        Schedules.AssertAllPass(1, ScheduleCount, default, cluster => newCommands += cluster.Upgrades.NewCommandsSent);
+        var (newCommands, faults) = (0, Faults.None);
+        Schedules.AssertAllPass(
+            1, ScheduleCount, default,
+            cluster => (newCommands, faults) = (newCommands + cluster.Upgrades.NewCommandsSent, faults | cluster.Plan.Faults),
+            static seed => LongRun.IsOn || seed <= LastUsualSeed || Upgrades.IsDrawnBy(seed));
 
+        Assert.All(Enum.GetValues<Faults>(), fault => Assert.True(faults.HasFlag(fault), $"Too little coverage: no seed draws {fault}"));
         Assert.True(newCommands > 100, $"Too little coverage: clients sent the new command only {newCommands} times");
     }
 

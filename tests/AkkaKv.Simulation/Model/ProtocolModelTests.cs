@@ -9,6 +9,9 @@ namespace AkkaKv.Simulation.Model;
 /// </summary>
 public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
 {
+    /// <summary>With a lease of one tick, the search finds some violations in a fifth of the states.</summary>
+    private static readonly string ShortLease = LongRun.IsOn ? "" : "lease=1";
+
     /// <summary>
     /// For each mutant: its number, the servers of the leaders, their heartbeats, and the other options that it needs to fail.
     /// </summary>
@@ -16,7 +19,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
     {
         { 1, "0", "2", "established" },
         { 2, "0,1", "2,0", "established" },
-        { 3, "0,1", "2,0", "established" },
+        { 3, "0,1", "2,0", $"established {ShortLease}" },
         { 4, "0,1", "2,0", "established" },
         { 5, "0,2,0,2", "0,0,0,0", "writes=0" },
         { 6, "0,1,2", "0,0,0", "" },
@@ -38,10 +41,10 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { 23, "0,1", "0,0", "restarts=1" },
         { 24, "0", "2", "established received restarts=1" },
         { 25, "0", "2", "established revokes=1" },
-        { 26, "0", "2", "established restarts=1" },
-        { 27, "0", "2", "established" },
+        { 26, "0", "2", $"established restarts=1 {ShortLease}" },
+        { 27, "0", "2", $"established {ShortLease}" },
         { 28, "0", "2", "established revokes=1" },
-        { 29, "0", "2", "established revokes=1" },
+        { 29, "0", "2", $"established revokes=1 {ShortLease}" },
     };
 
     /// <summary>Bounds that together cover every kind of fault, and are small enough for every test run.</summary>
@@ -50,6 +53,8 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { "0,1", "2,1", "established reads=1" },
         { "0,1", "2,0", "established restarts=1" },
         { "0", "2", "established restarts=1 revokes=1" },
+        { "0", "2", "established restarts=1 lease=1" },
+        { "0", "2", "established revokes=1 lease=1" },
         { "0,1", "2,0", "established revokes=1" },
         { "0,1", "2,0", "established received" },
         { "0,1", "0,0", "writes=2 restarts=1" },
@@ -167,6 +172,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
                 "restarts" => bounds with { Restarts = value },
                 "losses" => bounds with { Losses = value },
                 "revokes" => bounds with { Revokes = value },
+                "lease" => bounds with { Lease = value },
                 "reads" => bounds with { Reads = value },
                 _ => throw new ArgumentException(name),
             };

@@ -23,7 +23,8 @@ internal static class MutantCatalog
         .. RosterMutants.All,
         .. BootstrapMutants.All,
         WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
-        WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders),
+        WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders)
+            with { FirstSeed = 44 },
         WithRules("3 evidence not later than the anchor", new MutantRules { Evidence = static (by, sent) => sent <= by }, DelayFaults,
             lateShare: 0.1),
         WithRules("4 new leader does not wait", new MutantRules { WaitsForNoLease = true }, CompetingLeaders),
@@ -44,7 +45,8 @@ internal static class MutantCatalog
             CompetingLeaders),
         WithRules("8 commit ignores lease holders", new MutantRules { IgnoresHolders = true }, CommonFaults),
         WithRules(
-            "9 commit beyond the verified index", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders),
+            "9 commit beyond the verified index", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders)
+            with { FirstSeed = 21 },
         WithRules("10 grant to a lagging replica", new MutantRules { GrantsToLaggingReplicas = true }, CommonFaults),
         WithRules("11 leader expires leases early", new MutantRules { LeaseEnd = static (acknowledged, _) => acknowledged }, CommonFaults),
         WithRules("11b leader expires leases 5% early",
@@ -93,7 +95,8 @@ internal static class MutantCatalog
             "22 duplicate heartbeats count again", new MutantRules { CountsRepeatedHeartbeats = true }, CommonFaults | Faults.Repetition),
         WithRules("24 received entries count after a restart",
             new MutantRules { KeepsReceivedOfEarlierRuns = true }, CommonFaults | Faults.PowerLoss | Faults.SlowDisk, countReceived: true),
-        WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk),
+        WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk)
+            with { FirstSeed = 12 },
         WithRules(
             "leader takes timestamps from its own wall clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock),
         WithRules(
@@ -180,6 +183,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { KeepsAbandonedUploads = true },
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
+            FirstSeed = 6,
         },
         new("snapshots do not store uploads")
         {
@@ -247,7 +251,7 @@ internal static class MutantCatalog
             },
             AdjustPlan = static plan => Intensify(plan, Faults.None),
         },
-        new("two leaders share a nonce") { Nonce = 7, AdjustPlan = static plan => Intensify(plan, CompetingLeaders) },
+        new("two leaders share a nonce") { Nonce = 7, AdjustPlan = static plan => Intensify(plan, CompetingLeaders), FirstSeed = 24 },
         new("disk acknowledges syncs without syncing")
         {
             Disk = static disk => new NoSyncDisk(disk),

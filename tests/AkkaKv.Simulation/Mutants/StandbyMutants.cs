@@ -6,9 +6,12 @@ namespace AkkaKv.Simulation.Mutants;
 /// <summary>The rules for standby leaders (R29, R30), each broken on its own. They affect only liveness.</summary>
 internal static class StandbyMutants
 {
+    /// <summary>A random schedule needs millions of steps to catch this mutant, so only the long run adds one to its scenario.</summary>
+    public const string NoVotes = "standbys get no votes";
+
     public static IEnumerable<Mutant> All =>
     [
-        Changing("standbys get no votes", static message =>
+        Changing(NoVotes, static message =>
             message is Message.Inspected { Election.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message),
         Changing("replicas that are led vote for a rival", static message =>
             message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message),

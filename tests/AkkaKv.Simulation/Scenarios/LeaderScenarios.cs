@@ -203,6 +203,18 @@ internal static class LeaderScenarios
         driver.Finish();
     }
 
+    /// <summary>The leader dies, and the singleton does not move. One of the two standbys must take over.</summary>
+    public static void LeaderDiesWithTheSingleton(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        driver.Servers[1].StartLeader();
+        driver.Servers[2].StartLeader();
+        driver.Kill(0);
+        var write = driver.Put(1);
+        if (!driver.TryRunUntil(() => write.HasResult, 1_100)) throw new SafetyViolationException("I12: no standby has taken over");
+        driver.Finish();
+    }
+
     /// <summary>The singleton moves to server 2, which cannot reach server 3. The standby on server 1 reaches both, and stays.</summary>
     public static void SingletonBehindACutLink(ScenarioDriver driver)
     {

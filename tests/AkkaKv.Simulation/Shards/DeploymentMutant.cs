@@ -21,14 +21,16 @@ internal sealed record DeploymentMutant(string Name, string Violation)
 
     public static IReadOnlyList<DeploymentMutant> All { get; } =
     [
-        new("release before the target has committed", "I17: no shard has slots") { Tamper = ConfirmSealAtOnce },
+        new("release before the target has committed", "I17: no shard has slots") { Tamper = ConfirmSealAtOnce, FirstSeed = 3 },
         new("paused write is resubmitted", "S1: .* logs requests for a paused slot")
         {
             InShards = Mutant.None with { Rules = static (_, _) => new MutantRules { ResubmitsPausedRequests = true } },
+            FirstSeed = 3,
         },
         new("reads past freeze", "I16")
         {
             InShards = Replacing(Variant.Of<ShardFreeze>(static (ref x, _) => Run<ShardFreeze>(ref x), KeySpec.None)),
+            FirstSeed = 3,
         },
         new("own without waiting for the clock", "I17")
         {

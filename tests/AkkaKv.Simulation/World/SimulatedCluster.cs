@@ -37,7 +37,7 @@ internal sealed class SimulatedCluster
         var files = new Prng(~seed);
         Plan = Plan.Draw(_random.Fork());
         Plan = Plan with { Faults = Plan.Faults | ((Faults)files.NextBits() & Faults.OfFiles) };
-        Plan = Plan with { Upgrades = seed % 7 == 4 && Plan.Budget == EntryBudget.Default };
+        Plan = Plan with { Upgrades = Upgrades.IsDrawnBy(seed) && Plan.Budget == EntryBudget.Default };
         Plan = _mutant.AdjustPlan(Plan);
         if (change is not null) Plan = change(Plan);
         if (Plan.HasSickMinority) Plan = SickMinority.AdjustPlan(Plan);

@@ -24,6 +24,9 @@ internal sealed class Upgrades(SimulatedCluster cluster, Prng random)
     /// <summary>The number of servers that run the next version, or will after their next start.</summary>
     public int Count { get; private set; }
 
+    /// <summary>Returns whether the schedule of a seed has an upgrade, unless its plan rules that out.</summary>
+    public static bool IsDrawnBy(ulong seed) => seed % 7 == 4;
+
     public void Begin()
     {
         if (cluster.Plan.Upgrades) ScheduleNext();
