@@ -1,5 +1,6 @@
 namespace AkkaKv.Gateway.Tests.Commands;
 
+[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class MemoryCommandTests
 {
     [Fact]

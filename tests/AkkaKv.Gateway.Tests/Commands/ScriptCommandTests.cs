@@ -5,6 +5,7 @@ using AkkaKv.Gateway.Commands;
 namespace AkkaKv.Gateway.Tests.Commands;
 
 /// <summary>Tests scripts and functions through the gateway.</summary>
+[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class ScriptCommandTests : ClientTestBase
 {
     [Fact]

@@ -136,6 +136,7 @@ public sealed class SharedLoopTests
     [InlineData("KEYS *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", true)]
     [InlineData("SCAN 0 COUNT 10000 MATCH *", false)]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Key_scan_does_not_block_others(string command, bool hasLease)
     {
         using var fixture = OnOneThread();

@@ -101,14 +101,17 @@ public sealed class PubSubTests : GatewayTestBase
     public void Publishing_to_many_subscribers_does_not_block_other_clients()
     {
         var (publisher, other) = (Fixture.Connect(), Fixture.Connect());
-        var subscribers = Enumerable.Range(0, 1000).Select(_ => Fixture.Connect()).ToList();
+
+        // Over TLS, the handshakes cost far more than the deliveries.
+        var count = GatewayFixture.IsSecure ? LongRun.Count(300, 1000) : 1000;
+        var subscribers = Enumerable.Range(0, count).Select(_ => Fixture.Connect()).ToList();
         subscribers.ForEach(subscriber => subscriber.Send("SUBSCRIBE n\r\n"));
         subscribers.ForEach(subscriber => subscriber.Read());
         publisher.Send(string.Concat(Enumerable.Repeat("PUBLISH n x\r\n", 20)));
         for (var i = 0; i < 100; i++)
             Assert.Equal("PONG", other.Do("PING"));
         for (var i = 0; i < 20; i++)
-            Assert.Equal("1000", publisher.Read().ToString());
+            Assert.Equal($"{count}", publisher.Read().ToString());
         foreach (var subscriber in subscribers)
         {
             for (var i = 0; i < 20; i++)

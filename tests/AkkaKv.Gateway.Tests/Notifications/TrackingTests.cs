@@ -418,6 +418,7 @@ public sealed class TrackingTests : IDisposable
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Keys_beyond_the_tracking_limit_are_invalidated_and_evicted()
     {
         Assert.Equal("OK", _reader.Do("CLIENT", "TRACKING", "ON"));

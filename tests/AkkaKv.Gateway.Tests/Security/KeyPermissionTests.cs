@@ -6,6 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Tests.Security;
 
 /// <summary>Tests that a user restricted to a key pattern cannot access other keys with any command.</summary>
+[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class KeyPermissionTests : GatewayTestBase
 {
     private const string AllowedKey = "mine:1";
@@ -83,6 +84,7 @@ public sealed class KeyPermissionTests : GatewayTestBase
 
     /// <summary>No keyless command reveals a value. SCAN and RANDOMKEY reveal key names, as in Redis.</summary>
     [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Keyless_commands_neither_reveal_nor_change_forbidden_keys()
     {
         foreach (var command in CommandTable.AllWithSubcommands)
