@@ -53,6 +53,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { "0,1", "2,1", "established reads=1" },
         { "0,1", "2,0", "established restarts=1" },
         { "0", "2", "established restarts=1 revokes=1" },
+        { "0,1", "2,0", "established lease=1" },
         { "0", "2", "established restarts=1 lease=1" },
         { "0", "2", "established revokes=1 lease=1" },
         { "0,1", "2,0", "established revokes=1" },
