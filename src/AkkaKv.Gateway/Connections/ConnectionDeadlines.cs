@@ -10,6 +10,9 @@ internal sealed class ConnectionDeadlines(GatewaySettings settings, RuntimeSetti
 {
     private long _deadline = Deadline.Never;
 
+    /// <summary>When the client became idle. The timeout is added at each check, because CONFIG SET may change it meanwhile.</summary>
+    private long _idleSince = Deadline.Never;
+
     /// <summary>The <see cref="RequestCursor.Position"/> of the last partial request, and when its first bytes arrived.</summary>
     private (long Position, long Began) _partialRequest = (-1, 0);
 
@@ -17,7 +20,8 @@ internal sealed class ConnectionDeadlines(GatewaySettings settings, RuntimeSetti
     private long? _atSoftLimitSince;
 
     /// <summary>Returns true if the connection should call <see cref="IsExceeded"/>. Callable from any thread.</summary>
-    public bool IsDue(long now) => now >= Volatile.Read(ref _deadline);
+    public bool IsDue(long now) =>
+        now >= Volatile.Read(ref _deadline) || now >= Deadline.OfTimeout(Volatile.Read(ref _idleSince), runtime.IdleTimeoutMilliseconds);
 
     /// <summary>Returns true if the client must be disconnected.</summary>
     /// <param name="isWaitingForClient">False if the server is busy with a command, so that only the login deadline applies.</param>
@@ -47,15 +51,19 @@ internal sealed class ConnectionDeadlines(GatewaySettings settings, RuntimeSetti
     /// <summary>Starts the wait for the client to read replies, or restarts it after the client has read or sent something.</summary>
     public void AwaitSend(long now) => Set(now, DeadlineIfUnauthenticated(client.Memory.LastProgressAt));
 
-    public void Clear() => Volatile.Write(ref _deadline, Deadline.Never);
+    public void Clear()
+    {
+        Volatile.Write(ref _deadline, Deadline.Never);
+        Volatile.Write(ref _idleSince, Deadline.Never);
+    }
 
     private long DeadlineIfUnauthenticated(long began) =>
         client.User is null ? Deadline.After(began, settings.UnauthenticatedDeadline) : Deadline.Never;
 
-    /// <summary>Sets a deadline, or that of the idle timeout or of the login if it is earlier. Subscribers have no idle timeout.</summary>
+    /// <summary>Sets a deadline, or that of the login if it is earlier, and restarts the idle time. Subscribers are never idle.</summary>
     private void Set(long now, long deadline)
     {
-        var idle = Deadline.OfTimeout(now, client.IsSubscriberOrMonitor ? 0 : runtime.IdleTimeoutMilliseconds);
-        Volatile.Write(ref _deadline, Math.Min(Math.Min(deadline, idle), client.Authentication.LoginDeadline));
+        Volatile.Write(ref _idleSince, client.IsSubscriberOrMonitor ? Deadline.Never : now);
+        Volatile.Write(ref _deadline, Math.Min(deadline, client.Authentication.LoginDeadline));
     }
 }

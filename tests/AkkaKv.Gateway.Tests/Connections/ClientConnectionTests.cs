@@ -343,6 +343,35 @@ public class ClientConnectionTests
     }
 
     [Fact]
+    public void New_idle_timeout_applies_to_clients_that_are_already_idle()
+    {
+        using var fixture = Open(static settings => settings with { Time = new TestClock() });
+        var (idle, subscriber) = (fixture.Connect(), fixture.Connect());
+        idle.Run("PING => PONG");
+        subscriber.Do("SUBSCRIBE", "news");
+        fixture.Connect().Run("CONFIG SET timeout 2 => OK");
+
+        fixture.Advance(TimeSpan.FromSeconds(2));
+
+        Assert.Equal("", idle.ReadToEnd());
+        subscriber.Run("PING => [pong, ]");
+    }
+
+    [Fact]
+    public void Disabled_idle_timeout_spares_clients_that_are_already_idle()
+    {
+        var timeout = TimeSpan.FromSeconds(2);
+        using var fixture = Open(settings => settings with { IdleTimeout = timeout, Time = new TestClock() });
+        var idle = fixture.Connect();
+        idle.Run("PING => PONG");
+        fixture.Connect().Run("CONFIG SET timeout 0 => OK");
+
+        fixture.Advance(timeout);
+
+        idle.Run("PING => PONG", "PING => PONG");
+    }
+
+    [Fact]
     public void Client_waiting_for_a_reply_is_not_idle()
     {
         var deadline = TimeSpan.FromSeconds(1);
