@@ -338,11 +338,16 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         OnRefreshSentinel();
     }
 
-    /// <summary>Resumes the subscribers whose messages have waited for <see cref="CatchUpProgress.AwaitsUsers"/>.</summary>
+    /// <summary>
+    /// Resumes the subscribers whose messages have waited for <see cref="CatchUpProgress.AwaitsUsers"/>. Early logins are checked as soon
+    /// as the server has caught up, because an idle client would otherwise be judged by passwords that are set later.
+    /// </summary>
     private void CheckCatchUp(long now)
     {
         _gateway.CatchUp.Sweep(now);
         _hasCaughtUp = _gateway.CatchUp.IsComplete;
+        if (_hasCaughtUp)
+            SignalAll(ClientSignals.UsersChanged);
         foreach (var connection in _connections.Values.Where(static connection => connection.Client.Messages?.Count > 0))
             connection.Signal(ClientSignals.Message);
     }

@@ -32,7 +32,7 @@ internal enum ClientSignals
     /// <summary>A push message is queued.</summary>
     Message = 1 << 3,
 
-    /// <summary>The ACL users have changed.</summary>
+    /// <summary>The ACL users have changed, or a starting server has learned that its users are current.</summary>
     UsersChanged = 1 << 4,
 
     /// <summary>A deadline of the connection may have passed.</summary>

@@ -117,6 +117,9 @@ public sealed class CatchUpTests
 
         Assert.Contains("akkakv_version", client.Do("INFO", "server"), StringComparison.Ordinal);
         Assert.StartsWith("-NOREPLICAS ", client.Do("CLIENT", "PAUSE", "1000"), StringComparison.Ordinal);
+        Assert.StartsWith("-NOREPLICAS ", client.Do("ACL", "LIST"), StringComparison.Ordinal);
+        Assert.StartsWith("-NOREPLICAS ", client.Do("PUBLISH", "news", "hello"), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do("AUTH", "new", "secret"), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -226,6 +229,24 @@ public sealed class CatchUpTests
 
         Assert.Equal("OK", client.Do("CONFIG", "SET", "requirepass", "secret"));
         Assert.Equal("OK", client.Do("SET", "k", "v"));
+    }
+
+    /// <summary>As in Redis, a new password does not end the logins that precede it.</summary>
+    [Fact]
+    public void Early_login_of_an_idle_client_outlasts_a_password_that_is_set_after_the_catch_up()
+    {
+        using var fixture = Restarting();
+        fixture.Advance(TimeSpan.Zero); // The first sweep makes every client look up its user.
+        var early = fixture.Connect();
+        early.Run("PING => PONG");
+        var login = Assert.Single(fixture.Context.Clients.All).Authentication;
+
+        fixture.Replica.IsReady = true;
+        fixture.Advance(TimeSpan.Zero);
+        Assert.True(SpinWait.SpinUntil(() => !login.IsProvisional, RawClient.Timeout));
+        fixture.Connect().Run("CONFIG SET requirepass secret => OK");
+
+        early.Run("SET k v => OK");
     }
 
     /// <summary>Clients do not retry a protocol error.</summary>
