@@ -120,6 +120,18 @@ public sealed class FullDiskTests
         Assert.Equal(0, _cluster.Servers[0].Replica!.State.Uploads.MemoryBytes);
     }
 
+    /// <summary>The manual tells operators to delete in requests of at most 1 MiB.</summary>
+    [Theory]
+    [InlineData(1024, false)]
+    [InlineData(1536, true)]
+    public void Deletion_on_full_disks_is_refused_only_if_it_needs_an_upload(int kibibytes, bool isRefused)
+    {
+        Fill(0, 1, 2);
+        var reply = _cluster.Submit(1, writer => writer.Add(["DEL", .. Enumerable.Repeat(new string('k', 1024), kibibytes)]));
+
+        Assert.Equal(isRefused ? ReplyStatus.DiskFull : ReplyStatus.Committed, Settle(reply));
+    }
+
     private TestReply Delete(int ordinal) => _cluster.Submit(ordinal, static writer => writer.Add("DEL", "k"));
 
     private ReplyStatus? Settle(TestReply reply)
