@@ -100,6 +100,18 @@ public sealed class RosterChangeTests
     }
 
     [Fact]
+    public void Change_needs_an_ordinal_for_every_old_and_new_server()
+    {
+        var roster = Roster.Configured(3);
+        var change = new MembershipChange(roster.Version, [new(4, "d", IsVoter: true), new(5, "e", IsVoter: true)]);
+
+        Assert.Null(change.FindProblem(roster, roster.Voters, ordinals: 5));
+        Assert.Equal(
+            "a change involves at most 4 old and new servers, not 5; remove servers first",
+            change.FindProblem(roster, roster.Voters, ordinals: 4));
+    }
+
+    [Fact]
     public void Roster_is_decoded_only_from_its_whole_encoding()
     {
         var roster = new MembershipChange(0, [new(2, "b", IsVoter: true), new(9, "ü", IsVoter: false)]).Begin(Roster.Configured(3));

@@ -61,7 +61,8 @@ internal sealed record MembershipChange(long Version, ImmutableArray<DesiredMemb
             return $"the change would leave no working majority: of {voters.Count} voters, these do not work: {string.Join(", ", sick)}";
 
         var added = Members.Count(desired => !roster.Members.Any(member => member.Id == desired.Id));
-        return roster.Members.Length + added > ordinals ? "there are no free slots; remove servers first" : null;
+        var total = roster.Members.Length + added;
+        return total > ordinals ? $"a change involves at most {ordinals} old and new servers, not {total}; remove servers first" : null;
     }
 
     /// <summary>Returns the first roster of a change that has no problem. Its voters are unchanged.</summary>
