@@ -12,6 +12,9 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
 
+  long:
+    uses: ./.github/workflows/long.yml
+
   upgrade:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -40,7 +43,7 @@ jobs:
       - run: .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
 
   packages:
-    needs: [ci, upgrade, differential]
+    needs: [ci, long, upgrade, differential]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -54,7 +57,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: [ci, upgrade, differential]
+    needs: [ci, long, upgrade, differential]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:
