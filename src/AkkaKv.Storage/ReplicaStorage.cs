@@ -372,10 +372,10 @@ internal sealed class ReplicaStorage : IDisposable
         if (Log.Summary.Segments == 1) return 0;
 
         // Data that has outgrown the disk must be deleted first, and that takes log. An older snapshot that is still being sent is about
-        // to free its space.
+        // to free its space. No room is left for late growth then, because no snapshot could hold it.
         var isOutgrown = Snapshots.OldestOpen() >= Log.Base.Index
             && !_reserve.TryHold(ExpectedSnapshotBytes - Snapshots.Measure(Log.Base.Index).Pending);
-        return isOutgrown ? LateGrowthBytes : MeasureSnapshots().Needed;
+        return isOutgrown ? _segmentBytes / 2 : MeasureSnapshots().Needed;
     }
 
     /// <summary>Throttles a snapshot, unless the log needs the segments that it frees.</summary>

@@ -125,11 +125,13 @@ public sealed class DiskReserveTests
         }
     }
 
-    [Fact]
-    public void Log_takes_the_reserve_for_deletions_when_the_data_has_outgrown_the_disk()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(150_000)]
+    public void Log_takes_the_reserve_for_deletions_when_the_data_has_outgrown_the_disk(long lateGrowthBytes)
     {
         _disk.CapacityBytes = 400_000;
-        using var storage = Records.Open(_disk);
+        using var storage = ReplicaStorage.Open(_disk, Records.Options with { LateGrowthBytesMin = lateGrowthBytes });
         storage.WriteAll(Records.Appends(1, 1, 10));
         storage.StateSnapshotBytes = 1_000_000;
         Assert.Equal(DiskRoom.Short, storage.CleanUp());

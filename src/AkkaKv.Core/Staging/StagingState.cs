@@ -101,7 +101,7 @@ internal sealed class StagingState(Databases live) : IStatePart
         SetHold(holdsExpiry ? now + TimeoutMilliseconds : null);
     }
 
-    /// <summary>Encodes a <see cref="StagingImage"/>. The staged items and pending bytes have blocks of their own.</summary>
+    /// <summary>Captures a <see cref="StagingImage"/>. The staged items and pending bytes have blocks of their own.</summary>
     public PartEncoder? Capture()
     {
         if (Area is null && LastCommit == StagingCommit.None) return null;
