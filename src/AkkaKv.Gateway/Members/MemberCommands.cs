@@ -61,13 +61,20 @@ internal static class MemberCommands
         var isForced = arguments.Count == 3 && arguments.Is(2, "FORCE"u8);
         if (arguments.Count > 2 && !isForced)
             done("ERR syntax error");
-        else if (gateway.View.Status.Stage == StoreStage.Loading)
+        else if (gateway.View.Status.Stage == StoreStage.Loading || (isForced && MayHaveRevokedLogins(gateway)))
             done(StatusErrors.For(ReplyStatus.Loading));
         else if (gateway.View.Status.Stage != StoreStage.Initialized && gateway.Settings.BootstrapProblem is { } problem)
             done($"ERR {problem}");
         else
             gateway.KeyValue.Tell(new InitStore(isForced, refusal => done(refusal is null ? null : $"ERR {refusal}")), ActorRefs.NoSender);
     }
+
+    /// <summary>
+    /// Confirming a store is permanent, so it waits for a change of users in the log. A store that has yielded is exempt, because it
+    /// applies nothing until it is confirmed.
+    /// </summary>
+    private static bool MayHaveRevokedLogins(GatewayContext gateway) =>
+        gateway.View.Status.Stage == StoreStage.Initialized && gateway.View.State.AreUsersChanging && !gateway.CatchUp.IsComplete;
 
     /// <summary>The roster is empty while the cluster has the servers with which it was configured.</summary>
     private static void WriteRoster(CommandContext context, RequestArguments arguments)

@@ -119,6 +119,7 @@ public sealed class CatchUpTests
         Assert.StartsWith("-NOREPLICAS ", client.Do("CLIENT", "PAUSE", "1000"), StringComparison.Ordinal);
         Assert.StartsWith("-NOREPLICAS ", client.Do("ACL", "LIST"), StringComparison.Ordinal);
         Assert.StartsWith("-NOREPLICAS ", client.Do("PUBLISH", "news", "hello"), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING ", client.Do("MEMBER", "INIT", "FORCE"), StringComparison.Ordinal);
         Assert.StartsWith("-LOADING ", client.Do("AUTH", "new", "secret"), StringComparison.Ordinal);
     }
 
