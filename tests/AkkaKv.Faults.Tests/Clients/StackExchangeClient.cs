@@ -18,8 +18,9 @@ internal sealed class StackExchangeClient(IConnectionMultiplexer multiplexer) : 
         {
             return new Outcome(OutcomeKind.Refused, null, e.Message);
         }
-        catch (Exception e) when (e is RedisException or TimeoutException)
+        catch (Exception e) when (e is RedisException or TimeoutException or ObjectDisposedException)
         {
+            // The library fails the queued commands of a connection that it discards with ObjectDisposedException.
             return new Outcome(OutcomeKind.Unknown, null, e.Message);
         }
     }

@@ -46,6 +46,10 @@ internal sealed class ClusterClients : IAsyncDisposable
     public static async Task<ClusterClients> StartAsync(ProcessShard first)
     {
         var options = ConfigurationOptions.Parse(first.Addresses);
+
+        // The default delay between reconnects is half of the connect timeout. With the long timeout below, a killed server would stay
+        // unused for 90 s, so the policy is that of the default timeout.
+        options.ReconnectRetryPolicy = new ExponentialRetry(options.ConnectTimeout / 2);
         (options.AbortOnConnectFail, options.ConnectTimeout) = (false, (int)ShardJourney.Timeout.TotalMilliseconds);
         var multiplexer = await ConnectionMultiplexer.ConnectAsync(options);
         Assert.Contains(multiplexer.GetServers(), static server => server.ServerType == ServerType.Cluster);
