@@ -53,7 +53,9 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
     {
         var (first, second, third) = (_shards[0], _shards[1], _shards[2]);
         Log($"The logs of the servers are in {string.Join(", ", _shards.Select(static shard => shard.Cluster.Folder))}");
-        await PrepareAsync(first);
+
+        // The other shards start before the clients, whose load would slow them down.
+        await Task.WhenAll(StartEmptyAsync(second), StartEmptyAsync(third), PrepareAsync(first));
         var firstSlots = first.ReadSlots();
         await using var clients = await ClusterClients.StartAsync(first);
         using var companion = options.Companion is [] ? null : new CompanionCommand(options.Companion, first.Servers);
@@ -129,10 +131,15 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         }
     }
 
-    private async Task AddAsync(ProcessShard shard)
+    private static Task StartEmptyAsync(ProcessShard shard)
     {
         shard.EnableClusterMode();
-        await shard.StartAsync();
+        return shard.StartAsync();
+    }
+
+    private async Task AddAsync(ProcessShard shard)
+    {
+        await shard.WaitUntilReadyAsync();
         await RunSubcommandAsync("shard", "add", shard.Servers[0].Address);
         _added.Add(shard);
     }
@@ -223,7 +230,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
             Assert.Empty(result.Problems);
             Assert.Equal(data.Keys, result.Replies);
             await RunSubcommandAsync(
-                "bench", "GET", "MSET akkakv-bench-a:# value akkakv-bench-b:# value", "--seconds", "1", "--clients", "3");
+                "bench", "GET", "MSET akkakv-bench-a:# value akkakv-bench-b:# value", "--seconds", "1", "--clients", "3", "--keys", "200");
         }
 
         await RunSubcommandAsync("verify", "--seconds", "1", "--clients", "3");
