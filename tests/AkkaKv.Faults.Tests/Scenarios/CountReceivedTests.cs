@@ -5,7 +5,6 @@ using Xunit.Abstractions;
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>Tests <c>count-received = on</c>, with which a lease holder acknowledges entries before they reach its disk.</summary>
-[Collection(ClusterGroup.Name)]
 public sealed class CountReceivedTests(ITestOutputHelper output)
 {
     [Fact]

@@ -3,7 +3,6 @@ using AkkaKv.Faults.Tests.Processes;
 namespace AkkaKv.Faults.Tests.Scenarios;
 
 /// <summary>Tests Akka.NET's membership around real servers, with a short <c>down-after</c>.</summary>
-[Collection(ClusterGroup.Name)]
 public sealed class MembershipTests
 {
     private const string SingletonStarted = "The leader singleton has started on this server";
