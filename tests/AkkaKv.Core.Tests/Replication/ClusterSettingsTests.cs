@@ -47,6 +47,27 @@ public sealed class ClusterSettingsTests
         Assert.Equal(1 << 30, server.Replica.Status.Memory.Max);
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.V3)]
+    [InlineData(FeatureLevel.Current)]
+    public void Snapshot_loads_with_each_setting_changed_and_with_its_default_set_again(int level)
+    {
+        var log = TestLog.AtLevel(level);
+        foreach (var setting in ClusterSetting.All)
+        {
+            foreach (var value in new[] { 1, setting.Default })
+            {
+                Assert.Equal("OK", log.Do("CONFIG", "SET", setting.Name, setting.Format(value)));
+                var digest = StateDigest.Of(log.State);
+
+                log.Reload();
+
+                Assert.Equal(value, log.State.Settings[setting]);
+                Assert.Null(digest.FindDifference(StateDigest.Of(log.State)));
+            }
+        }
+    }
+
     [Fact]
     public void Transaction_that_exceeds_its_budget_rolls_back_its_settings()
     {

@@ -42,13 +42,16 @@ internal abstract class ValuePart<T>(SnapshotBlock block, string name, UndoLog? 
     /// <summary>Sets and publishes the value outside any entry.</summary>
     public void Reset(T? value) => _value = _published = value;
 
-    public PartEncoder? Capture() => _value is { } value ? rules => Encode(value, rules) : null;
+    public PartEncoder? Capture() => _value is { } value && !IsInitial(value) ? rules => Encode(value, rules) : null;
 
     public bool TryLoad(ReadOnlySpan<byte> bytes, Rules rules, LogIndex last)
     {
         Reset(Decode(bytes, rules));
         return _value is not null;
     }
+
+    /// <summary>Returns true if a value means the same as none. Snapshots then have no block for it.</summary>
+    protected virtual bool IsInitial(T value) => false;
 
     protected abstract byte[] Encode(T value, Rules rules);
 
@@ -67,6 +70,8 @@ internal sealed class UsersPart(UndoLog undoLog) : ValuePart<UserList>(SnapshotB
 
 internal sealed class SettingsPart(UndoLog undoLog) : ValuePart<ClusterSettings>(SnapshotBlock.Settings, "settings", undoLog)
 {
+    protected override bool IsInitial(ClusterSettings value) => value.IsDefault;
+
     protected override byte[] Encode(ClusterSettings value, Rules rules) => Encoding.ASCII.GetBytes(value.ToString());
 
     protected override ClusterSettings? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>

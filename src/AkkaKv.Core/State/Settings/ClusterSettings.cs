@@ -32,6 +32,9 @@ internal sealed class ClusterSettings
     /// <summary>True if the cluster's eviction policy replaces those of the configuration files.</summary>
     public bool HasPolicy => _policy != ClusterSetting.ConfiguredPolicy;
 
+    /// <summary>True if every setting has its default, as it has again after a change has been undone.</summary>
+    public bool IsDefault => _values.SequenceEqual(Default._values);
+
     /// <summary>Returns the settings with one value changed; null if the name or the value is invalid.</summary>
     public ClusterSettings? With(string name, string text) => ClusterSetting.Find(name) is { } setting && setting.Parse(text) is { } value
         ? new(_values.SetItem(ClusterSetting.All.IndexOf(setting), value))
