@@ -63,6 +63,7 @@ internal sealed record Rules
         OrdersAllMessages = true,
         HasPrimary = true,
         TellsScriptsOfFullDisks = true,
+        EstimatesRecords = true,
         UsesLegacyErrors = false,
     };
 
@@ -175,6 +176,9 @@ internal sealed record Rules
 
     /// <summary>A script can be logged under <see cref="Operations.Shortage.Disk"/>. Otherwise full disks count as full memory.</summary>
     public bool TellsScriptsOfFullDisks { get; private init; }
+
+    /// <summary>The memory of a key is that of its record, instead of the objects that earlier releases stored it in.</summary>
+    public bool EstimatesRecords { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

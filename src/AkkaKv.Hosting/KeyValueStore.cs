@@ -8,7 +8,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
-using AkkaKv.Core.State;
 using AkkaKv.Gateway;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
@@ -109,9 +108,6 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     /// <summary>The users of <c>requirepass</c> or <c>users-file</c>.</summary>
     internal UserList ConfiguredUsers { get; }
-
-    /// <inheritdoc cref="ReplicaOptions.BetweenEntries"/>
-    internal Action<KeyValueState>? BetweenEntries { get; set; }
 
     /// <summary>This server's TLS certificate; null without TLS.</summary>
     internal ServerCertificate? Certificate { get; }

@@ -34,7 +34,7 @@ internal sealed class ServerActors
         {
             OnRemoved = removed.SetResult,
             Links = shards.Incoming,
-            BetweenEntries = store.BetweenEntries + shards.Watch,
+            BetweenEntries = shards.Watch,
         };
         _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);

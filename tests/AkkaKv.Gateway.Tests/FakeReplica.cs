@@ -149,10 +149,12 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         Roster = Roster,
     };
 
-    public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0)
+    public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => TryBorrow(key, read, null, database);
+
+    public bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database)
     {
         Volatile.Write(ref _allocatedByReader, GC.GetAllocatedBytesForCurrentThread());
-        var isRead = HasLease && State.TryReadOne(key, read, out _, database);
+        var isRead = HasLease && State.TryReadOne(key, read, view, out _, database);
         Interlocked.Exchange(ref _afterRead, null)?.Invoke();
         return isRead;
     }

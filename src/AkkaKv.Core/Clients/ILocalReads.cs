@@ -19,6 +19,10 @@ public interface ILocalReads
     /// </returns>
     bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0);
 
+    /// <summary>Looks up one key like <see cref="TryGet"/>, but lends a string to the callback instead of copying it.</summary>
+    /// <param name="view">The instance that stands for the string during the callback; null to get a copy.</param>
+    internal bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database) => TryGet(key, read, database);
+
     /// <summary>
     /// Reads several keys at one instant. <paramref name="read"/> may run several times, and only its last run counts. It must not throw if
     /// the state changes concurrently.

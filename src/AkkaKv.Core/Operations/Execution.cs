@@ -146,9 +146,10 @@ internal ref struct Execution
     /// <summary>Parses an argument that <see cref="Operation.Check"/> has validated. Returns 0 if it is not an integer.</summary>
     public readonly long Integer(int index) => RespNumber.TryParse(Arguments[index], out var number) ? number : 0;
 
-    /// <summary>Switches to the next command.</summary>
+    /// <summary>Switches to the next command. The items that earlier commands have found are no longer valid.</summary>
     public void Enter(in OperationFrame frame)
     {
+        if (IsInLog) Log.Databases.Reclaimer.Reclaim();
         Arguments = frame.Arguments;
         ValueBytesMax = frame.ValueBytesMax;
         _operation = frame.Operation;
@@ -174,12 +175,17 @@ internal ref struct Execution
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     public readonly Item? Find(ReadOnlySpan<byte> key)
     {
-        if (!IsInLog) return _read.Find(Arguments, key, Database, _operation);
+        if (!IsInLog) return _read.Find(Arguments, key, Database, _operation, needsElements: true);
 
         // A write command may reuse what it finds in the value that it writes, so the item must not change in place.
         var found = LookupForWrite(key).Item;
         return found is CollectionItem && _operation?.Is(CommandFlags.ReadOnly) != true ? found.Pin() : found;
     }
+
+    /// <summary>Returns the item of a key like <see cref="Find"/>, without copying or giving access to a collection.</summary>
+    public readonly Item? Peek(ReadOnlySpan<byte> key) => IsInLog
+        ? Keyspace.LookupForWrite(key, Log.ExpiryTime, ItemAccess.View).Item
+        : _read.Find(Arguments, key, Database, _operation, needsElements: false);
 
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
     public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key) => Keyspace.LookupForWrite(key, Log.ExpiryTime);

@@ -15,6 +15,9 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class Replica : IReplicaView
 {
+    /// <summary>The pause between two steps of <see cref="KeyValueState.Compact"/> on an idle server.</summary>
+    private static readonly TimeSpan CompactionPause = TimeSpan.FromMilliseconds(1);
+
     private readonly ReplicationSettings _settings;
     private readonly ProtocolRules _rules;
     private readonly IClock _clock;
@@ -302,7 +305,8 @@ internal sealed class Replica : IReplicaView
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        NextWake = _shutdown.TryComplete(now) ? Instant.Never : Wake(now);
+        var compactsAt = !IsExecutingLargeEntry && State.Compact() ? now + CompactionPause : Instant.Never;
+        NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
 
     /// <summary>Processes timeouts, then calls <see cref="Flush"/>.</summary>

@@ -41,7 +41,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     /// <summary>False while the stream ends in the middle of a record or of a collection.</summary>
     public bool IsComplete => Pending.IsEmpty && _items.Open is null;
 
-    public long MemoryBytes => databases.MemoryBytes + Pending.MemoryBytes;
+    public MemoryEstimate Memory => databases.Memory + Pending.MemoryBytes;
 
     public long SnapshotBytes => databases.SnapshotBytes + Pending.MemoryBytes;
 

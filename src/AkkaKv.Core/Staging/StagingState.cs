@@ -46,7 +46,7 @@ internal sealed class StagingState(Databases live) : IStatePart
     public long LiveKeys => live.Count;
 
     /// <summary>The memory of the open area. May be read from any thread.</summary>
-    public long MemoryBytes => Area?.MemoryBytes ?? 0;
+    public MemoryEstimate Memory => Area?.Memory ?? default;
 
     /// <summary>Ends the area and the hold if their deadlines have passed. Called before each entry is applied.</summary>
     public void Expire(long timestamp)

@@ -10,6 +10,9 @@ namespace AkkaKv.Core.State;
 /// <content>The writer's side: marking pending keys, applying entries and opening views. Used on the replica's thread only.</content>
 public sealed partial class KeyValueState
 {
+    /// <summary>Moving this many bytes of records takes about half a millisecond.</summary>
+    private const int CompactedBytesPerStep = 1024 * 1024;
+
     private readonly Databases _databases;
     private OperationReader _reader = new();
     private OperationReader _queuedReader = new();
@@ -165,14 +168,14 @@ public sealed partial class KeyValueState
         Invariant.Holds(entry.Index.Value == _applied + 1);
         Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
-        Volatile.Write(ref _sequence, _sequence + 1);
-        Volatile.WriteBarrier(); // In-place writes must not be reordered before the increment.
+        BeginWrite();
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
+        CompactSlabs();
         if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }
 
@@ -219,35 +222,25 @@ public sealed partial class KeyValueState
     }
 
     /// <summary>
-    /// Defragments the heap incrementally by copying items to new addresses. Called between entries; clients see no change. After long
-    /// churn the surviving items are scattered, new objects cannot use the gaps between them, and the process would grow to several times
-    /// its data.
+    /// Continues between entries what each entry ends with: it moves some records out of sparse slabs, so that memory also falls when no
+    /// write follows a mass deletion. Clients see no change.
     /// </summary>
-    /// <param name="cursor">0 to begin, then the result of the previous call.</param>
-    /// <param name="items">The approximate number of items to visit.</param>
-    /// <param name="upTo">Items written after this index are not relocated.</param>
-    /// <returns>The next cursor; 0 when all items have been visited.</returns>
-    internal int Relocate(int cursor, int items, LogIndex upTo)
+    /// <returns>True if there is more to do.</returns>
+    internal bool Compact()
     {
-        for (; cursor < Limits.DatabasesMax * KeyTable.PartitionCount && items > 0; cursor++)
-        {
-            if (_databases.Find(cursor / KeyTable.PartitionCount) is { } keyspace)
-            {
-                items -= 1 + keyspace.Relocate(cursor % KeyTable.PartitionCount, upTo);
-            }
-            else
-            {
-                cursor += KeyTable.PartitionCount - 1;
-            }
-        }
-
-        return cursor < Limits.DatabasesMax * KeyTable.PartitionCount ? cursor : 0;
+        var reclaimer = _databases.Reclaimer;
+        reclaimer.Reclaim();
+        if (reclaimer.HasHolds || !_databases.IsSparse) return false;
+        if (reclaimer.Rules.AnnouncesMoves) BeginWrite();
+        CompactSlabs();
+        if (reclaimer.Rules.AnnouncesMoves) Volatile.Write(ref _sequence, _sequence + 1);
+        return !reclaimer.HasHolds && _databases.IsSparse;
     }
 
     /// <summary>
     /// Opens a view of the current state, which stays readable while the writer continues. Dispose the view if it is not read to the end.
     /// </summary>
-    /// <param name="only">The single database to include; null for all.</param>
+    /// <param name="only">The single database whose keys to include, without their values; null for everything.</param>
     internal PointInTimeView OpenView(int? only = null)
     {
         Invariant.Holds(!IsMetadataOnly);
@@ -325,6 +318,7 @@ public sealed partial class KeyValueState
                 cursor = keyspace.Table.Scan(cursor, KeysPerPage, timestamp: 0, items);
                 foreach (var item in items)
                     if (shard.IsLeftover(item.Key)) keyspace.Drop(item);
+                _databases.Reclaimer.Reclaim();
             }
             while (cursor != 0);
         }
@@ -366,6 +360,20 @@ public sealed partial class KeyValueState
     internal Keyspace OpenForRestore(int database) =>
         database < Databases.FirstStaged ? _databases.Open(database) : Staging.Area!.Databases.Open(database - Databases.FirstStaged);
 
+    /// <summary>
+    /// Makes the sequence counter odd. Neither writes in place nor the check for a <see cref="BlockHold"/> may be reordered before that.
+    /// </summary>
+    private void BeginWrite() => Interlocked.Increment(ref _sequence);
+
+    /// <summary>Frees the blocks that nothing needs any more, and fills some of the holes.</summary>
+    private void CompactSlabs()
+    {
+        _databases.Reclaimer.Reclaim();
+        if (_databases.Reclaimer.HasHolds) return;
+        var budget = _databases.Compact(CompactedBytesPerStep);
+        Staging.Area?.Databases.Compact(budget);
+    }
+
     private void RequireLevel(int level)
     {
         if (Operations.Level < level) throw new SoftwareTooOldException(level, Operations.Level);
@@ -394,6 +402,6 @@ public sealed partial class KeyValueState
 
     private readonly struct KeyMarker(KeyValueState state, LogIndex index) : IKeySink
     {
-        public void Add(ReadOnlySpan<byte> key) => state._pending.Mark(state._table.Hash(key), index);
+        public void Add(ReadOnlySpan<byte> key) => state._pending.Mark(state.HashOf(key), index);
     }
 }

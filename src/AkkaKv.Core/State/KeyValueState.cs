@@ -38,10 +38,11 @@ namespace AkkaKv.Core.State;
 /// An item that is due only by the logged timestamp may already be gone elsewhere, so the read fails as if the key were marked.
 /// </para>
 /// <para>
-/// In-place writes. String values are overwritten with plain stores. A write barrier after step 3 and a read barrier before the reader's
-/// last load keep these accesses between the counter operations. Until that load validates it, a value may be a mix of two versions, but
-/// its span never exceeds the item. A reader that needs a value for longer calls <see cref="Item.Pin"/> before it validates. A partly
-/// modified tree could not even be traversed safely, so collections never change under a reader (<see cref="TreeOwnership"/>).
+/// In-place writes. Strings are edited, and freed records are reused, with plain stores. A write barrier after step 3 and a read barrier
+/// before the reader's last load keep these accesses between the counter operations. Until that load validates it, a value may be a mix of
+/// two versions, but its span never exceeds the item. A reader that needs a value for longer calls <see cref="Item.Pin"/> before it
+/// validates. A partly modified tree could not even be traversed safely, so collections never change under a reader
+/// (<see cref="TreeOwnership"/>).
 /// </para>
 /// <para>Source: H.-J. Boehm, "Can seqlocks get along with programming language memory models?", 2012.</para>
 /// </remarks>
@@ -54,8 +55,6 @@ public sealed partial class KeyValueState : IWholeState
 
     private readonly PendingMarks _pending = new();
 
-    /// <summary>The table of database 0, cached to save its readers two indirections.</summary>
-    private readonly KeyTable _table;
     private long _applied;
     private long _lastLog;
     private long _timestamp;
@@ -72,12 +71,16 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>Creates the empty state that precedes the first entry.</summary>
     /// <param name="cluster">The key of the hash function, which is the same on all servers.</param>
     public KeyValueState(ClusterId cluster)
+        : this(cluster, ReuseRules.Default)
+    {
+    }
+
+    internal KeyValueState(ClusterId cluster, ReuseRules rules)
     {
         Cluster = cluster;
-        _databases = new Databases(cluster);
+        _databases = new Databases(cluster, rules);
         Parts = new StateParts(_databases);
         _executor = new EntryExecutor(this, new ApplyContext(_databases, _sessions, Parts));
-        _table = _databases.First.Table;
         Reads = new KeyReads(this);
     }
 
@@ -166,7 +169,7 @@ public sealed partial class KeyValueState : IWholeState
                 (Find(Libraries.All, Databases.ScriptDatabase), Find(Libraries.Functions, Databases.ScriptDatabase));
             return (
                 (loaded?.ElementCount ?? 0) + (recent?.ElementCount ?? 0), libraries?.ElementCount ?? 0, functions?.ElementCount ?? 0,
-                new[] { loaded, recent, libraries, functions }.Sum(static item => item?.MemoryBytes ?? 0));
+                new[] { loaded, recent, libraries, functions }.Sum(item => item?.Memory.At(Rules) ?? 0));
         }
     }
 
@@ -180,7 +183,7 @@ public sealed partial class KeyValueState : IWholeState
     /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
     /// one that has loaded a snapshot.
     /// </summary>
-    public long MemoryBytes => _databases.MemoryBytes + _sessions.MemoryBytes + StagedBytes;
+    public long MemoryBytes => DataBytes + _sessions.MemoryBytes + StagedBytes;
 
     /// <summary>
     /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
@@ -188,17 +191,16 @@ public sealed partial class KeyValueState : IWholeState
     internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
-    internal long DataBytes => _databases.MemoryBytes;
+    internal long DataBytes => _databases.Memory.At(Rules);
 
     /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
-    internal long LockBytes => _databases.LockBytes;
+    internal long LockBytes => _databases.LockMemory.At(Rules);
 
     /// <summary>The part of <see cref="MemoryBytes"/> that a restore or import has staged and not yet committed.</summary>
-    public long StagedBytes => Staging.MemoryBytes;
+    public long StagedBytes => Staging.Memory.At(Rules);
 
     /// <summary>
-    /// Reads one key, unless an unapplied entry affects it. Lock-free and allocation-free. The caller must check its lease before and
-    /// after.
+    /// Reads one key, unless an unapplied entry affects it. Lock-free. The caller must check its lease before and after.
     /// </summary>
     /// <param name="key">The key.</param>
     /// <param name="read">
@@ -208,9 +210,14 @@ public sealed partial class KeyValueState : IWholeState
     /// </param>
     /// <param name="pending">If the method returns false, the index that must be applied before the key is readable.</param>
     /// <param name="database">The database of the key.</param>
-    public bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, out LogIndex pending, int database = 0)
+    public bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, out LogIndex pending, int database = 0) =>
+        TryReadOne(key, read, view: null, out pending, database);
+
+    /// <summary>Reads one key like the public overload, but lends a string to the callback instead of copying it.</summary>
+    /// <param name="view">The instance that stands for the string during the callback; null to get a copy.</param>
+    internal bool TryReadOne(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, out LogIndex pending, int database)
     {
-        var hash = _table.Hash(key);
+        var hash = HashOf(key);
         for (var attempt = 0; attempt < ReadAttempts; attempt++)
         {
             var sequence = Volatile.Read(ref _sequence);
@@ -218,7 +225,7 @@ public sealed partial class KeyValueState : IWholeState
             pending = isAllApplied ? LogIndex.Zero : _pending.Of(hash);
             if (pending.Value > Volatile.Read(ref _applied)) return false;
 
-            var item = TableOf(database)?.Find(key, hash);
+            var item = TableOf(database)?.Find(key, hash, view is null ? ItemAccess.Copy : ItemAccess.Open, view);
             if (item is not null && item.DueAt <= Volatile.Read(ref _lastLogTimestamp))
             {
                 var timestamp = ExpiryTime;
@@ -238,7 +245,8 @@ public sealed partial class KeyValueState : IWholeState
                 collection?.Ownership.ExitRead(); // A leaked reader count would keep the trees borrowed forever.
             }
 
-            if (IsUnchanged(sequence)) return true;
+            // An entry that does not write the key may still move its record.
+            if (IsUnchanged(sequence) && (item as RecordItem)?.Stamp.IsCurrent != false) return true;
         }
 
         pending = LastLogIndex;
@@ -251,25 +259,25 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     public LogIndex PendingOf(ReadOnlySpan<byte> key)
     {
-        var hash = _table.Hash(key);
+        var hash = HashOf(key);
         var pending = _pending.Of(hash);
 
         // An unapplied write may give the key an expiry that a later logged entry has already reached.
         if (pending.Value > _applied) return LastLogIndex;
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            if (TableOf(database)?.Find(key, hash) is { } item && item.DueAt <= _lastLogTimestamp) return LastLogIndex;
+            if (TableOf(database)?.Find(key, hash, ItemAccess.View)?.DueAt <= _lastLogTimestamp) return LastLogIndex;
         }
 
         return pending;
     }
 
     /// <summary>Returns the highest log index that may write to the key. While it stays the same, an absent key stays absent.</summary>
-    public LogIndex LastWriteTo(ReadOnlySpan<byte> key) => _pending.Of(_table.Hash(key));
+    public LogIndex LastWriteTo(ReadOnlySpan<byte> key) => _pending.Of(HashOf(key));
 
     /// <summary>
     /// Begins a consistent read of several keys. Returns false while any logged entry is unapplied. The results of the following calls to
-    /// <see cref="Find"/> are valid only if <see cref="IsUnchanged"/> returns true afterwards.
+    /// <see cref="Find(ReadOnlySpan{byte}, int)"/> are valid only if <see cref="IsUnchanged"/> returns true afterwards.
     /// </summary>
     public bool TryBeginRead(out long token)
     {
@@ -289,19 +297,25 @@ public sealed partial class KeyValueState : IWholeState
     /// call this between <see cref="TryBeginRead"/> and <see cref="IsUnchanged"/>. A collection is pinned, which makes its next writes
     /// copy. A collection that is being written returns null, and validation then fails.
     /// </summary>
-    public Item? Find(ReadOnlySpan<byte> key, int database = 0)
+    public Item? Find(ReadOnlySpan<byte> key, int database = 0) => Find(key, database, ItemAccess.Copy);
+
+    /// <inheritdoc cref="Find(ReadOnlySpan{byte}, int)"/>
+    internal Item? Find(ReadOnlySpan<byte> key, int database, ItemAccess access)
     {
-        var item = Peek(key, database);
+        var item = Peek(key, database, access);
         return item is CollectionItem collection && !collection.Ownership.TryPin() ? null : item;
     }
 
     /// <summary>
-    /// Returns the item of a key like <see cref="Find"/>, but without pinning it. Only the replica's thread may access the elements of the
-    /// result.
+    /// Returns the item of a key like <see cref="Find(ReadOnlySpan{byte}, int)"/>, but without pinning it. Only the replica's thread may
+    /// access the elements of the result.
     /// </summary>
-    public Item? Peek(ReadOnlySpan<byte> key, int database = 0)
+    public Item? Peek(ReadOnlySpan<byte> key, int database = 0) => Peek(key, database, ItemAccess.Copy);
+
+    /// <inheritdoc cref="Peek(ReadOnlySpan{byte}, int)"/>
+    internal Item? Peek(ReadOnlySpan<byte> key, int database, ItemAccess access)
     {
-        var item = TableOf(database)?.Find(key, _table.Hash(key));
+        var item = TableOf(database)?.Find(key, HashOf(key), access);
         return item?.DueAt <= ExpiryTime ? item.AsOf(ExpiryTime) : item;
     }
 
@@ -319,17 +333,20 @@ public sealed partial class KeyValueState : IWholeState
     /// <param name="database">The database to scan.</param>
     /// <returns>The next cursor; 0 when the scan is complete.</returns>
     public long Scan(long cursor, int count, List<Item> into, int database = 0) =>
-        TableOf(database)?.Scan(cursor, count, ExpiryTime, into) ?? 0;
+        TableOf(database)?.Scan(cursor, count, ExpiryTime, into, ItemAccess.Copy) ?? 0;
 
     /// <summary>Returns the hash of a key, which is the same in all databases.</summary>
-    internal ulong HashOf(ReadOnlySpan<byte> key) => _table.Hash(key);
+    internal ulong HashOf(ReadOnlySpan<byte> key) => _databases.First.Table.Hash(key);
+
+    /// <inheritdoc cref="BlockReclaimer.Hold"/>
+    internal BlockHold HoldRecords() => _databases.Reclaimer.Hold(AppliedIndex);
 
     /// <summary>Returns the number of keys that all databases have in a hash slot, counted like <see cref="Count"/>.</summary>
     internal long CountIn(int slot) => _databases.CountIn(slot);
 
     internal long CountIn(SlotSet slots) => _databases.CountIn(slots);
 
-    internal KeyTable? TableOf(int database) => database == 0 ? _table : _databases.Find(database)?.Table;
+    internal KeyTable? TableOf(int database) => _databases.Find(database)?.Table;
 
     Rules IWholeState.Rules => Rules;
 

@@ -39,6 +39,7 @@ internal sealed class ReadExecutor : IDisposable
     private readonly Permit _permit;
     private readonly Permit _largePermit;
     private readonly Action<Item?> _readKey;
+    private readonly RecordItem _borrowed = new();
 
     /// <summary>The kind of the read. <see cref="RouteKind.Blocking"/> reads only what resolves the arguments.</summary>
     private RouteKind _kind;
@@ -181,7 +182,7 @@ internal sealed class ReadExecutor : IDisposable
         var last = keys.LastIn(arguments);
         for (var i = keys.FirstIn(arguments); i > 0 && i <= last; i += keys.Step)
         {
-            if (_gateway.View.State.Peek(arguments[i], database) is null)
+            if (_gateway.View.State.Peek(arguments[i], database, ItemAccess.View) is null)
                 _gateway.Notifier?.OnMissed(database, arguments[i]);
         }
     }
@@ -217,13 +218,18 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
-        var isValid = IsKeyRead
-            ? _gateway.View.Reads.TryGet(FirstKey, _readKey, _context.Client.Database)
-            : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore();
+        var isValid = IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore();
         if (isValid)
             return Outcome;
         Unpin();
         return ReadOutcome.NeedsReplica;
+    }
+
+    private bool TryReadKey()
+    {
+        var isValid = _gateway.View.Reads.TryBorrow(FirstKey, _readKey, _borrowed, _context.Client.Database);
+        _borrowed.Clear();
+        return isValid;
     }
 
     private bool TryReadStore() => _gateway.View.Reads.TryRead(this, static (state, reads) => reads.ReadStore(state));
@@ -232,6 +238,7 @@ internal sealed class ReadExecutor : IDisposable
     private void ReadStore(KeyValueState state)
     {
         _context.DiscardReply();
+        Unpin();
         Outcome = ReadOutcome.Done;
         switch (_kind)
         {
@@ -273,7 +280,7 @@ internal sealed class ReadExecutor : IDisposable
     {
         var access = state.Shard?.Admit(Operation, _requests.Arguments, _context.Replies) ?? SlotAccess.Served;
         if (access != SlotAccess.Served)
-            (Outcome, _pinned, Keys) = (access == SlotAccess.Paused ? ReadOutcome.SlotPaused : ReadOutcome.Done, null, default);
+            (Outcome, Keys) = (access == SlotAccess.Paused ? ReadOutcome.SlotPaused : ReadOutcome.Done, default);
         return access == SlotAccess.Served;
     }
 
@@ -304,7 +311,7 @@ internal sealed class ReadExecutor : IDisposable
         var operation = Operation;
         var arguments = _requests.Arguments;
         var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
-        (_pinned, Keys) = (null, readSet.CountKeys());
+        Keys = readSet.CountKeys();
         if (readSet.IsInline)
         {
             var isDone = operation.TryReadInline(arguments, readSet, _context.Replies, Environment, out var work);

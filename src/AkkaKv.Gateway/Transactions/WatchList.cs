@@ -67,8 +67,12 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     private bool TryRead(WatchedKey key, Rules rules, KeyValueState? state)
     {
         if (state is null)
-            return view.Reads.TryGet(key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, rules), key.Database);
-        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database), state.AppliedIndex, rules);
+        {
+            return view.Reads.TryBorrow(
+                key.Key, item => key.Seen = WatchCondition.Of(item, view.State.AppliedIndex, rules), new RecordItem(), key.Database);
+        }
+
+        key.Seen = WatchCondition.Of(state.Peek(key.Key, key.Database, ItemAccess.View), state.AppliedIndex, rules);
         return true;
     }
 

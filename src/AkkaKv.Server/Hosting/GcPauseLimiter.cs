@@ -13,9 +13,20 @@ internal sealed class GcPauseLimiter
     /// </summary>
     private const long SurvivorBytesMax = 2L << 20;
 
+    /// <summary>
+    /// The growth of the heap that starts a background collection. The runtime would wait until the heap has almost doubled, although slabs
+    /// cost a collection nothing. A quarter of the small objects is added, because their number determines its cost.
+    /// </summary>
+    private const long GrowthBytesMax = 32L << 20;
+
+    private const int Oldest = 2;
+
     private readonly long _survivorBytes;
 
-    private GcPauseLimiter(long survivorBytes) => _survivorBytes = survivorBytes;
+    /// <summary>The number of the last background collection at the time when this class started another.</summary>
+    private readonly long _startedAfter;
+
+    private GcPauseLimiter(long survivorBytes, long startedAfter) => (_survivorBytes, _startedAfter) = (survivorBytes, startedAfter);
 
     /// <summary>Runs after each collection, because no instance is referenced and each finalizer allocates the next instance.</summary>
     ~GcPauseLimiter()
@@ -28,7 +39,11 @@ internal sealed class GcPauseLimiter
             bytes = 0;
         }
 
-        _ = new GcPauseLimiter(bytes);
+        var full = GC.GetGCMemoryInfo(GCKind.Background);
+        var limit = full.HeapSizeBytes - full.FragmentedBytes + GrowthBytesMax + (full.GenerationInfo[Oldest].SizeAfterBytes / 4);
+        var isDue = full.Index != _startedAfter && GC.GetTotalMemory(forceFullCollection: false) > limit;
+        if (isDue) GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);
+        _ = new GcPauseLimiter(bytes, isDue ? full.Index : _startedAfter);
     }
 
     /// <summary>Applies the tuning to the whole process, until it exits.</summary>
@@ -36,6 +51,6 @@ internal sealed class GcPauseLimiter
     {
         // Compact gen2 only under memory pressure, and not whenever it is fragmented.
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        _ = new GcPauseLimiter(0);
+        _ = new GcPauseLimiter(survivorBytes: 0, startedAfter: -1);
     }
 }

@@ -108,7 +108,6 @@ internal sealed class ServerRunner
     {
         using var store = new KeyValueStore(options, FailFast);
         _view = store.View;
-        store.BetweenEntries = new HeapCompactor(new ManagedHeap(), new BootClock()).Step;
         store.Open();
         using var trimmer = new IdleMemoryTrimmer(store);
         await using var http = await HttpEndpoints.StartAsync(store, _events, _loggers).ConfigureAwait(false);

@@ -47,7 +47,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
             if (value.Length > Limits.UploadedValueBytesMax)
                 RejectTooLarge(key, type);
             else
-                Add(key, Item.Create(key.Name.Span, null, 0, value, null, default, key.ExpireAt));
+                Add(key, new StringItem(key.Name.Span, value, default, key.ExpireAt));
             return true;
         }
 

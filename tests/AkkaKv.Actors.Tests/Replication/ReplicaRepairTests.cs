@@ -20,7 +20,7 @@ public sealed class ReplicaRepairTests
         await Wait.UntilAsync(() => victim.View.State is { Checksum: not null, Count: 1 }, "checksums are enabled");
         var corrupted = victim.View.State;
 
-        Unsafe.AsRef(in corrupted.Find("counter"u8)!.Value[0]) = (byte)'7';
+        Unsafe.AsRef(in corrupted.Find("counter"u8, database: 0, ItemAccess.View)!.Value[0]) = (byte)'7';
         for (var i = 0; i < 10; i++)
             await leader.PutAsync("filler", new string('x', 10_000));
         await Wait.UntilAsync(() => victim.View.Status.Snapshot > LogIndex.Zero, "the wrong value is in a snapshot");

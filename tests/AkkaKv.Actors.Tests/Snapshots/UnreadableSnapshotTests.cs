@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using AkkaKv.Actors.Tests.Clustering;
 using AkkaKv.Core;
 using AkkaKv.Core.State;
@@ -38,6 +37,9 @@ public sealed class UnreadableSnapshotTests
         }
     }
 
-    private static void Damage(KeyValueState state) =>
-        Unsafe.AsRef(in ((CollectionItem)state.Find("damaged"u8)!).Elements.First.Key[^1]) ^= 1;
+    private static void Damage(KeyValueState state)
+    {
+        var page = ((RecordItem)state.Find("damaged"u8, database: 0, ItemAccess.View)!).Record.Value;
+        page[^1] ^= 1; // The member no longer has the hash that precedes it.
+    }
 }

@@ -103,6 +103,9 @@ public class SessionBenchmarks
 
         public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => state.TryReadOne(key, read, out _, database);
 
+        public bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database) =>
+            state.TryReadOne(key, read, view, out _, database);
+
         public bool TryRead<TArg>(TArg arg, Action<KeyValueState, TArg> read)
         {
             read(state, arg);

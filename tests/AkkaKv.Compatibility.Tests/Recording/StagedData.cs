@@ -56,11 +56,11 @@ internal sealed class StagedData
     /// <summary>Patches a staged key to a smaller version and back, so that the log has every kind of edit.</summary>
     private static void PatchAndRevert(RecordWriter writer, int database, Item item)
     {
-        var smaller = item is CollectionItem { Elements.Count: > 1 } collection
+        Item smaller = item is CollectionItem { Elements.Count: > 1 } collection
             ? new CollectionItem(
                 item.Key.ToArray(), 0, item.Type, collection.Elements.First.Remove(),
                 collection.Index is StreamMetadata metadata ? metadata with { Groups = default } : null, item.Version, item.ExpireAt)
-            : Item.Create(item.Key, null, 0, item.Value[..(item.Value.Length * 7 / 8)], null, item.Version, item.ExpireAt);
+            : new StringItem(item.Key, item.Value[..(item.Value.Length * 7 / 8)], item.Version, item.ExpireAt);
         if (ItemDiff.Between(smaller, item) is not { } back) return;
         if (ItemDiff.Between(item, smaller) is { } forth) Patch(forth.Edits);
         else writer.Write(database, smaller);

@@ -75,11 +75,11 @@ public sealed class LargeValueCopyTests
         _log.Run(static writer => writer.Set("k"u8, new byte[Length]));
         _log.Do("SET", "short", "s");
         _log.Do("BITOP", "NOT", "result", "k");
-        var array = _log.State.Find("result"u8)!.ValueArray;
+        var array = _log.ArrayOf("result");
 
         Assert.Equal($"{Length}", _log.Do("BITOP", "OR", "result", "short", "k"));
 
-        Assert.Same(array, _log.State.Find("result"u8)!.ValueArray);
+        Assert.Same(array, _log.ArrayOf("result"));
         Assert.Equal("s", _log.Get("result")!.TrimEnd('\0'));
     }
 

@@ -83,7 +83,7 @@ public sealed class LockScriptTests
     {
         var held = 0;
         while (FitsReserve(Acquisition("next"))) _log.Do("SET", $"lock{held++}", $"17 {Claim}", "PX", "1000");
-        Assert.InRange(held, 17_000, 20_000);
+        Assert.InRange(held, 21_000, 24_000);
 
         _log.Do("PEXPIRE", "lock0", "5000");
         _log.Do("MOVE", "lock1", "3");

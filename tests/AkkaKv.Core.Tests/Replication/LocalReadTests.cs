@@ -19,11 +19,12 @@ public sealed class LocalReadTests
         cluster.Run(100);
         var reads = cluster.Servers[1].Replica!.Reads;
         var key = TestCluster.Bytes(name);
-        Assert.True(reads.TryGet(key, Read));
+        var view = new RecordItem();
+        Assert.True(reads.TryBorrow(key, Read, view, database: 0));
 
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 1_000; i++)
-            reads.TryGet(key, Read);
+            reads.TryBorrow(key, Read, view, database: 0);
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 }

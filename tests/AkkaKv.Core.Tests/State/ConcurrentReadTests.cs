@@ -112,7 +112,6 @@ public sealed class ConcurrentReadTests
             var churn = Bytes($"churn{random.Below(100_000)}");
             log.Run(writer => writer.Set(churn, churn));
             if (i % 5_000 == 0) log.Run(writer => FlushAndCount(writer, number));
-            if (i % 100 == 0) log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
         }
 
         await stop.CancelAsync();
@@ -137,15 +136,14 @@ public sealed class ConcurrentReadTests
     }
 
     /// <summary>
-    /// The writer overwrites one value in place with varying bytes and lengths. Readers must never see a torn value, or an older value than
+    /// The writer overwrites one value with varying bytes and lengths. Readers must never see a torn value, or an older value than
     /// before.
     /// </summary>
     [Fact]
-    public async Task Readers_never_see_half_of_a_value_that_is_overwritten_in_place()
+    public async Task Readers_never_see_half_of_a_value_whose_block_is_reused()
     {
         var log = new TestLog();
         log.Run(writer => writer.Set(Bytes("k"), Pattern(0)));
-        var item = log.State.Find(Bytes("k"));
         using var stop = new CancellationTokenSource();
         var started = new CountdownEvent(2);
         var readers = Enumerable.Range(0, 2)
@@ -160,28 +158,22 @@ public sealed class ConcurrentReadTests
                 for (var again = 0; again < 20; again++) writer.Set(Bytes("k"), Pattern(number - again % 2));
                 writer.Set(Bytes("k"), Pattern(number));
             });
-            if (i == Steps / 2)
-            {
-                Assert.Same(item, log.State.Find(Bytes("k")));
-                log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
-                item = log.State.Find(Bytes("k"));
-            }
         }
 
         await stop.CancelAsync();
         var counts = await Task.WhenAll(readers);
         Assert.All(counts, count => Assert.True(count > 0));
-        Assert.Same(item, log.State.Find(Bytes("k")));
     }
 
     /// <summary>
     /// The writer repeatedly modifies one large value in place. A reader that pins the item in a validated read must see one unchanging
     /// value.
     /// </summary>
-    [Fact]
-    public async Task Pinned_item_keeps_one_consistent_value()
+    [Theory]
+    [InlineData(64 * 1024)]
+    [InlineData(96 * 1024)]
+    public async Task Pinned_item_keeps_one_consistent_value(int length)
     {
-        const int length = 64 * 1024;
         var log = new TestLog();
         log.Run(writer => writer.Set(Bytes("k"), new byte[length]));
         using var stop = new CancellationTokenSource();
@@ -226,7 +218,7 @@ public sealed class ConcurrentReadTests
     private static long ReadPatterns(KeyValueState state, int reader, CountdownEvent started, CancellationToken stop)
     {
         var (key, reads, last) = (Bytes("k"), 0L, -1);
-        var (copy, length) = (new byte[SmallItem.BytesMax], 0);
+        var (copy, length, view) = (new byte[1024], 0, new RecordItem());
         Action<Item?> take = item =>
         {
             var value = item!.Value;
@@ -238,12 +230,12 @@ public sealed class ConcurrentReadTests
         {
             if (reader == 0)
             {
-                if (!state.TryReadOne(key, take, out _)) continue;
+                if (!state.TryReadOne(key, take, view, out _, database: 0)) continue;
             }
             else
             {
                 if (!state.TryBeginRead(out var token)) continue;
-                take(state.Find(key));
+                take(state.Find(key, database: 0, ItemAccess.Open));
                 if (!state.IsUnchanged(token)) continue;
             }
 

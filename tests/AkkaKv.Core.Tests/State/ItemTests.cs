@@ -4,67 +4,79 @@ namespace AkkaKv.Core.Tests.State;
 
 public sealed class ItemTests
 {
-    /// <summary>Covers every size class of small items and the boundaries between them.</summary>
-    [Fact]
-    public void An_item_of_any_length_holds_its_key_and_its_value()
+    /// <summary>The length of a value that no record can hold.</summary>
+    private const int Long = 100_000;
+
+    /// <summary>Covers every size class, the boundaries between them, and the longest key and value of a record.</summary>
+    [Theory]
+    [InlineData(Item.NoExpiry)]
+    [InlineData(99)]
+    public void An_item_of_any_length_holds_its_key_and_its_value(long expireAt)
     {
-        for (var length = 0; length < SmallItem.BytesMax + 20; length++)
+        var lengths = Enumerable.Range(2, SizeClass.Count - 2).SelectMany(static number => new[] { 0, 1 }.Select(
+            excess => SizeClass.BytesOf(number) + excess));
+        var keyspace = new KeyValueState(TestLog.Cluster).OpenForRestore(0);
+        foreach (var length in lengths.Select(bytes => Math.Max(0, bytes - KeyRecord.HeaderBytes(expireAt != Item.NoExpiry, false))))
         {
-            for (var keyLength = 0; keyLength <= length; keyLength += 1 + (length / 5))
+            foreach (var keyLength in new[] { 0, 1, length / 2, KeyRecord.KeyBytesMax, KeyRecord.KeyBytesMax + 1, length })
             {
+                if (keyLength > length) continue;
                 var (key, value) = (Filled(keyLength, 1), Filled(length - keyLength, 2));
-                Check(Create(key, value, Item.NoExpiry), key, value, Item.NoExpiry);
-                Check(Create(key, value, 99), key, value, 99);
-                Assert.Equal(length <= SmallItem.BytesMax, Create(key, value, Item.NoExpiry) is SmallItem);
-            }
-        }
-    }
+                Assert.True(keyspace.TryRestore(key, value, new LogIndex(3), expireAt));
 
-    /// <summary>
-    /// Only values of the same size class are written in place, so the memory of a key does not depend on its earlier values.
-    /// </summary>
-    [Fact]
-    public void Item_is_overwritten_in_place_when_the_new_value_needs_the_same_object_size()
-    {
-        var key = Filled(5, 1);
-        for (var length = 0; length < SmallItem.BytesMax + 20; length += 3)
-        {
-            for (var newLength = 0; newLength < SmallItem.BytesMax + 20; newLength++)
-            {
-                var (item, value) = (Create(key, Filled(length, 2), Item.NoExpiry), Filled(newLength, 3));
-                var asNew = Create(key, value, Item.NoExpiry);
-                var isOpen = item.TryOverwrite(newLength, asNew.Version, out var bytes);
-                Assert.Equal(item.GetType() == asNew.GetType() && (item is SmallItem || length == newLength), isOpen);
-                if (!isOpen) continue;
-                value.CopyTo(bytes);
-                Check(item, key, value, Item.NoExpiry);
+                var item = keyspace.Table.Find(key, keyspace.Table.Hash(key), ItemAccess.View)!;
+                Assert.Equal(item.Header!.Value.Fits, item is RecordItem);
+                foreach (var form in new[] { item, item.Pin() })
+                {
+                    Assert.True(form.Key.SequenceEqual(key) && form.Value.SequenceEqual(value));
+                    Assert.Equal((new LogIndex(3), expireAt), (form.Version, form.ExpireAt));
+                }
+
+                keyspace.Drop(item);
             }
         }
     }
 
     [Fact]
-    public void Item_is_replaced_instead_of_overwritten_while_a_view_is_open()
+    public void Long_value_is_replaced_instead_of_overwritten_while_a_view_is_open()
     {
         var log = new TestLog();
-        log.Run(writer => writer.Set([1], Filled(9, 2)));
+        log.Run(writer => writer.Set([1], Filled(Long, 2)));
         var first = log.State.Find([1])!;
-        log.Run(writer => writer.Set([1], Filled(10, 3)));
+        log.Run(writer => writer.Set([1], Filled(Long, 3)));
         Assert.Same(first, log.State.Find([1]));
         Assert.Equal(log.State.AppliedIndex, first.Version);
 
         var view = log.State.OpenView();
-        log.Run(writer => writer.Set([1], Filled(10, 4)));
+        log.Run(writer => writer.Set([1], Filled(Long, 4)));
         Assert.NotSame(first, log.State.Find([1]));
         Assert.True(view.TryNext(out var items));
-        log.Run(writer => writer.Set([1], Filled(10, 5)));
+        log.Run(writer => writer.Set([1], Filled(Long, 5)));
         Assert.Same(first, items.Span[0]);
-        Assert.True(first.Value.SequenceEqual(Filled(10, 3)));
+        Assert.True(first.Value.SequenceEqual(Filled(Long, 3)));
 
         Assert.False(view.TryNext(out _));
-        log.Run(writer => writer.Set([1], Filled(10, 6)));
+        log.Run(writer => writer.Set([1], Filled(Long, 6)));
         var last = log.State.Find([1])!;
-        log.Run(writer => writer.Set([1], Filled(10, 7)));
+        log.Run(writer => writer.Set([1], Filled(Long, 7)));
         Assert.Same(last, log.State.Find([1]));
+    }
+
+    [Fact]
+    public void Record_is_edited_in_place_while_it_fits_its_block()
+    {
+        var log = new TestLog();
+        log.Run(writer => writer.Set("k"u8, Filled(50_000, (byte)'a')));
+        var blocks = new HashSet<BlockAddress>();
+        for (var i = 0; i < 1_000; i++)
+        {
+            log.Do("APPEND", "k", "x");
+            log.Do("SETRANGE", "k", $"{i}", "y");
+            blocks.Add(log.State.Find("k"u8)!.Location.Address);
+        }
+
+        Assert.InRange(blocks.Count, 1, 2);
+        Assert.Equal(new string('y', 1_000) + new string('a', 49_000) + new string('x', 1_000), log.Get("k"));
     }
 
     /// <summary>Models an expiring bitmap whose expiry is renewed after each small write.</summary>
@@ -72,13 +84,13 @@ public sealed class ItemTests
     public void A_large_value_changes_in_place_and_stays_there_when_only_its_expiry_changes()
     {
         var log = new TestLog();
-        log.Run(writer => writer.Set("k"u8, Filled(1000, 2)));
-        var array = log.State.Find("k"u8)!.ValueArray;
+        log.Run(writer => writer.Set("k"u8, Filled(Long, 2)));
+        var array = log.ArrayOf("k");
         for (var i = 0; i < 3; i++)
         {
-            Assert.Equal("1000", log.Do("SETRANGE", "k", $"{i}", "x"));
+            Assert.Equal($"{Long}", log.Do("SETRANGE", "k", $"{i}", "x"));
             Assert.Equal("1", log.Do("PEXPIRE", "k", "100"));
-            Assert.Same(array, log.State.Find("k"u8)!.ValueArray);
+            Assert.Same(array, log.ArrayOf("k"));
         }
 
         Assert.Equal("xxx", log.Get("k")![..3]);
@@ -95,7 +107,7 @@ public sealed class ItemTests
         for (var length = 100_000; length < 110_000; length++)
         {
             Assert.Equal($"{length + 1}", log.Do(command.Replace("#", $"{length}", StringComparison.Ordinal).Split(' ')));
-            arrays.Add(log.State.Find("k"u8)!.ValueArray!);
+            arrays.Add(log.ArrayOf("k"));
         }
 
         Assert.InRange(arrays.Count, 1, 2);
@@ -103,33 +115,35 @@ public sealed class ItemTests
     }
 
     /// <summary>Bytes that one owner writes into the spare capacity must not appear in the zero padding of another.</summary>
-    [Fact]
-    public void Spare_capacity_is_not_shared_with_copies_views_or_rolled_back_writes()
+    [Theory]
+    [InlineData(1000)]
+    [InlineData(Long)]
+    public void Spare_capacity_is_not_shared_with_copies_views_or_rolled_back_writes(int length)
     {
         var log = new TestLog();
-        log.Run(writer => writer.Set("a"u8, Filled(1000, (byte)'a')));
+        log.Run(writer => writer.Set("a"u8, Filled(length, (byte)'a')));
         log.Do("APPEND", "a", "1");
         log.Do("COPY", "a", "b");
         log.Do("APPEND", "a", "2");
-        log.Do("SETRANGE", "b", "1002", "3");
-        Assert.Equal(("12", "1\03"), (log.Get("a")![1000..], log.Get("b")![1000..]));
+        log.Do("SETRANGE", "b", $"{length + 2}", "3");
+        Assert.Equal(("12", "1\03"), (log.Get("a")![length..], log.Get("b")![length..]));
 
         var view = log.State.OpenView();
-        log.Do("SETRANGE", "a", "1001", "45");
-        Assert.Equal("12", new TestLog(SnapshotTests.Copy(view)).Get("a")![1000..]);
+        log.Do("SETRANGE", "a", $"{length + 1}", "45");
+        Assert.Equal("12", new TestLog(SnapshotTests.Copy(view)).Get("a")![length..]);
 
         Assert.StartsWith("-", log.Do("EVAL", "redis.call('append', 'a', '6') while true do end", "1", "a"), StringComparison.Ordinal);
-        log.Do("SETRANGE", "a", "1004", "7");
-        Assert.Equal("145\07", log.Get("a")![1000..]);
+        log.Do("SETRANGE", "a", $"{length + 4}", "7");
+        Assert.Equal("145\07", log.Get("a")![length..]);
     }
 
     [Fact]
     public void A_value_that_two_keys_share_changes_for_one_of_them_alone()
     {
         var log = new TestLog();
-        log.Run(writer => writer.Set("a"u8, Filled(1000, (byte)'a')));
+        log.Run(writer => writer.Set("a"u8, Filled(Long, (byte)'a')));
         log.Do("COPY", "a", "b");
-        Assert.Same(log.State.Find("a"u8)!.ValueArray, log.State.Find("b"u8)!.ValueArray);
+        Assert.Same(log.ArrayOf("a"), log.ArrayOf("b"));
         log.Do("SETRANGE", "b", "0", "b");
         log.Do("SETRANGE", "a", "1", "c");
         Assert.Equal(("acaa", "baaa"), (log.Get("a")![..4], log.Get("b")![..4]));
@@ -139,7 +153,7 @@ public sealed class ItemTests
     public void Pinned_item_never_changes()
     {
         var log = new TestLog();
-        foreach (var length in new[] { 10, 1000 })
+        foreach (var length in new[] { 10, 1000, Long })
         {
             log.Run(writer => writer.Set("k"u8, Filled(length, 2)));
             var pinned = log.State.Find("k"u8)!.Pin();
@@ -148,29 +162,6 @@ public sealed class ItemTests
             Assert.True(pinned.Value.SequenceEqual(Filled(length, 2)));
             Assert.Equal('x', log.Get("k")![0]);
         }
-    }
-
-    /// <summary>An additional field would break the layout that <see cref="SmallItem"/> relies on.</summary>
-    [Fact]
-    public void Small_item_is_one_object_with_36_bytes_of_overhead()
-    {
-        var (key, value) = (Filled(24, 1), Filled(100, 2));
-        Create(key, value, Item.NoExpiry);
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var item = Create(key, value, Item.NoExpiry);
-        var bytes = GC.GetAllocatedBytesForCurrentThread() - before;
-        Assert.Equal(124 + 36, bytes);
-        Check(item, key, value, Item.NoExpiry);
-    }
-
-    private static Item Create(byte[] key, byte[] value, long expireAt) =>
-        Item.Create(key, null, 5, value, null, new LogIndex(3), expireAt);
-
-    private static void Check(Item item, byte[] key, byte[] value, long expireAt)
-    {
-        Assert.True(item.Key.SequenceEqual(key));
-        Assert.True(item.Value.SequenceEqual(value));
-        Assert.Equal((5UL, new LogIndex(3), expireAt), (item.Hash, item.Version, item.ExpireAt));
     }
 
     private static byte[] Filled(int length, byte value)

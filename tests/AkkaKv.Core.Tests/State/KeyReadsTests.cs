@@ -89,6 +89,6 @@ public sealed class KeyReadsTests
     private static bool WasRead(KeyValueState state, string key, int database = 0)
     {
         var (table, bytes) = (state.TableOf(database)!, TestLog.Bytes(key));
-        return table.Find(bytes, table.Hash(bytes))!.Usage.IdleAt(state.UsageClock) < Later / 2;
+        return table.Find(bytes, table.Hash(bytes), ItemAccess.View)!.Usage.IdleAt(state.UsageClock) < Later / 2;
     }
 }

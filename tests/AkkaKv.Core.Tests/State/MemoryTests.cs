@@ -67,7 +67,7 @@ public sealed class MemoryTests
     [Fact]
     public void Estimate_depends_on_contents_and_not_on_history()
     {
-        var log = new TestLog();
+        var log = TestLog.AtLevel(FeatureLevel.Current);
         var empty = log.State.MemoryBytes;
         for (var i = 0; i < 2_000; i++)
         {
@@ -77,7 +77,7 @@ public sealed class MemoryTests
         }
 
         for (var i = 0; i < 1_900; i++) log.Do("DEL", $"key{i}");
-        var restored = new KeyValueState(TestLog.Cluster);
+        var restored = NewState();
         var items = new List<Item>();
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);
         foreach (var item in items) restored.OpenForRestore(0).TryRestore(item.Key, item.Value, item.Version, item.ExpireAt);
@@ -110,9 +110,16 @@ public sealed class MemoryTests
         return (state.MemoryBytes, measured);
     }
 
-    private static KeyValueState Filled(int keys, int valueBytes, long expireAt)
+    private static KeyValueState NewState()
     {
         var state = new KeyValueState(TestLog.Cluster);
+        state.RestoreLevel(FeatureLevel.Current);
+        return state;
+    }
+
+    private static KeyValueState Filled(int keys, int valueBytes, long expireAt)
+    {
+        var state = NewState();
         var value = new byte[valueBytes];
         for (var i = 1; i <= keys; i++) state.OpenForRestore(0).TryRestore(BitConverter.GetBytes(i), value, new LogIndex(i), expireAt);
         return state;
@@ -120,7 +127,7 @@ public sealed class MemoryTests
 
     private static KeyValueState Hashes(int keys, int fields, int valueBytes)
     {
-        var state = new KeyValueState(TestLog.Cluster);
+        var state = NewState();
         var value = new byte[valueBytes];
         for (var key = 1; key <= keys; key++)
         {
@@ -135,7 +142,7 @@ public sealed class MemoryTests
 
     private static KeyValueState SortedSets(int keys, int members)
     {
-        var state = new KeyValueState(TestLog.Cluster);
+        var state = NewState();
         for (var key = 1; key <= keys; key++)
         {
             var set = default(SortedSetValue);
@@ -170,7 +177,7 @@ public sealed class MemoryTests
         }
 
         // Copy the items to a new state, to exclude the bookkeeping that applying a log leaves behind.
-        var state = new KeyValueState(TestLog.Cluster);
+        var state = NewState();
         var items = new List<Item>();
         for (long cursor = 0; items.Count < log.State.Count;) cursor = log.State.Scan(cursor, 100, items);
         foreach (var item in items.Cast<CollectionItem>())
@@ -185,7 +192,7 @@ public sealed class MemoryTests
 
     private static KeyValueState Streams(int keys, int entries)
     {
-        var state = new KeyValueState(TestLog.Cluster);
+        var state = NewState();
         for (var key = 1; key <= keys; key++)
         {
             var stream = StreamValue.Of(default, null, 0);

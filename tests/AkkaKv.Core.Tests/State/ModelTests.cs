@@ -24,8 +24,6 @@ public sealed class ModelTests
             var version = _log.State.AppliedIndex.Next.Value;
             var result = _log.Do(arguments);
             Assert.Equal($"{step}: {expect(version)}", $"{step}: {result}");
-            // Relocation must be invisible.
-            if (step % 30 == 0) Assert.Equal(0, _log.State.Relocate(0, int.MaxValue, _log.State.AppliedIndex));
             if (step % 100 == 0) CheckAll();
         }
 

@@ -21,7 +21,6 @@ public sealed class PointInTimeViewTests
         for (var step = 0; step < 15_000; step++)
         {
             Change(log, random);
-            if (step % 70 == 0) log.State.Relocate(0, int.MaxValue, log.State.AppliedIndex);
             if (step % 1_500 == 0)
             {
                 var view = log.State.OpenView();

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
 
@@ -34,7 +33,9 @@ public sealed class SnapshotVerificationTests
     public void An_item_that_staging_would_refuse_fails_the_verification_but_still_loads(string command)
     {
         var state = After(command);
-        Unsafe.AsRef(in ((CollectionItem)state.Find("damaged"u8)!).Elements.First.Key[^1]) ^= 1;
+        var page = ((RecordItem)state.Peek("damaged"u8, database: 0, ItemAccess.View)!).Record.Value;
+        var name = ((CollectionItem)state.Find("damaged"u8)!).Elements.First.Key;
+        page[page.IndexOf(name) + name.Length - 1] ^= 1;
         var snapshot = TestStorage.Encode(state);
 
         var failure = Assert.Throws<SnapshotDamagedException>(() => Verify(state, snapshot));

@@ -134,7 +134,7 @@ public sealed class StagedDefinitionTests
     public void A_key_with_the_name_of_the_change_stream_is_restored(int level, string reply)
     {
         var records = new ArrayBufferWriter<byte>();
-        var item = Item.Create("akkakv:changes"u8, null, 0, "1"u8, null, default, Item.NoExpiry);
+        var item = new StringItem("akkakv:changes"u8, "1"u8, default, Item.NoExpiry);
         new RecordWriter((record, _) => records.Write(record)).Write(0, item);
 
         Assert.Equal(reply, new TestRestore(1, [], records.WrittenSpan.ToArray()).RunOn(TestLog.AtLevel(level)));

@@ -67,10 +67,12 @@ public sealed class StateChecksumTests
         var commands = OneOfEach.Operations.Select(static line => line.Split(' '))
             .Where(arguments => TestCommands.FindFor(arguments) is { IsInternal: false } operation && operation.Level <= level).ToArray();
         PointInTimeView? view = null;
+        BlockHold? hold = null;
         for (var sequence = 1; sequence <= 2_000; sequence++)
         {
             if (random.OneIn(20)) busy = Reload(busy);
-            if (random.OneIn(10)) busy.Relocate(0, int.MaxValue, busy.AppliedIndex);
+            if (random.OneIn(3)) hold?.Dispose();
+            if (random.OneIn(5) && hold?.IsClosed != false) hold = busy.HoldRecords();
             if (random.OneIn(3)) view?.Dispose();
             if (random.OneIn(5)) view = busy.OpenView();
             if (random.OneIn(3)) busy.Find("key"u8)?.Pin();

@@ -145,5 +145,8 @@ internal sealed class TestLog : IResultSink
     public TestLog Copy() =>
         new(TestStorage.Decode(TestStorage.Encode(State))) { Session = Session, Timestamp = Timestamp, _sequence = _sequence };
 
+    /// <summary>Returns the array of a string that is too long for a record.</summary>
+    public byte[] ArrayOf(string key) => Assert.IsType<StringItem>(State.Peek(Bytes(key), 0, ItemAccess.View)).ValueArray;
+
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 }

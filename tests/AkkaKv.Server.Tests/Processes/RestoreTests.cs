@@ -28,7 +28,7 @@ public sealed class RestoreTests : ProcessTestBase
         using var staging = StagingClient.Begin([_servers[leader], .. _servers.RemoveAt(leader)], StagingMode.Replace);
         for (var i = 0; i < Keys; i++)
         {
-            staging.Add(0, Item.Create(Encoding.ASCII.GetBytes($"key{i}"), null, 0, new byte[200], null, LogIndex.Zero, Item.NoExpiry));
+            staging.Add(0, new StringItem(Encoding.ASCII.GetBytes($"key{i}"), new byte[200], LogIndex.Zero, Item.NoExpiry));
             staging.Execute(0, ["INCR"u8.ToArray(), "counter"u8.ToArray()]);
             if (i == Keys / 2)
                 _cluster.Servers[leader].Kill();
@@ -54,7 +54,7 @@ public sealed class RestoreTests : ProcessTestBase
         using (var staging = StagingClient.Begin(_servers, StagingMode.Replace))
         {
             var value = new byte[6_000_000];
-            refusal = Assert.Throws<IOException>(() => staging.Add(0, Item.Create("k"u8, null, 0, value, null, default, Item.NoExpiry)));
+            refusal = Assert.Throws<IOException>(() => staging.Add(0, new StringItem("k"u8, value, default, Item.NoExpiry)));
             Assert.Contains("max-memory", refusal.Message, StringComparison.Ordinal);
         }
 

@@ -18,7 +18,7 @@ internal static class RestoredData
     public static void Write(long generation, RecordWriter writer)
     {
         var text = Encoding.ASCII.GetBytes($"{generation}".PadRight(300));
-        writer.Write(Database, Item.Create(GenerationKey, null, 0, text, null, default, Item.NoExpiry));
+        writer.Write(Database, new StringItem(GenerationKey, text, default, Item.NoExpiry));
         var (list, scores) = (default(ListValue), default(SortedSetValue));
         for (var i = 0; i < Elements; i++)
             (list, scores) = (list.Push(text.AsSpan(0, 20), isLeft: false), scores.Put([(byte)i], generation));

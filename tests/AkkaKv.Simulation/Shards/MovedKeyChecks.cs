@@ -57,7 +57,7 @@ internal sealed class MovedKeyChecks
         var (found, items) = (new List<(int, Item)>(), new List<Item>());
         for (var database = 0; database < Limits.DatabasesMax; database++, items.Clear())
         {
-            data.TableOf(database)?.Scan(cursor: 0, int.MaxValue, timestamp: 0, items);
+            data.TableOf(database)?.Scan(cursor: 0, int.MaxValue, timestamp: 0, items, ItemAccess.Copy);
             foreach (var item in items)
                 if (slots.Contains(HashSlot.Of(item.Key))) found.Add((database, item));
         }

@@ -38,9 +38,13 @@ internal readonly struct ReadContext
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     /// <param name="inner">The current command of a script or transaction; otherwise null.</param>
-    public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database, Operation? inner)
+    public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database, Operation? inner, bool needsElements)
     {
-        var item = State is not null ? State.Find(key, database) : _readSet is null ? _item : _readSet.Find(arguments, key);
+        // A read of the live state on the thread pool is not validated, so it cannot use views.
+        var access = _readSet is { IsInline: false } ? ItemAccess.Copy : needsElements ? ItemAccess.Open : ItemAccess.View;
+        var item = State is not null ? State.Find(key, database, access)
+            : _readSet is null ? _item
+            : _readSet.Find(arguments, key, needsElements);
         if (CountsAsAccess && item is not null && inner?.CountsAsAccess != false)
             Inputs.Reads?.Record(item, database, Inputs.UsageClock, (ulong)Inputs.RandomSeed);
         return item;

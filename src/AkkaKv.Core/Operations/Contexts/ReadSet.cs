@@ -21,9 +21,14 @@ internal sealed class ReadSet : IDisposable
     /// <summary>The work budget of an inline read (see <see cref="Limits.ElementWorkBytes"/>): about 300 microseconds.</summary>
     internal const int InlineWorkMax = 1024 * 1024;
 
+    /// <summary>The most bytes of records that are pinned by copying them. Beyond it a <see cref="BlockHold"/> is cheaper.</summary>
+    private const int CopiedBytesMax = 1024 * 1024;
+
     private readonly Item?[] _items = [];
+    private readonly KeyValueState? _source;
     private readonly KeySpec _keys;
     private int _next;
+    private BlockHold? _hold;
 
     private ReadSet(Operation operation, Item item, int database)
     {
@@ -45,12 +50,13 @@ internal sealed class ReadSet : IDisposable
             return;
         }
 
+        _source = state;
         var first = _keys.FirstIn(arguments);
         _items = new Item?[first == 0 ? 0 : ((_keys.LastIn(arguments) - first) / _keys.Step) + 1];
         var bytes = 0L;
         for (var i = 0; i < _items.Length; i++)
         {
-            _items[i] = state.Find(arguments[first + (i * _keys.Step)], database);
+            _items[i] = state.Find(arguments[first + (i * _keys.Step)], database, ItemAccess.View);
             bytes += BytesOf(operation, _items[i]);
         }
 
@@ -101,15 +107,30 @@ internal sealed class ReadSet : IDisposable
     public void Pin()
     {
         IsInline = false;
-        for (var i = 0; i < _items.Length; i++) _items[i] = _items[i]?.Pin();
+        var recordBytes = 0L;
+        foreach (var item in _items) recordBytes += (item as RecordItem)?.MemoryBytes ?? 0;
+        if (recordBytes > CopiedBytesMax) _hold ??= _source!.HoldRecords();
+        for (var i = 0; i < _items.Length; i++)
+        {
+            if (_hold is not null && _items[i] is RecordItem record) record.Stamp = default;
+            else _items[i] = _items[i]?.Pin();
+        }
     }
 
     /// <summary>Estimates the cost of reading an item in bytes of a string. Collections cost about eight times as much per byte.</summary>
     private static long BytesOf(Operation operation, Item? item)
     {
         if (item is null || operation.Is(CommandFlags.ConstantCost)) return 0;
-        if (item is CollectionItem collection) return operation.Is(CommandFlags.ReturnsStrings) ? 0 : 8 * collection.MemoryBytes;
+        if (item.Type != ItemType.String) return operation.Is(CommandFlags.ReturnsStrings) ? 0 : 8 * item.MemoryBytes;
         return item.IsLong && operation.Is(CommandFlags.ReturnsStrings) ? 0 : item.Value.Length;
+    }
+
+    /// <summary>Copies a small collection out of its record. If the record has been reused, the read will fail its validation.</summary>
+    private static Item? Open(Item? item)
+    {
+        if (item is not RecordItem { Type: not ItemType.String } record) return item;
+        var copy = record.Pin();
+        return record.Stamp.IsCurrent ? copy : null;
     }
 
     /// <summary>Counts the keys that were looked up and those that exist.</summary>
@@ -120,11 +141,15 @@ internal sealed class ReadSet : IDisposable
         return (_items.Length, found);
     }
 
-    /// <summary>Closes a view that was not read to the end.</summary>
-    public void Dispose() => View?.Dispose();
+    /// <summary>Closes a view that was not read to the end, and releases the records.</summary>
+    public void Dispose()
+    {
+        View?.Dispose();
+        _hold?.Dispose();
+    }
 
     /// <summary>Returns the item of a key that the request names, or null if it was absent.</summary>
-    internal Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key)
+    internal Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, bool needsElements)
     {
         var first = _keys.FirstIn(arguments);
 
@@ -133,7 +158,7 @@ internal sealed class ReadSet : IDisposable
         {
             var i = _next;
             _next = i + 1 == _items.Length ? 0 : i + 1;
-            if (arguments[first + (i * _keys.Step)].SequenceEqual(key)) return _items[i];
+            if (arguments[first + (i * _keys.Step)].SequenceEqual(key)) return needsElements ? Open(_items[i]) : _items[i];
         }
 
         throw new InvariantException("A command read a key that it does not declare.");

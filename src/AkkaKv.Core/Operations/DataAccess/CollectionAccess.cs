@@ -77,7 +77,8 @@ internal static class CollectionAccess
         x.Events?.OnWritten(target, type);
     }
 
-    private static bool TryRead<T>(scoped in Execution x, Item? item, out T value)
+    /// <summary>Gets the collection of an item that has been looked up, like <see cref="TryFind"/>.</summary>
+    public static bool TryRead<T>(this scoped in Execution x, Item? item, out T value)
         where T : struct, ICollectionValue<T>
     {
         var collection = item as CollectionItem;

@@ -21,9 +21,10 @@ internal static class KeyAccess
             return;
         }
 
+        var isOwnValue = source.IsSameAs(target.Item);
         x.Keyspace.Write(target, source, x.Index, expireAt);
         if (x.Events is not { } events) return;
-        if (ReferenceEquals(source, target.Item))
+        if (isOwnValue)
         {
             events.Raise(target.Key, expireAt == Item.NoExpiry ? KeyEvent.ExpiryRemoved : KeyEvent.ExpirySet, source.Type);
             return;
@@ -47,7 +48,7 @@ internal static class KeyAccess
         ? Math.Max(0, table.Count - (x.Shard is { } shard ? table.CountIn(shard.Leftover) : 0))
         : 0;
 
-    /// <summary>Returns the next batch of keys, see <see cref="KeyValueState.Scan"/>.</summary>
+    /// <summary>Returns the next batch of keys without their values, see <see cref="KeyValueState.Scan"/>.</summary>
     public static long Scan(this scoped ref Execution x, long cursor, int count, List<Item> into)
     {
         var next = x.State!.TableOf(x.Database)?.Scan(cursor, count, x.State.ExpiryTime, into) ?? 0;

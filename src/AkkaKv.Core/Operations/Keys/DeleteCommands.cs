@@ -17,7 +17,7 @@ internal abstract class DeleteOperation(int code, string syntax, CommandFlags fl
         var removed = 0;
         for (var i = 1; i < x.Count; i++)
         {
-            if (x.Find(x[i]) is not { } item) continue;
+            if (x.Peek(x[i]) is not { } item) continue;
             x.Remove(item);
             removed++;
         }

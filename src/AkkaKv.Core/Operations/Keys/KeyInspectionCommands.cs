@@ -19,7 +19,7 @@ internal abstract class PresenceOperation(int code, string syntax, string summar
     internal sealed override void Run(ref Execution x)
     {
         var present = 0;
-        for (var i = 1; i < x.Count; i++) present += x.Find(x[i]) is null ? 0 : 1;
+        for (var i = 1; i < x.Count; i++) present += x.Peek(x[i]) is null ? 0 : 1;
         x.Reply.Integer(present);
     }
 }

@@ -14,20 +14,20 @@ internal sealed class AllKeys() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        var found = new List<Item>();
+        var found = new List<byte[]>();
         var (view, bytes, cursor) = (x.Read.View, 0L, 0L);
         while (!x.Budget.WouldExceed(bytes) && x.TryIterate(ref cursor, out var items))
         {
             foreach (var item in items.Span)
             {
                 if (view?.IsVisible(item) == false || !x.Matches(x[1], item.Key)) continue;
-                found.Add(item);
+                found.Add(item.KeyArray!);
                 bytes += item.Key.Length;
             }
         }
 
         x.Reply.Array(found.Count);
-        for (var i = 0; i < found.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(found[i].Key);
+        for (var i = 0; i < found.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(found[i]);
     }
 }
 
@@ -38,6 +38,9 @@ internal sealed class Scan() : Operation(
     /// <summary>The memory for one key in two lists that double.</summary>
     private const int BytesPerKey = 32;
 
+    /// <summary>The further memory for the <see cref="KeyItem"/> of a record with a short key.</summary>
+    private const int BytesPerCopy = 160;
+
     internal override string? CheckAt(Rules rules, RequestArguments arguments) => ScanOptions.Read(arguments, 1, "TYPE", rules).Error;
 
     internal override void Run(ref Execution x)
@@ -45,7 +48,8 @@ internal sealed class Scan() : Operation(
         var options = ScanOptions.Read(x.Arguments, 1, "TYPE", Rules.Current);
         var count = options.CountIn(x);
         var visited = Math.Min(count, x.CountKeys());
-        if (!x.Budget.TryAdmit(ElementReplies.WorkOfLookup * visited, BytesPerKey * visited)) return;
+        var bytesPerKey = BytesPerKey + (x.Rules.EstimatesRecords ? BytesPerCopy : 0);
+        if (!x.Budget.TryAdmit(ElementReplies.WorkOfLookup * visited, bytesPerKey * visited)) return;
         var items = new List<Item>();
         var next = x.Scan(options.Cursor, count, items);
         var matching = new List<Item>();

@@ -83,7 +83,7 @@ file static class KeyRenaming
         if (x.Find(x[1]) is not { } item) return null;
         var target = x.LookupForWrite(x[2]);
         if (target.Item is not null && !replaces) return false;
-        if (ReferenceEquals(target.Item, item)) return true;
+        if (item.IsSameAs(target.Item)) return true;
         x.Remove(item, "rename_from");
         x.Write(target, item, item.ExpireAt);
         return true;

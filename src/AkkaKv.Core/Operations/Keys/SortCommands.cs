@@ -91,11 +91,13 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
     /// </summary>
     private static bool TryComputeWeights(ref Execution x, SortedElement[] elements, in SortOptions options)
     {
-        var comparisonWork = 0L;
+        var (comparisonWork, inputs) = (0L, default(CopiedItems));
         foreach (ref var element in elements.AsSpan())
         {
             element.Weight = element.Text;
-            element.HasWeight = options.By == 0 || SortPattern.TryResolve(ref x, x[options.By], element.Text, out element.Weight);
+            element.HasWeight = options.By == 0
+                || SortPattern.TryResolve(ref x, ref inputs, x[options.By], element.Text, out element.Weight);
+            if (x.Budget.IsRefused) return false;
             comparisonWork += Math.Max(element.Text.Length, element.Weight.Length) / Limits.ElementBytes;
             if (options.IsAlpha || !element.HasWeight || TryParse(element.Weight.Span, x.Rules, out element.Number)) continue;
             x.Reply.Error("ERR One or more scores can't be converted into double");
@@ -125,8 +127,9 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         if (list is null) x.Reply.Array(elements.Length * gets);
         for (var i = 0; i < elements.Length * gets && !x.Budget.IsExceeded; i++)
         {
-            var value = elements[i / gets].Text;
-            var isFound = options.Gets.Count == 0 || SortPattern.TryResolve(ref x, x[options.Gets[i % gets]], value, out value);
+            var (value, inputs) = (elements[i / gets].Text, default(CopiedItems));
+            var isFound = options.Gets.Count == 0
+                || SortPattern.TryResolve(ref x, ref inputs, x[options.Gets[i % gets]], value, out value);
             bytes += value.Length;
             if (x.IsInLog && i > 0 && bytes > bytesMax)
             {

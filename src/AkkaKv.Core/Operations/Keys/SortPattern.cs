@@ -17,8 +17,10 @@ internal static class SortPattern
     public static long WorkOf(ReadOnlySpan<byte> pattern) =>
         HasStar(pattern) ? ElementReplies.WorkOfLookup + (pattern.Length / Limits.ElementBytes) : 1;
 
+    /// <param name="inputs">Stands for the keys whose values the caller keeps.</param>
     public static bool TryResolve(
-        ref Execution x, scoped ReadOnlySpan<byte> pattern, ReadOnlyMemory<byte> element, out ReadOnlyMemory<byte> value)
+        ref Execution x, scoped ref CopiedItems inputs, scoped ReadOnlySpan<byte> pattern, ReadOnlyMemory<byte> element,
+        out ReadOnlyMemory<byte> value)
     {
         value = element;
         if (pattern.SequenceEqual("#"u8)) return true;
@@ -30,7 +32,7 @@ internal static class SortPattern
         var arrow = suffix.IndexOf("->"u8);
         var field = arrow < 0 ? default : suffix[(arrow + 2)..];
         if (!field.IsEmpty) suffix = suffix[..arrow];
-        var item = x.Find([.. pattern[..star], .. element.Span, .. suffix]);
+        if (!inputs.TryFind(ref x, [.. pattern[..star], .. element.Span, .. suffix], out var item)) return false;
         if (field.IsEmpty)
         {
             if (item?.Type != ItemType.String) return false;

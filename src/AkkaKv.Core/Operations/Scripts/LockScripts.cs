@@ -39,7 +39,7 @@ internal static class LockScripts
     public const string Release =
         "if string.match(redis.call('GET', KEYS[1]) or '', '^%d+ (.*)$') == ARGV[1] then return redis.call('DEL', KEYS[1]) end return 0";
 
-    /// <summary>On a full store or disk, locks are acquired until all of them together have this size: about 30,000 locks.</summary>
+    /// <summary>On a full store or disk, locks are acquired until all of them together have this size: over 30,000 locks.</summary>
     public const long ReserveBytes = 8 * 1024 * 1024;
 
     /// <summary>A lock with a longer name cannot use the reserve, because a few pipelined ones would far exceed it.</summary>

@@ -36,9 +36,11 @@ internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHA
 {
     protected override bool TryRemove(ref Execution x, Item item)
     {
-        x.Keyspace.Evicted++;
-        x.Keyspace.EvictedBytes += item.MemoryBytes;
+        // In a sparse table, a key's partition is larger than a small key, and goes with it.
+        var before = x.Keyspace.Table.Memory;
         x.Keyspace.Remove(item);
+        x.Keyspace.Evicted++;
+        x.Keyspace.EvictedBytes += (before - x.Keyspace.Table.Memory).At(x.Rules);
         x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
         return true;
     }
@@ -62,7 +64,7 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
     internal sealed override void Run(ref Execution x)
     {
         // An ordinary lookup would also remove an expired item of another version.
-        var item = x.Keyspace.Table.Find(x[1], x.Keyspace.Table.Hash(x[1]));
+        var item = x.Keyspace.Table.Find(x[1], x.Keyspace.Table.Hash(x[1]), ItemAccess.View);
 
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;

@@ -83,10 +83,10 @@ file static class SetCombiner
         this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long limit = long.MaxValue)
     {
         result = default;
-        var sets = new SetValue[end - start];
+        var (sets, inputs) = (new SetValue[end - start], default(CopiedItems));
         for (var i = start; i < end; i++)
         {
-            if (!x.TryFind(x[i], out sets[i - start])) return false;
+            if (!inputs.TryFind(ref x, x[i], out var item) || !x.TryRead(item, out sets[i - start])) return false;
         }
 
         // An intersection only needs to iterate over the smallest set.

@@ -91,6 +91,9 @@ internal sealed class ShardOwn() : ImportOperation(
     /// <summary>More keys are inserted off the replication thread. This many take about ten milliseconds.</summary>
     public const int InlineKeysMax = 32 * 1024;
 
+    /// <summary>From level 6, so is more data, because inserting a record copies it.</summary>
+    private const int InlineBytesMax = 32 * 1024 * 1024;
+
     private protected override string? Run(ref Execution x, ShardState shard, IncomingMove move, StagingArea area)
     {
         if (!move.IsSealed) return "ERR the copy is not sealed";
@@ -103,7 +106,8 @@ internal sealed class ShardOwn() : ImportOperation(
     public static void TakeSlots(ref Execution x, ShardState shard, long generation)
     {
         var area = x.Log.Staging.Area!;
-        if (!x.Log.IsOffThread && area.Databases.Count > InlineKeysMax)
+        var isLarge = area.Databases.Count > InlineKeysMax || (x.Rules.EstimatesRecords && area.Databases.Memory.Bytes > InlineBytesMax);
+        if (!x.Log.IsOffThread && isLarge)
         {
             x.Budget.RefuseAsTooLarge();
             return;

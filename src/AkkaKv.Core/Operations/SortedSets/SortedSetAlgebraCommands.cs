@@ -97,10 +97,10 @@ file static class SortedSetCombiner
     {
         result = default;
         if (!x.Budget.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
-        var sets = new WeightedSet[options.Count];
+        var (sets, inputs) = (new WeightedSet[options.Count], default(CopiedItems));
         for (var i = 0; i < sets.Length; i++)
         {
-            var item = x.Find(x[options.First + i]);
+            if (!inputs.TryFind(ref x, x[options.First + i], out var item)) return false;
             if (item is not null && item is not CollectionItem { Type: ItemType.Set or ItemType.SortedSet })
             {
                 x.Reply.Error(Errors.WrongType);

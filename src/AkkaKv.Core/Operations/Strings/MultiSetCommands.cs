@@ -72,7 +72,7 @@ file static class KeyValuePairs
         if (condition == SetCondition.Always) return true;
         for (var i = start; i < end; i += 2)
         {
-            if (x.Find(x[i]) is null != (condition == SetCondition.IfAbsent)) return false;
+            if (x.Peek(x[i]) is null != (condition == SetCondition.IfAbsent)) return false;
         }
 
         return true;

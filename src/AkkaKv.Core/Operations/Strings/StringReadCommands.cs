@@ -11,7 +11,7 @@ internal sealed class MGet() : Operation(
     internal override void Run(ref Execution x)
     {
         x.Reply.Array(x.Count - 1);
-        for (var i = 1; i < x.Count && !x.Budget.IsExceeded; i++) x.Value(x.Find(x[i]) is { Type: ItemType.String } item ? item : null);
+        for (var i = 1; i < x.Count && !x.Budget.IsExceeded; i++) x.Value(x.Peek(x[i]) is { Type: ItemType.String } item ? item : null);
     }
 }
 

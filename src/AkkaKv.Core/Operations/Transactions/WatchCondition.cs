@@ -64,7 +64,7 @@ internal readonly record struct WatchCondition(long Version, LogIndex? Unchanged
     internal bool Holds(in Execution x, ReadOnlySpan<byte> key)
     {
         // The lookup comes first: it removes an expired key, which the history then knows.
-        if ((x.Find(key)?.Version.Value ?? Transaction.Absent) != Version) return false;
+        if ((x.Peek(key)?.Version.Value ?? Transaction.Absent) != Version) return false;
         if (UnchangedUpTo is not { } index) return true;
         var state = x.State!;
         if (FieldExpiry <= state.ExpiryTime || state.Removals.WasReplacedAfter(x.Database, index)) return false;

@@ -49,7 +49,7 @@ internal sealed class KeyEvictor(long seed)
         for (var i = 0; i <= sample.Length / SamplesPerKeyMin && i < sample.Length && bytes > 0; i++)
         {
             into.Add(sample[i]);
-            bytes -= sample[i].Item.MemoryBytes;
+            bytes -= sample[i].Item.Memory.At(state.Rules);
         }
 
         _sample.Clear();
@@ -74,8 +74,8 @@ internal sealed class KeyEvictor(long seed)
         {
             if (state.TableOf(database) is not { Count: > 0 } table || state.ExpiriesOf(database) is not { } expiries) continue;
             bytes += database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
-                ? table.MemoryBytes
-                : expiries.LockBytes + (policy.IsVolatile() ? table.ItemBytes - expiries.Bytes : 0);
+                ? table.Memory.At(state.Rules)
+                : (expiries.LockMemory + (policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(state.Rules);
         }
 
         return bytes;
@@ -89,7 +89,7 @@ internal sealed class KeyEvictor(long seed)
 
     /// <summary>A lock is never evicted (rule R32). A hash in which only fields expire is not volatile.</summary>
     private static bool IsCandidate(Item item, EvictionPolicy policy) =>
-        item is not ExpiringItem { IsLock: true } && (!policy.IsVolatile() || item.ExpireAt != Item.NoExpiry);
+        !item.IsLock && (!policy.IsVolatile() || item.ExpireAt != Item.NoExpiry);
 
     /// <summary>Adds about <paramref name="count"/> keys of a database to the sample.</summary>
     private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
@@ -108,8 +108,9 @@ internal sealed class KeyEvictor(long seed)
         {
             // Keys are ordered by hash, so neighbours are as good as a random choice.
             count = (int)Math.Min(count, state.CountOf(database).Keys);
-            if (state.Scan(_random.NextBelow(KeyValueState.ScanCursors), count, _found, database) == 0 && _found.Count < count)
-                state.Scan(0, count - _found.Count, _found, database);
+            var table = state.TableOf(database)!;
+            if (table.Scan(_random.NextBelow(KeyValueState.ScanCursors), count, state.ExpiryTime, _found) == 0 && _found.Count < count)
+                table.Scan(0, count - _found.Count, state.ExpiryTime, _found);
         }
 
         foreach (var item in _found)

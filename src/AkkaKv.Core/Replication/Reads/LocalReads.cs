@@ -20,10 +20,12 @@ internal sealed class LocalReads(LeaseHolder leases, IClock clock, KeyValueState
         set => _state = value;
     }
 
-    public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0)
+    public bool TryGet(ReadOnlySpan<byte> key, Action<Item?> read, int database = 0) => TryBorrow(key, read, null, database);
+
+    public bool TryBorrow(ReadOnlySpan<byte> key, Action<Item?> read, RecordItem? view, int database)
     {
         if (leases.Current is not { } lease || !lease.IsValid(clock.Now)) return false;
-        return _state.TryReadOne(key, read, out _, database) && StillHolds(lease);
+        return _state.TryReadOne(key, read, view, out _, database) && StillHolds(lease);
     }
 
     public bool TryRead<TArg>(TArg arg, Action<KeyValueState, TArg> read)

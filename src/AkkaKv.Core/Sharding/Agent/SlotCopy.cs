@@ -16,6 +16,9 @@ internal sealed class SlotCopy
     /// <summary>The number of keys that one read looks up on the replica's thread, which takes a few milliseconds.</summary>
     private const int LookupsMax = 4096;
 
+    /// <summary>The bytes of records that may wait in the queue. Each is a copy, which is made on the replica's thread.</summary>
+    private const int CopiedBytesMax = 8 * 1024 * 1024;
+
     private static readonly Operation Delete = OperationTable.Named("del");
 
     private readonly Queue<(KeyName Name, Item? Item)> _queue = new();
@@ -36,6 +39,8 @@ internal sealed class SlotCopy
 
     /// <summary>The number of bytes of the buffer that the target has accepted.</summary>
     private int _accepted;
+
+    private long _copiedBytes;
 
     /// <summary>Begins the round of the scanned keys.</summary>
     /// <param name="index">An index whose scan is complete.</param>
@@ -87,7 +92,7 @@ internal sealed class SlotCopy
             _names = _tracker.Take(_slots).GetEnumerator();
         }
 
-        while (_names is not null && _queue.Count < LookupsMax)
+        while (_names is not null && _queue.Count < LookupsMax && _copiedBytes < CopiedBytesMax)
         {
             if (_names.MoveNext()) Enqueue(state, _names.Current);
             else _names = null;
@@ -118,16 +123,21 @@ internal sealed class SlotCopy
         return true;
     }
 
+    private static long CopiedBytesOf(Item? item) => item is { Header.Fits: true } ? item.MemoryBytes : 0;
+
     /// <summary>An expired key is sent as it is, so that both shards count the same keys.</summary>
     private void Enqueue(KeyValueState state, KeyName name)
     {
-        _queue.Enqueue((name, state.TableOf(name.Database)?.Find(name.Key, name.Hash)?.Pin()));
+        var item = state.TableOf(name.Database)?.Find(name.Key, name.Hash, ItemAccess.Copy)?.Pin();
+        _queue.Enqueue((name, item));
+        _copiedBytes += CopiedBytesOf(item);
         _tracker.OnCopied(name);
     }
 
     /// <summary>Begins to encode a key, or its removal. Returns the bytes of its value or patch.</summary>
     private long Begin(KeyName name, Item? item)
     {
+        _copiedBytes -= CopiedBytesOf(item);
         _sent.Remove(name, out var old);
         if (item is null)
         {

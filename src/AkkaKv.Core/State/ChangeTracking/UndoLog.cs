@@ -2,9 +2,10 @@ namespace AkkaKv.Core.State;
 
 /// <summary>
 /// Records the changes of a transaction or script so that they can be rolled back. A rollback restores the original items, including their
-/// versions. Used by the thread that applies the current entry.
+/// versions. Every replaced item passes through here, and its block is retired once no rollback can restore it. Used by the thread that
+/// applies the current entry.
 /// </summary>
-internal sealed class UndoLog
+internal sealed class UndoLog(BlockReclaimer reclaimer)
 {
     private const int RetainedCapacity = 1024;
 
@@ -17,7 +18,7 @@ internal sealed class UndoLog
     /// Maps each item created inside an open scope to the index of its undo record. An item created in the innermost scope may be modified
     /// in place.
     /// </summary>
-    private readonly Dictionary<Item, int> _created = new(ReferenceEqualityComparer.Instance);
+    private readonly Dictionary<ItemLocation, int> _created = [];
 
     /// <summary>The number of open scopes. A script inside a transaction opens a nested one.</summary>
     private int _depth;
@@ -48,7 +49,8 @@ internal sealed class UndoLog
     /// <summary>
     /// Returns true if a rollback may have to restore the item, which must then be replaced instead of modified in place.
     /// </summary>
-    public bool MustPreserve(Item item) => IsRecording && !(_created.TryGetValue(item, out var recordIndex) && recordIndex >= _scopeStart);
+    public bool MustPreserve(Item item) =>
+        IsRecording && !(_created.TryGetValue(item.Location, out var recordIndex) && recordIndex >= _scopeStart);
 
     /// <summary>
     /// Records that an item replaced another. <paramref name="old"/> is null for an insertion, and <paramref name="item"/> is null for a
@@ -56,32 +58,43 @@ internal sealed class UndoLog
     /// </summary>
     public void Record(Keyspace keyspace, Item? old, Item? item)
     {
-        if (!IsRecording) return;
-        var isPreserved = old is not null && MustPreserve(old);
-        AllocatedBytes += (item?.MemoryBytes ?? 0) - (old is CollectionItem || !isPreserved ? old?.MemoryBytes ?? 0 : 0);
-        if (old is not null && item is not null && !isPreserved)
+        var (heap, isInPlace) = (keyspace.Table.Heap, old?.IsSameAs(item) == true);
+        if (!IsRecording)
         {
-            // Reuse the record, so that thousands of writes to one collection need only one.
-            _created.Remove(old, out var recordIndex);
-            (_created[item], _records[recordIndex]) = (recordIndex, _records[recordIndex] with { Item = item });
+            if (old is not null && !isInPlace) reclaimer.Retire(heap, old);
             return;
         }
 
-        if (item is not null) _created[item] = _records.Count;
-        _records.Add(new UndoRecord(keyspace, old, item, null));
+        // Commands work on copies of records, so the estimate for objects applies at every level.
+        var isPreserved = old is not null && MustPreserve(old);
+        AllocatedBytes += item?.Memory.ObjectBytes ?? 0;
+        if (old is not null && (old.Type != ItemType.String || !isPreserved)) AllocatedBytes -= old.Memory.ObjectBytes;
+        (old, item) = (WithoutCopy(heap, old), WithoutCopy(heap, item));
+        if (old is not null && item is not null && !isPreserved)
+        {
+            // Reuse the record, so that thousands of writes to one collection need only one.
+            _created.Remove(old.Location, out var recordIndex);
+            (_created[item.Location], _records[recordIndex]) = (recordIndex, _records[recordIndex] with { Item = item });
+            if (!isInPlace) reclaimer.Retire(heap, old);
+            return;
+        }
+
+        if (item is not null) _created[item.Location] = _records.Count;
+        _records.Add(new UndoRecord(keyspace, heap, old, item, null));
+        if (old is not null && !reclaimer.Rules.KeepsBlocksForRollback) reclaimer.Retire(heap, old);
         AllocatedBytes += RecordBytes;
     }
 
     /// <summary>Records that the contents of a keyspace were replaced.</summary>
-    public void Record(Keyspace keyspace, KeyspaceContents previous)
+    public void Record(Keyspace keyspace, KeyTable previous)
     {
         if (!IsRecording) return;
         Record(() => keyspace.Exchange(previous));
-        AllocatedBytes += TableContents.EmptyBytes;
+        AllocatedBytes += KeyTable.EmptyBytes;
     }
 
     /// <summary>Records a change of something other than an item, inside a scope. It does not count as allocated memory.</summary>
-    public void Record(Action rollBack) => _records.Add(new UndoRecord(null, null, null, rollBack));
+    public void Record(Action rollBack) => _records.Add(new UndoRecord(null, null, null, null, rollBack));
 
     /// <summary>Closes the innermost scope.</summary>
     /// <param name="outer">The result of the matching <see cref="Begin"/>.</param>
@@ -95,6 +108,11 @@ internal sealed class UndoLog
         IsRecording = --_depth > 0;
         if (IsRecording) return;
         AllocatedBytes = 0;
+        foreach (var record in _records)
+        {
+            if (record.Old is { } old && reclaimer.Rules.KeepsBlocksForRollback) reclaimer.Retire(record.Heap!, old);
+        }
+
         _records.Clear();
         _created.Clear();
         if (_records.Capacity <= RetainedCapacity) return;
@@ -102,14 +120,18 @@ internal sealed class UndoLog
         _created.TrimExcess();
     }
 
+    /// <summary>Replaces the copy of a record with its view, so that the log does not keep the value in memory twice.</summary>
+    private static Item? WithoutCopy(SlabHeap heap, Item? item) =>
+        item is null or RecordItem ? item : heap.Read(item.Location.Address, item.Hash);
+
     /// <summary>Either a change of one key, or an action that undoes another change.</summary>
-    private readonly record struct UndoRecord(Keyspace? Keyspace, Item? Old, Item? Item, Action? Undo)
+    private readonly record struct UndoRecord(Keyspace? Keyspace, SlabHeap? Heap, Item? Old, Item? Item, Action? Undo)
     {
         public void RollBack()
         {
             (Old as CollectionItem)?.Ownership.ReleaseAsPinned();
             if (Keyspace is null) Undo!();
-            else if (Old is not null) Keyspace.Put(Item, Old);
+            else if (Old is not null) Keyspace.Link(Item, Old);
             else Keyspace.Remove(Item!);
         }
     }

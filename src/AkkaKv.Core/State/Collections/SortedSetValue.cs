@@ -127,7 +127,9 @@ internal sealed record SortedOrder(Tree Members) : ICollectionIndex
 {
     public Tree AuxiliaryElements => default;
 
-    public long MemoryBytes => HeapSize.SortedOrder + HeapSize.OfTree(Members.Bytes);
+    public long MemoryBytes => MemoryBytesOf(Members.Bytes);
+
+    public static long MemoryBytesOf(long elementBytes) => HeapSize.SortedOrder + HeapSize.OfTree(elementBytes);
 }
 
 /// <summary>A zero-based, half-open range of ranks in a sorted set.</summary>

@@ -2,13 +2,16 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>An item that holds a collection. Each write creates a new item, which may take over the trees of the old one.</summary>
+/// <summary>
+/// An item that holds a collection. Each write creates a new item, which may take over the trees of the old one. A collection that fits in
+/// one page is stored as a record, and every lookup then returns a copy.
+/// </summary>
 /// <param name="elements">The elements, in an order that is the same on all replicas.</param>
 /// <param name="index">See <see cref="ICollectionValue{TSelf}.Index"/>.</param>
 /// <param name="ownedSince">See <see cref="OwnedSince"/>; null if any part of the trees may be shared.</param>
 internal sealed class CollectionItem(
     byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, long? ownedSince = null)
-    : Item(hash, version), IExpiring
+    : Item(hash, version)
 {
     /// <summary>
     /// Guards the trees against in-place writes. Code that reads them on a thread other than the replica's, or holds them across a write,
@@ -32,17 +35,23 @@ internal sealed class CollectionItem(
 
     public override long ExpireAt => expireAt;
 
-    public int HeapIndex { get; set; } = -1;
-
-    public override long MemoryBytes =>
-        HeapSize.TableCell + HeapSize.CollectionItem + HeapSize.OfBytes(key.Length) + HeapSize.OfTree(elements.Bytes)
-        + (index?.MemoryBytes ?? 0);
+    public override long MemoryBytes => Memory.Bytes;
 
     public override long DueAt => Math.Min(expireAt, Times?.Soonest ?? NoExpiry);
 
     public Tree Elements => elements;
 
     public ICollectionIndex? Index => index;
+
+    internal override MemoryEstimate Memory => Header is { } header
+        ? MemoryEstimate.Of(header)
+        : MemoryEstimate.OfObject(HeapSize.OfCollection(key.Length, elements.Bytes, index?.MemoryBytes ?? 0));
+
+    internal override RecordHeader? Header =>
+        elements.Bytes is > 0 and <= Page.OnlyPageBytesMax
+        && index is null or SortedOrder { Members.Bytes: > 0 and <= Page.OnlyPageBytesMax }
+            ? new RecordHeader(type, Version, expireAt, key.Length, (int)elements.Bytes, (int)Order.Bytes)
+            : null;
 
     internal override long SnapshotBytes =>
         SnapshotFormat.ItemHeaderBytes + key.Length + elements.Bytes + sizeof(int) + (index?.AuxiliaryBytes ?? 0);
@@ -60,20 +69,16 @@ internal sealed class CollectionItem(
     /// <summary>The expiry times of hash fields; null if no field expires.</summary>
     internal FieldExpiryIndex? Times => index as FieldExpiryIndex;
 
-    internal override Item Relocate()
-    {
-        var moved = elements.Relocate();
-        return ReferenceEquals(moved.Root, elements.Root) ? this : new CollectionItem(key, Hash, type, moved, index, Version, expireAt);
-    }
+    private Tree Order => (index as SortedOrder)?.Members ?? default;
 
     /// <summary>Returns the value as it is at a time, in Unix milliseconds.</summary>
     public T ValueAt<T>(long timestamp)
         where T : struct, ICollectionValue<T> => T.Of(elements, index, timestamp);
 
-    internal override bool TryOverwrite(int length, LogIndex version, out Span<byte> value)
+    internal override void CopyValueTo(in KeyRecord record)
     {
-        value = default;
-        return false;
+        elements.CopyTo(record.Value);
+        Order.CopyTo(record.Order);
     }
 
     internal override bool ChangesBetween(long timestamp, long later)

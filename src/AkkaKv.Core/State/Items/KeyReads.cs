@@ -29,7 +29,8 @@ internal sealed class KeyReads(KeyValueState state)
         // Most reads of a busy key end here, so it causes about one hint per tick of the clock.
         var usage = item.Usage.AfterAccess(clock, random);
         if (usage == item.Usage) return;
-        state.TableOf(database)?.Find(item.Key, item.Hash)?.Usage = usage;
+        if (state.TableOf(database) is not { } table) return;
+        table.Heap.SetUsage(table.Heap.IsHomeOf(item) ? item.Location.Address : table.FindByHash(item.Hash), usage);
         if (_hints is not { } hints) return;
 
         // Reservoir sampling. Dropping the reads that come last would always drop the same keys of a client that reads in a fixed order.
@@ -64,9 +65,11 @@ internal sealed class KeyReads(KeyValueState state)
         for (; hints.Length >= HintBytes; hints = hints[HintBytes..])
         {
             var hash = BinaryPrimitives.ReadUInt32LittleEndian(hints[1..]);
-            if (hints[0] >= Limits.DatabasesMax || state.TableOf(hints[0])?.PartitionOf(hash)?.FindByHash(hash) is not { } item) continue;
+            if (hints[0] >= Limits.DatabasesMax || state.TableOf(hints[0]) is not { } table) continue;
+            var address = table.FindByHash(hash);
+            if (address == default) continue;
             seed = (seed + hash) * GoldenRatio;
-            item.Usage = item.Usage.AfterAccess(clock, seed >> 32);
+            table.Heap.SetUsage(address, table.Heap.UsageAt(address).AfterAccess(clock, seed >> 32));
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Numerics;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
@@ -18,17 +19,17 @@ internal sealed class Databases
     public const int FirstStaged = ScriptDatabase + 1;
 
     private readonly Keyspace?[] _keyspaces = new Keyspace?[ScriptDatabase + 1];
-    private readonly List<PointInTimeView> _views;
-    private readonly ClusterId _cluster;
+    private readonly KeyHash _hash;
 
-    public Databases(ClusterId cluster)
-        : this(cluster, [], new TreeWriter())
+    public Databases(ClusterId cluster, ReuseRules rules)
+        : this(new KeyHash(cluster), new OpenViews(), new TreeWriter(), new BlockReclaimer(rules))
     {
     }
 
-    private Databases(ClusterId cluster, List<PointInTimeView> views, TreeWriter writer)
+    private Databases(KeyHash hash, OpenViews views, TreeWriter writer, BlockReclaimer reclaimer)
     {
-        (_cluster, _views, Writer) = (cluster, views, writer);
+        (_hash, Views, Writer, Reclaimer) = (hash, views, writer, reclaimer);
+        UndoLog = new UndoLog(reclaimer);
         Observers = new WriteObservers(Outcomes, Removals);
         First = Open(0);
     }
@@ -46,6 +47,10 @@ internal sealed class Databases
 
     public TreeWriter Writer { get; }
 
+    public OpenViews Views { get; }
+
+    public BlockReclaimer Reclaimer { get; }
+
     /// <summary>True while no key or field expires (rule R26).</summary>
     public bool IsExpiryHeld { get; set; }
 
@@ -53,7 +58,7 @@ internal sealed class Databases
 
     public RemovalHistory Removals { get; } = new();
 
-    public UndoLog UndoLog { get; } = new();
+    public UndoLog UndoLog { get; }
 
     public WriteObservers Observers { get; }
 
@@ -63,10 +68,13 @@ internal sealed class Databases
     /// <summary>
     /// The memory of all databases. Empty ones count as zero, so the value is the same on all replicas whichever of them exist.
     /// </summary>
-    public long MemoryBytes => Sum(static keyspace => keyspace.Table.Count == 0 ? 0 : keyspace.Table.MemoryBytes);
+    public MemoryEstimate Memory => Sum(static keyspace => keyspace.Table is { Count: > 0 } table ? table.Memory : default);
 
-    /// <summary>The part of <see cref="MemoryBytes"/> that locks occupy.</summary>
-    public long LockBytes => Sum(static keyspace => keyspace.Expiries.LockBytes);
+    /// <summary>The part of <see cref="Memory"/> that locks occupy.</summary>
+    public MemoryEstimate LockMemory => Sum(static keyspace => keyspace.Expiries.LockMemory);
+
+    /// <summary>True if <see cref="Compact"/> may have work.</summary>
+    public bool IsSparse => Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse == true);
 
     /// <summary>The most bytes that the items of all databases take in a snapshot.</summary>
     public long SnapshotBytes => Sum(static keyspace => keyspace.Table.SnapshotBytes);
@@ -113,9 +121,23 @@ internal sealed class Databases
     public Keyspace Open(int number)
     {
         if (_keyspaces[number] is { } keyspace) return keyspace;
-        keyspace = new Keyspace(number, new KeyTable(_cluster, _views), UndoLog, Observers, Notifier, Writer);
+        keyspace = new Keyspace(number, this);
         Volatile.Write(ref _keyspaces[number], keyspace);
         return keyspace;
+    }
+
+    /// <summary>Creates an empty table for one of these databases.</summary>
+    public KeyTable CreateTable() => new(_hash, Reclaimer.Rules);
+
+    /// <inheritdoc cref="KeyTable.Compact"/>
+    public long Compact(long budget)
+    {
+        foreach (var keyspace in _keyspaces)
+        {
+            if (keyspace?.Table is { Heap.IsSparse: true } table) budget = table.Compact(budget);
+        }
+
+        return budget;
     }
 
     /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
@@ -151,23 +173,23 @@ internal sealed class Databases
     {
         if (one == other) return;
         var (left, right) = (Open(one), Open(other));
-        var contents = left.Contents;
-        left.Exchange(right.Contents);
-        right.Exchange(contents);
+        var table = left.Table;
+        left.Exchange(right.Table);
+        right.Exchange(table);
     }
 
     /// <summary>
-    /// Creates the databases of a staging area. They share the views and the tree writer with these, so that their contents can move here
-    /// unchanged. Their changes reach no listener.
+    /// Creates the databases of a staging area. They share the views, the tree writer and the reclaimer with these, so that their contents
+    /// can move here unchanged. Their changes reach no listener.
     /// </summary>
-    public Databases CreateHidden() => new(_cluster, _views, Writer) { IsExpiryHeld = true, Budget = Budget };
+    public Databases CreateHidden() => new(_hash, Views, Writer, Reclaimer) { IsExpiryHeld = true, Budget = Budget };
 
     /// <summary>Takes over the contents of a staging area, in constant time. The change stream cannot be read across this.</summary>
     public void ReplaceWith(Databases staged, Rules rules)
     {
         for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (staged.Find(number) is { } keyspace) Open(number).Exchange(keyspace.Contents);
+            if (staged.Find(number) is { } keyspace) Open(number).Exchange(keyspace.Table);
             else Find(number)?.Clear();
 
             // Below level 6 an empty database counts as replaced only if the area has created it, which a snapshot does not show.
@@ -184,9 +206,13 @@ internal sealed class Databases
         var items = new List<Item>();
         for (var number = 0; number < Limits.DatabasesMax; number++)
         {
-            items.Clear();
-            staged.Find(number)?.Table.Scan(cursor: 0, int.MaxValue, timestamp: 0, items);
-            foreach (var item in items) Open(number).Put(null, item);
+            if (staged.Find(number)?.Table is not { Count: > 0 } table) continue;
+            for (var partition = 0; partition < KeyTable.PartitionCount; partition++)
+            {
+                items.Clear();
+                table.PartitionAt(partition)?.CopyTo(items, ItemAccess.View);
+                foreach (var item in items) Open(number).Put(null, item);
+            }
         }
     }
 
@@ -199,28 +225,28 @@ internal sealed class Databases
     /// <summary>
     /// Adds the current contents to a new view. From now on the writer preserves them for the view before it changes them.
     /// </summary>
-    /// <param name="only">The single database to include; null for all.</param>
+    /// <param name="only">The single database whose keys to include, without their values; null for everything.</param>
     /// <param name="staged">The databases of the staging area, if the view is to include them.</param>
     public void Attach(PointInTimeView view, int? only, Databases? staged)
     {
-        // All tables share the list of views, because SWAPDB can move the viewed contents to any of them.
-        _views.RemoveAll(static old => old.IsClosed);
-        _views.Add(view);
+        Views.Add(view);
+        var access = only is null ? ItemAccess.Copy : ItemAccess.KeyOnly;
         for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (_keyspaces[number] is { } keyspace && (only ?? number) == number) view.Add(number, keyspace.Table.Contents);
+            if (_keyspaces[number] is { } keyspace && (only ?? number) == number) view.Add(number, keyspace.Table, access);
         }
 
         for (var number = 0; number < _keyspaces.Length; number++)
         {
-            if (staged?.Find(number) is { } keyspace) view.Add(FirstStaged + number, keyspace.Table.Contents);
+            if (staged?.Find(number) is { } keyspace) view.Add(FirstStaged + number, keyspace.Table, access);
         }
     }
 
-    private long Sum(Func<Keyspace, long> metric)
+    private T Sum<T>(Func<Keyspace, T> metric)
+        where T : struct, IAdditionOperators<T, T, T>
     {
-        var sum = 0L;
-        for (var number = 0; number < _keyspaces.Length; number++) sum += Find(number) is { } keyspace ? metric(keyspace) : 0;
+        var sum = default(T);
+        for (var number = 0; number < _keyspaces.Length; number++) sum += Find(number) is { } keyspace ? metric(keyspace) : default;
         return sum;
     }
 

@@ -2,164 +2,160 @@ using AkkaKv.Core.Operations;
 
 namespace AkkaKv.Core.State;
 
-/// <summary>An item that can be stored in the <see cref="ExpiryIndex"/>.</summary>
-internal interface IExpiring
-{
-    /// <summary>
-    /// The earliest expiry of the key or any of its fields, in Unix milliseconds; <see cref="Item.NoExpiry"/> if the item is not indexed.
-    /// </summary>
-    long DueAt { get; }
-
-    /// <summary>
-    /// The expiry of the key itself. It is <see cref="Item.NoExpiry"/> for a hash that is indexed only because of its fields.
-    /// </summary>
-    long ExpireAt { get; }
-
-    /// <summary>The position of the item in the heap; -1 if it is not indexed.</summary>
-    int HeapIndex { get; set; }
-}
-
 /// <summary>
-/// A four-ary min-heap of the keys that have an expiry or expiring fields. Every item stores its heap position, so an overwritten item is
-/// removed immediately and no stale entries accumulate. Used on the replica's thread only.
+/// A four-ary min-heap of the keys that have an expiry or expiring fields. Every item stores its position in the heap, so an overwritten
+/// item is removed immediately and no stale entries accumulate. Used on the replica's thread only.
 /// </summary>
-internal sealed class ExpiryIndex
+internal sealed class ExpiryIndex(SlabHeap items)
 {
     private const int Arity = 4;
-
     private const long Year2100Seconds = 4_102_444_800; // Caps each expiry so that their sum fits in 64 bits.
 
-    private readonly List<IExpiring> _heap = [];
+    private readonly SlabArray<BlockAddress> _heap = new(blockLength: 1);
 
     /// <summary>The sum of the key expiries, in Unix seconds.</summary>
     private long _seconds;
 
     /// <summary>The earliest expiry in Unix milliseconds; <see cref="Item.NoExpiry"/> if nothing expires.</summary>
-    public long Soonest => _heap.Count == 0 ? Item.NoExpiry : _heap[0].DueAt;
+    public long Soonest { get; private set; } = Item.NoExpiry;
 
     /// <summary>The number of keys that have an expiry of their own, as opposed to only expiring fields.</summary>
     public int Count { get; private set; }
 
     /// <summary>The memory of the keys of <see cref="Count"/>.</summary>
-    public long Bytes { get; private set; }
+    public MemoryEstimate Memory { get; private set; }
 
     /// <summary>The number of locks among <see cref="Count"/>.</summary>
     public int LockCount { get; private set; }
 
     /// <summary>The memory of the locks. May be read from any thread.</summary>
-    public long LockBytes { get; private set; }
+    public MemoryEstimate LockMemory { get; private set; }
 
     /// <summary>The mean key expiry in Unix milliseconds, with each expiry capped at the year 2100. May be read from any thread.</summary>
     public long Mean => Count is > 0 and var count ? 1000 * (Volatile.Read(ref _seconds) / count) : 0;
 
-    public void Add(IExpiring item)
+    /// <summary>Follows a write to a key. Either item is null if the key is absent then, and neither needs to expire.</summary>
+    public void Replace(Item? old, Item? item)
     {
-        CountKey(item, 1);
-        _heap.Add(item);
-        SiftUp(item, _heap.Count - 1);
+        var (oldDue, due) = (old?.DueAt ?? Item.NoExpiry, item?.DueAt ?? Item.NoExpiry);
+        if (oldDue == Item.NoExpiry && due == Item.NoExpiry) return;
+        CountKey(old, -1);
+        CountKey(item, +1);
+        if (oldDue == Item.NoExpiry)
+        {
+            SiftUp(item!.Location.Address, due, _heap.Add());
+            return;
+        }
+
+        // The new item takes the place of the old one. Without one, the last item of the heap does.
+        var position = items.ExpiryPositionOf(old!.Location.Address);
+        Invariant.Holds(At(position) == old.Location.Address);
+        var address = due == Item.NoExpiry ? At(_heap.Count - 1) : item!.Location.Address;
+        if (due == Item.NoExpiry)
+        {
+            _heap.RemoveLast();
+            if (_heap.Count == 0) Soonest = Item.NoExpiry;
+            if (position == _heap.Count) return;
+            due = items.DueAt(address);
+        }
+
+        if (due < oldDue) SiftUp(address, due, position);
+        else if (due > oldDue) SiftDown(address, due, position);
+        else SetAt(address, due, position);
     }
 
-    public void Remove(IExpiring item)
-    {
-        var index = item.HeapIndex;
-        Invariant.Holds(ReferenceEquals(_heap[index], item));
-        CountKey(item, -1);
-        item.HeapIndex = -1;
-        var last = _heap[^1];
-        _heap.RemoveAt(_heap.Count - 1);
-        if (ReferenceEquals(last, item)) return;
-        SiftUp(last, index);
-        if (last.HeapIndex == index) SiftDown(last, index);
-    }
-
-    /// <summary>Replaces an item with another that has the same expiry.</summary>
-    public void Replace(IExpiring old, IExpiring item)
-    {
-        SetAt(item, old.HeapIndex);
-        old.HeapIndex = -1;
-    }
+    /// <summary>Follows a record that has been copied to another address.</summary>
+    public void OnMoved(BlockAddress address) => At(items.ExpiryPositionOf(address)) = address;
 
     /// <summary>
-    /// Appends up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without removing them from
-    /// the index.
+    /// Appends up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without their values and
+    /// without removing them from the index.
     /// </summary>
     public void Collect(long now, int max, List<Item> into)
     {
         if (Soonest > now || max <= 0) return;
 
         // Children never expire before their parent, so a breadth-first search only needs to descend below expired items.
-        var queue = new Queue<int>();
+        var (queue, view) = (new Queue<int>(), new RecordItem());
         queue.Enqueue(0);
         while (max > 0 && queue.TryDequeue(out var index))
         {
-            into.Add((Item)_heap[index]);
+            into.Add(KeyAt(index, view));
             max--;
             var first = (index * Arity) + 1;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (_heap[child].DueAt <= now) queue.Enqueue(child);
+                if (items.DueAt(At(child)) <= now) queue.Enqueue(child);
             }
         }
     }
 
     /// <summary>
-    /// Appends up to <paramref name="max"/> distinct items to a list, one from each of as many equal sections of the heap. Neighbours would
-    /// be no random sample, because keys that were written together are stored together.
+    /// Appends up to <paramref name="max"/> distinct items to a list, without their values: one from each of as many equal sections of the
+    /// heap. Neighbours would be no random sample, because keys that were written together are stored together.
     /// </summary>
     public void Sample(int max, ref DeterministicRandom random, List<Item> into)
     {
         long count = Math.Min(max, _heap.Count);
+        var view = new RecordItem();
         for (var i = 0; i < count; i++)
         {
             var (begin, end) = (i * (long)_heap.Count / count, (i + 1) * (long)_heap.Count / count);
-            into.Add((Item)_heap[(int)(begin + random.NextBelow(end - begin))]);
+            into.Add(KeyAt((int)(begin + random.NextBelow(end - begin)), view));
         }
     }
 
-    private void CountKey(IExpiring item, int change)
+    private ref BlockAddress At(int index) => ref _heap[index][0];
+
+    /// <summary>The result has no hash, which its users do not need.</summary>
+    private Item KeyAt(int index, RecordItem view) =>
+        items.Read(At(index), hash: 0, view) is var item && item == view ? view.As(ItemAccess.KeyOnly) : item!;
+
+    private void CountKey(Item? item, int change)
     {
-        if (item.ExpireAt == Item.NoExpiry) return;
-        var bytes = change * ((Item)item).MemoryBytes;
-        (Count, Bytes) = (Count + change, Bytes + bytes);
-        if (item is ExpiringItem { IsLock: true }) (LockCount, LockBytes) = (LockCount + change, LockBytes + bytes);
+        if (item is null || item.ExpireAt == Item.NoExpiry) return;
+        var memory = change * item.Memory;
+        (Count, Memory) = (Count + change, Memory + memory);
+        if (item.IsLock) (LockCount, LockMemory) = (LockCount + change, LockMemory + memory);
         _seconds += change * Math.Min(item.ExpireAt / 1000, Year2100Seconds);
     }
 
-    private void SiftUp(IExpiring item, int index)
+    private void SiftUp(BlockAddress address, long due, int index)
     {
         while (index > 0)
         {
             var parent = (index - 1) / Arity;
-            if (_heap[parent].DueAt <= item.DueAt) break;
-            SetAt(_heap[parent], index);
+            var parentDue = items.DueAt(At(parent));
+            if (parentDue <= due) break;
+            SetAt(At(parent), parentDue, index);
             index = parent;
         }
 
-        SetAt(item, index);
+        SetAt(address, due, index);
     }
 
-    private void SiftDown(IExpiring item, int index)
+    private void SiftDown(BlockAddress address, long due, int index)
     {
         while (true)
         {
-            var first = (index * Arity) + 1;
-            var soonest = -1;
+            var (first, soonest, soonestDue) = ((index * Arity) + 1, -1, due);
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
             {
-                if (soonest < 0 || _heap[child].DueAt < _heap[soonest].DueAt) soonest = child;
+                if (items.DueAt(At(child)) is var childDue && childDue < soonestDue) (soonest, soonestDue) = (child, childDue);
             }
 
-            if (soonest < 0 || _heap[soonest].DueAt >= item.DueAt) break;
-            SetAt(_heap[soonest], index);
+            if (soonest < 0) break;
+            SetAt(At(soonest), soonestDue, index);
             index = soonest;
         }
 
-        SetAt(item, index);
+        SetAt(address, due, index);
     }
 
-    private void SetAt(IExpiring item, int index)
+    private void SetAt(BlockAddress address, long due, int index)
     {
-        _heap[index] = item;
-        item.HeapIndex = index;
+        At(index) = address;
+        items.ExpiryPositionOf(address) = index;
+        if (index == 0) Soonest = due;
     }
 }

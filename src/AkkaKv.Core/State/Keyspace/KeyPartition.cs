@@ -1,143 +1,187 @@
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// One partition of the key table: an open-addressing hash table with linear probing. At least one cell is always empty, so every probe
-/// terminates. A removal leaves a tombstone if a probe may have to continue past the cell. Only the writer modifies it;
-/// <see cref="KeyTable"/> explains why concurrent reads are safe.
+/// One partition of the key table: an open-addressing hash table with linear probing. A cell holds the low bits of a key's hash and the
+/// address of its item. At least one cell is always empty, so every probe terminates. A removal leaves a tombstone if a probe may have to
+/// continue past the cell. Only the writer modifies it; <see cref="KeyTable"/> explains why concurrent reads are safe.
 /// </summary>
-internal sealed class KeyPartition
+/// <param name="highHashBits">The bits that the hashes of all keys in the partition have in common.</param>
+internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
 {
     private const int CapacityMin = 4;
+    private const long AddressMask = (1L << BlockAddress.BitCount) - 1;
+    private const long Empty = 0;
 
-    /// <summary>Marks the cell of a removed item. It is never returned as the item of a key.</summary>
-    private static readonly Item Tombstone = Item.Create([], null, 0, [], null, LogIndex.Zero, Item.NoExpiry);
+    /// <summary>Marks the cell of a removed item. No address is this small.</summary>
+    private const long Tombstone = 1;
 
     /// <summary>The cells, whose number is a power of two. A resize replaces the whole array.</summary>
-    private ItemCell[] _cells = new ItemCell[CapacityMin];
+    private long[] _cells = new long[CapacityMin];
 
     /// <summary>The number of cells that hold an item or a tombstone.</summary>
     private int _used;
 
+    private int _changes;
+
     /// <summary>The number of items.</summary>
     public int Count { get; private set; }
 
+    /// <summary>The number of times that an item has left the partition. It advances before the item's block can be reused.</summary>
+    public int Changes => Volatile.Read(ref _changes);
+
     /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
-    public Item? Find(ReadOnlySpan<byte> key, ulong hash)
+    /// <param name="view">The instance to use for the view of a record; null to allocate one.</param>
+    public Item? Find(ReadOnlySpan<byte> key, ulong hash, ItemAccess access, RecordItem? view)
     {
-        var cells = Volatile.Read(ref _cells);
-        var mask = cells.Length - 1;
-        for (var i = (int)hash & mask; ; i = (i + 1) & mask)
+        while (true)
         {
-            var item = Volatile.Read(ref cells[i].Item);
-            if (item is null) return null;
-            if (item.Hash == hash && key.SequenceEqual(item.Key) && !ReferenceEquals(item, Tombstone)) return item;
+            var stamp = new PartitionStamp(this);
+            var cells = Volatile.Read(ref _cells);
+            for (var i = (int)hash; ; i++)
+            {
+                var cell = Volatile.Read(ref cells[i & (cells.Length - 1)]);
+                if (cell == Empty) return null;
+                if (!HasHash(cell, hash)) continue;
+                var item = heap.Read(AddressIn(cell), hash, view);
+                item = item is not null && key.SequenceEqual(item.Key) ? Convert(item, access, stamp) : null;
+                if (!stamp.IsCurrent) break;
+                if (item is not null) return item;
+            }
         }
     }
 
-    /// <summary>Returns the content of the first cell of a probe, for prefetching. May be called from any thread.</summary>
-    public Item? At(ulong hash)
-    {
-        var cells = Volatile.Read(ref _cells);
-        return Volatile.Read(ref cells[(int)hash & (cells.Length - 1)].Item);
-    }
-
-    /// <summary>Returns the first item with this hash without comparing keys, for hints. May be called from any thread.</summary>
-    public Item? FindByHash(ulong hash)
+    /// <summary>Returns the address of the first item with this hash, without comparing keys. May be called from any thread.</summary>
+    public BlockAddress FindByHash(ulong hash)
     {
         var cells = Volatile.Read(ref _cells);
         for (var i = (int)hash; ; i++)
         {
-            var item = Volatile.Read(ref cells[i & (cells.Length - 1)].Item);
-            if (item is null || item.Hash == hash) return item;
+            var cell = Volatile.Read(ref cells[i & (cells.Length - 1)]);
+            if (cell == Empty || HasHash(cell, hash)) return AddressIn(cell);
         }
+    }
+
+    /// <summary>Loads the first cell of a probe into the CPU cache. May be called from any thread.</summary>
+    public void Prefetch(ulong hash)
+    {
+        var cells = Volatile.Read(ref _cells);
+        _ = Volatile.Read(ref cells[(int)hash & (cells.Length - 1)]);
     }
 
     /// <summary>
     /// Appends the items to a list. May be called from any thread; each cell is then read at some instant during the call.
     /// </summary>
-    public void CopyTo(List<Item> target)
+    /// <param name="addresses">If not null, an empty list that receives the address of each item.</param>
+    public void CopyTo(List<Item> target, ItemAccess access, List<BlockAddress>? addresses = null)
     {
-        var cells = Volatile.Read(ref _cells);
-        for (var i = 0; i < cells.Length; i++)
+        var (begin, cells) = (target.Count, Volatile.Read(ref _cells));
+        var view = access is ItemAccess.Copy or ItemAccess.KeyOnly ? new RecordItem() : null;
+
+        // The records are scattered, so their cache misses should overlap.
+        foreach (var cell in cells) heap.Prefetch(AddressIn(cell));
+        for (var i = 0; i < cells.Length;)
         {
-            var item = Volatile.Read(ref cells[i].Item);
-            if (item is not null && !ReferenceEquals(item, Tombstone)) target.Add(item);
+            var stamp = new PartitionStamp(this);
+            if (Volatile.Read(ref _cells) is var current && current != cells)
+            {
+                // The blocks that the old cells name may have been reused since.
+                target.RemoveRange(begin, target.Count - begin);
+                addresses?.Clear();
+                (cells, i) = (current, 0);
+            }
+
+            var cell = Volatile.Read(ref cells[i]);
+            if (cell is not (Empty or Tombstone))
+            {
+                var item = heap.Read(AddressIn(cell), highHashBits | HashIn(cell), view);
+                if (item is not null) item = Convert(item, access, stamp);
+                if (!stamp.IsCurrent) continue;
+                target.Add(item!);
+                addresses?.Add(AddressIn(cell));
+            }
+
+            i++;
         }
     }
 
-    /// <summary>Returns the items in a new array. The partition must not be modified concurrently.</summary>
-    public Item[] ToArray()
+    /// <summary>Gives a key another address, or the same one after a change in place.</summary>
+    public void Replace(ulong hash, BlockAddress old, BlockAddress address)
     {
-        if (Count == 0) return [];
-        var items = new Item[Count];
-        var next = 0;
-        foreach (var cell in _cells)
-        {
-            if (cell.Item is { } item && !ReferenceEquals(item, Tombstone)) items[next++] = item;
-        }
-
-        return items;
+        Volatile.Write(ref _cells[IndexOf(hash, old)], CellOf(hash, address));
+        CountChange();
     }
 
-    /// <summary>Replaces an item with another of the same key.</summary>
-    public void Replace(Item old, Item item) => Volatile.Write(ref _cells[CellOf(old)].Item, item);
-
-    /// <summary>Adds an item whose key is absent.</summary>
-    public void Add(Item item)
+    /// <summary>Adds a key that is absent.</summary>
+    public void Add(ulong hash, BlockAddress address)
     {
         if ((_used + 1) * 4 > _cells.Length * 3) Rebuild();
         var cells = _cells;
         var mask = cells.Length - 1;
-        var i = (int)item.Hash & mask;
-        while (cells[i].Item is { } other && !ReferenceEquals(other, Tombstone)) i = (i + 1) & mask;
-        if (cells[i].Item is null) _used++;
+        var i = (int)hash & mask;
+        while (cells[i] is not (Empty or Tombstone)) i = (i + 1) & mask;
+        if (cells[i] == Empty) _used++;
         Count++;
-        Volatile.Write(ref cells[i].Item, item);
+        Volatile.Write(ref cells[i], CellOf(hash, address));
     }
 
-    /// <summary>Removes an item, which must be in the partition.</summary>
-    public void Remove(Item item)
+    /// <summary>Removes a key, which must be in the partition.</summary>
+    public void Remove(ulong hash, BlockAddress address)
     {
         var cells = _cells;
         var mask = cells.Length - 1;
-        var i = CellOf(item);
+        var i = IndexOf(hash, address);
         Count--;
-        if (cells[(i + 1) & mask].Item is not null)
+        if (cells[(i + 1) & mask] != Empty)
         {
-            Volatile.Write(ref cells[i].Item, Tombstone);
+            Volatile.Write(ref cells[i], Tombstone);
         }
         else
         {
             // No probe continues past this cell, so it and the tombstones directly before it can be emptied.
             do
             {
-                Volatile.Write(ref cells[i].Item, null);
+                Volatile.Write(ref cells[i], Empty);
                 _used--;
                 i = (i - 1) & mask;
             }
-            while (ReferenceEquals(cells[i].Item, Tombstone));
+            while (cells[i] == Tombstone);
         }
 
+        CountChange();
         if (cells.Length > 4 * CapacityMin && Count * 8 < cells.Length) Rebuild();
     }
 
-    /// <summary>Replaces each item with another of the same key.</summary>
-    public void ReplaceAll(Func<Item, Item> replacement)
+    private static long CellOf(ulong hash, BlockAddress address) => ((long)hash << BlockAddress.BitCount) | address.Bits;
+
+    private static BlockAddress AddressIn(long cell) => new(cell & AddressMask);
+
+    private static uint HashIn(long cell) => (uint)(cell >>> BlockAddress.BitCount);
+
+    private static bool HasHash(long cell, ulong hash) => (cell & ~AddressMask) == CellOf(hash, default) && cell != Tombstone;
+
+    /// <summary>Returns a stored item in the requested form. The result is valid if the stamp is still current afterwards.</summary>
+    private static Item? Convert(Item item, ItemAccess access, PartitionStamp stamp)
     {
-        foreach (ref var cell in _cells.AsSpan())
-        {
-            if (cell.Item is { } item && !ReferenceEquals(item, Tombstone)) Volatile.Write(ref cell.Item, replacement(item));
-        }
+        if (item is not RecordItem view) return item;
+        view.Stamp = stamp;
+        return stamp.IsCurrent ? view.As(access) : null; // A copy needs a header that is right.
     }
 
-    private int CellOf(Item item)
+    private void CountChange()
     {
-        var cells = _cells;
+        if (!heap.Rules.CountsChanges) return;
+        Volatile.Write(ref _changes, _changes + 1);
+        Volatile.WriteBarrier(); // The reuse of the block must not be reordered before the increment.
+    }
+
+    private int IndexOf(ulong hash, BlockAddress address)
+    {
+        var (cells, cell) = (_cells, CellOf(hash, address));
         var mask = cells.Length - 1;
-        var i = (int)item.Hash & mask;
-        while (!ReferenceEquals(cells[i].Item, item))
+        var i = (int)hash & mask;
+        while (cells[i] != cell)
         {
-            Invariant.Holds(cells[i].Item is not null);
+            Invariant.Holds(cells[i] != Empty);
             i = (i + 1) & mask;
         }
 
@@ -145,32 +189,41 @@ internal sealed class KeyPartition
     }
 
     /// <summary>
-    /// Copies the items to a new array that is at most half full after one more insertion. The old array stays intact for concurrent
+    /// Copies the cells to a new array that is at most half full after one more insertion. The old array stays intact for concurrent
     /// readers.
     /// </summary>
     private void Rebuild()
     {
         var capacity = CapacityMin;
         while ((Count + 1) * 2 > capacity) capacity *= 2;
-        var cells = new ItemCell[capacity];
+        var cells = new long[capacity];
         var mask = capacity - 1;
         foreach (var cell in _cells)
         {
-            if (cell.Item is not { } item || ReferenceEquals(item, Tombstone)) continue;
-            var i = (int)item.Hash & mask;
-            while (cells[i].Item is not null) i = (i + 1) & mask;
-            cells[i].Item = item;
+            if (cell is Empty or Tombstone) continue;
+            var i = (int)HashIn(cell) & mask;
+            while (cells[i] != Empty) i = (i + 1) & mask;
+            cells[i] = cell;
         }
 
         _used = Count;
         Volatile.Write(ref _cells, cells);
     }
+}
 
-    /// <summary>
-    /// Wraps the reference in a struct, because taking the address of an element of a reference array costs a covariance check.
-    /// </summary>
-    private struct ItemCell
+/// <summary>Tells a reader whether a record that it has found may have been reused since. The default is always current.</summary>
+internal readonly struct PartitionStamp(KeyPartition partition)
+{
+    private readonly KeyPartition? _partition = partition;
+    private readonly int _changes = partition.Changes;
+
+    /// <summary>True if no item has left the partition since the stamp was taken.</summary>
+    public bool IsCurrent
     {
-        public Item? Item;
+        get
+        {
+            Volatile.ReadBarrier(); // Reads of the record must not be reordered after the validation.
+            return _partition is null || _partition.Changes == _changes;
+        }
     }
 }

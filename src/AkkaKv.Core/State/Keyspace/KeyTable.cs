@@ -3,68 +3,80 @@ using AkkaKv.Core.Sharding;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// A hash table from keys to items, with one writer (the replica's thread) and any number of readers that never block or write. Keys are
-/// spread over 16,384 partitions that resize independently, so no resize causes a pause: a million keys are about sixty per partition.
+/// The contents of one database: a hash table from keys to items, the heap that holds the items, and their expiry index. It has one writer
+/// (the replica's thread) and any number of readers that never block. Keys are spread over 16,384 partitions that resize independently, so
+/// no resize causes a pause: a million keys are about sixty per partition.
 /// </summary>
 /// <remarks>
 /// Concurrent lookups are safe under the .NET memory model for these reasons:
 /// <list type="number">
 /// <item>
-/// Items, cell arrays and partitions are fully initialized before <c>Volatile.Write</c> (release) publishes them, and readers load every
-/// reference with <c>Volatile.Read</c> (acquire). A reader that sees a reference also sees everything the writer did before storing it.
+/// Items, cell arrays and partitions are initialized before <c>Volatile.Write</c> (release) publishes them, and readers load every cell and
+/// reference with <c>Volatile.Read</c> (acquire). A reader that sees a cell also sees the header and the key that were written before it.
 /// </item>
-/// <item>The key and the hash of an item never change.</item>
 /// <item>
-/// An item never moves within a cell array, and a removal never empties a cell on the probe path of another item. A key that is present
+/// The writer changes a cell, then counts the change in the partition, and only then reuses the block that the cell named. A reader takes
+/// a <see cref="PartitionStamp"/> before it loads a cell. If the stamp is current after it has read the block, the block was not reused.
+/// </item>
+/// <item>
+/// A key never moves within a cell array, and a removal never empties a cell on the probe path of another key. A key that is present
 /// throughout a probe is therefore found; a key can be missed only if it was absent at some instant during the probe.
 /// </item>
 /// <item>
-/// The writer does not modify a cell array after a resize, or the partitions after a flush. A reader that still holds them sees the
-/// contents at the time of the replacement, which happened during its lookup.
+/// The writer does not modify a cell array after a resize, or a table after a flush. A reader that still holds them sees the contents at
+/// the time of the replacement, which happened during its lookup.
 /// </item>
 /// </list>
-/// This class does not ensure that an item is recent enough, or that its value is not overwritten during a read.
-/// <see cref="KeyValueState.TryReadOne"/> does.
+/// This class does not ensure that an item is recent enough, or that its value is not edited during a read.
+/// <see cref="KeyValueState.TryReadOne(ReadOnlySpan{byte}, Action{Item}, out LogIndex, int)"/> does.
 /// </remarks>
-/// <param name="cluster">The key of the hash function.</param>
-/// <param name="views">The open views. Tables that can exchange their contents share the list.</param>
-internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views = null)
+internal sealed class KeyTable
 {
     public const int PartitionCountLog2 = 14;
     public const int PartitionCount = 1 << PartitionCountLog2;
 
-    private readonly KeyHash _hash = new(cluster);
-    private readonly List<PointInTimeView> _views = views ?? [];
-    private KeyPartition?[] _partitions = new KeyPartition?[PartitionCount];
+    /// <summary>The heap bytes of an empty table.</summary>
+    public const int EmptyBytes = PartitionCount * sizeof(long);
+
+    private const int PartitionShift = 32 - PartitionCountLog2;
+
+    /// <summary>Moving a record costs as much as copying this many further bytes, because of its cache misses.</summary>
+    private const int MoveOverheadBytes = 512;
+
+    private readonly KeyHash _hash;
+    private readonly KeyPartition?[] _partitions = new KeyPartition?[PartitionCount];
+    private readonly List<TableView> _views = [];
 
     /// <summary>The number of keys in each hash slot. Allocated for the first key.</summary>
     private int[]? _slotCounts;
+
     private long _count;
-    private long _itemBytes;
-    private long _snapshotBytes;
     private int _used;
+
+    public KeyTable(KeyHash hash, ReuseRules rules)
+    {
+        (_hash, Heap) = (hash, new SlabHeap(rules));
+        Expiries = new ExpiryIndex(Heap);
+    }
+
+    public SlabHeap Heap { get; }
+
+    public ExpiryIndex Expiries { get; }
 
     /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => Volatile.Read(ref _count);
 
     /// <summary>
-    /// The heap bytes of the table and its items. The estimate depends only on the current items, so it is the same on all replicas and
-    /// after a snapshot is loaded. May be read from any thread.
+    /// The memory of the table and its items. The estimate depends only on the current items, so it is the same on all replicas and after a
+    /// snapshot is loaded. May be read from any thread.
     /// </summary>
-    public long MemoryBytes =>
-        (PartitionCount * (long)IntPtr.Size) + (HashSlot.Count * sizeof(int)) + (Volatile.Read(ref _used) * (long)HeapSize.Partition)
-        + Volatile.Read(ref _itemBytes);
+    public MemoryEstimate Memory => ItemMemory + (_used * HeapSize.Partition) + (EmptyBytes + (HashSlot.Count * sizeof(int)));
 
-    /// <summary>The part of <see cref="MemoryBytes"/> that the items occupy.</summary>
-    public long ItemBytes => _itemBytes;
+    /// <summary>The part of <see cref="Memory"/> that the items occupy.</summary>
+    public MemoryEstimate ItemMemory { get; private set; }
 
     /// <summary>The most bytes that the items take in a snapshot.</summary>
-    public long SnapshotBytes => _snapshotBytes;
-
-    public TableContents Contents => new(_partitions, _count, _itemBytes, _snapshotBytes, _used, _slotCounts);
-
-    /// <summary>True if a view may be open. A closed view still counts until the next change to a table.</summary>
-    public bool HasViews => _views.Count > 0;
+    public long SnapshotBytes { get; private set; }
 
     /// <summary>Returns the number of keys in a hash slot, counted like <see cref="Count"/>. May be called from any thread.</summary>
     public int CountIn(int slot) => _slotCounts?[slot] ?? 0;
@@ -74,25 +86,27 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
     /// <summary>Returns the 32-bit hash that items store. The high bits select the partition and the low bits the cell.</summary>
     public ulong Hash(ReadOnlySpan<byte> key) => _hash.Compute(key) >> 32;
 
-    /// <summary>
-    /// Returns true if a view may contain the item, which then must not change. That is any item not written after the newest view opened.
-    /// </summary>
-    public bool MayBeInView(Item item) => HasViews && item.Version <= _views[^1].Position.Index;
+    /// <inheritdoc cref="KeyPartition.Find"/>
+    public Item? Find(ReadOnlySpan<byte> key, ulong hash, ItemAccess access, RecordItem? view = null) =>
+        PartitionOf(hash)?.Find(key, hash, access, view);
 
-    /// <summary>Returns the item of a key, or null. May be called from any thread.</summary>
-    public Item? Find(ReadOnlySpan<byte> key, ulong hash) => PartitionOf(hash)?.Find(key, hash);
+    /// <inheritdoc cref="KeyPartition.FindByHash"/>
+    public BlockAddress FindByHash(ulong hash) => PartitionOf(hash)?.FindByHash(hash) ?? default;
 
     /// <summary>Returns the partition for a hash; null if it is empty. May be called from any thread.</summary>
-    public KeyPartition? PartitionOf(ulong hash) => Volatile.Read(ref Volatile.Read(ref _partitions)[NumberOf(hash)]);
+    public KeyPartition? PartitionOf(ulong hash) => PartitionAt(NumberOf(hash));
+
+    /// <summary>Returns a partition by its number; null if it is empty. May be called from any thread.</summary>
+    public KeyPartition? PartitionAt(int number) => Volatile.Read(ref _partitions[number]);
 
     /// <summary>See <see cref="KeyValueState.Scan"/>. May be called from any thread.</summary>
-    public long Scan(long cursor, int count, long timestamp, List<Item> into)
+    public long Scan(long cursor, int count, long timestamp, List<Item> into, ItemAccess access = ItemAccess.KeyOnly)
     {
         if (cursor is < 0 or >= PartitionCount) return 0;
         var begin = into.Count;
         var number = (int)cursor;
-        var partitions = Volatile.Read(ref _partitions);
-        while (number < PartitionCount && into.Count - begin < Math.Max(1, count)) Volatile.Read(ref partitions[number++])?.CopyTo(into);
+        while (number < PartitionCount && into.Count - begin < Math.Max(1, count)) PartitionAt(number++)?.CopyTo(into, access);
+
         var live = begin;
         for (var i = begin; i < into.Count; i++)
         {
@@ -103,38 +117,43 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         return number == PartitionCount ? 0 : number;
     }
 
-    /// <summary>Stores an item in place of <paramref name="old"/>, or adds it if <paramref name="old"/> is null.</summary>
-    public void Put(Item? old, Item item)
+    /// <summary>
+    /// Enters an item that is stored in <see cref="Heap"/> in place of <paramref name="old"/>, or adds it if that is null. The caller frees
+    /// the old block.
+    /// </summary>
+    public void Link(Item? old, Item item)
     {
-        var number = NumberOf(item.Hash);
-        Preserve(number);
+        var (number, address) = (NumberOf(item.Hash), item.Location.Address);
+        Preserve(item.Hash, old?.Location.Address ?? default, address);
         if (_partitions[number] is not { } partition)
         {
-            partition = new KeyPartition();
+            partition = new KeyPartition(Heap, (uint)number << PartitionShift);
             _used++;
             Volatile.Write(ref _partitions[number], partition);
         }
 
         Account(item, +1);
+        Expiries.Replace(old, item);
         if (old is not null)
         {
             Account(old, -1);
-            partition.Replace(old, item);
+            partition.Replace(item.Hash, old.Location.Address, address);
             return;
         }
 
-        partition.Add(item);
+        partition.Add(item.Hash, address);
         (_slotCounts ??= new int[HashSlot.Count])[HashSlot.Of(item.Key)]++;
         Volatile.Write(ref _count, _count + 1);
     }
 
-    /// <summary>Removes an item, which must be in the table.</summary>
-    public void Remove(Item item)
+    /// <summary>Removes an item, which must be in the table. The caller frees its block.</summary>
+    public void Unlink(Item item)
     {
         var number = NumberOf(item.Hash);
-        Preserve(number);
+        Preserve(item.Hash, item.Location.Address, default);
         var partition = _partitions[number]!;
-        partition.Remove(item);
+        partition.Remove(item.Hash, item.Location.Address);
+        Expiries.Replace(item, null);
         _slotCounts![HashSlot.Of(item.Key)]--;
         Account(item, -1);
         Volatile.Write(ref _count, _count - 1);
@@ -143,52 +162,54 @@ internal sealed class KeyTable(ClusterId cluster, List<PointInTimeView>? views =
         Volatile.Write(ref _partitions[number], null);
     }
 
-    /// <summary>Replaces each item of a partition with an equivalent one. Does nothing while a view is open.</summary>
-    /// <returns>The number of items visited.</returns>
-    public int ReplaceAll(int partition, Func<Item, Item> replacement)
+    /// <summary>Rewrites the header of a record without moving it, and returns the new view. The caller then links that.</summary>
+    public RecordItem Rewrite(RecordItem old, in RecordHeader header)
     {
-        if (HasViews || _partitions[partition] is not { } items) return 0;
-        items.ReplaceAll(replacement);
-        return items.Count;
+        Preserve(old.Hash, old.Location.Address, default);
+        return Heap.Write(old.Location.Address, header, old.Hash);
     }
 
-    /// <summary>Replaces the contents in constant time, and returns the previous contents.</summary>
-    public TableContents Exchange(TableContents contents)
+    /// <summary>Moves records into the holes of sparse slabs. Every block must be either free or in the table.</summary>
+    /// <param name="budget">About the most bytes to move.</param>
+    /// <returns>The rest of the budget.</returns>
+    public long Compact(long budget)
     {
-        // Views and readers that hold the old array can keep using it: this table no longer writes to it.
-        var previous = Contents;
-        Volatile.Write(ref _partitions, contents.Partitions);
-        Volatile.Write(ref _count, contents.Count);
-        _itemBytes = contents.ItemBytes;
-        _snapshotBytes = contents.SnapshotBytes;
-        _used = contents.Used;
-        _slotCounts = contents.SlotCounts;
-        return previous;
+        RecordItem? view = null;
+        while (budget > 0 && Heap.TryCopyBlockToMove(out var original, out var copy))
+        {
+            view ??= new RecordItem();
+            var hash = Hash(Heap.Read(original, hash: 0, view)!.Key);
+            Preserve(hash, original, copy);
+            PartitionOf(hash)!.Replace(hash, original, copy);
+            if (view.DueAt != Item.NoExpiry) Expiries.OnMoved(copy);
+            Heap.Free(original);
+            budget -= SizeClass.BytesOf(copy.Class) + MoveOverheadBytes;
+        }
+
+        return budget;
     }
 
-    private static int NumberOf(ulong hash) => (int)(hash >> (32 - PartitionCountLog2));
+    /// <summary>Opens a view of the current items.</summary>
+    public TableView OpenView(ItemAccess access)
+    {
+        _views.RemoveAll(static old => old.IsClosed);
+        _views.Add(new TableView(this, access));
+        return _views[^1];
+    }
+
+    private static int NumberOf(ulong hash) => (int)(hash >> PartitionShift);
 
     private void Account(Item item, int sign)
     {
-        _itemBytes += sign * item.MemoryBytes;
-        _snapshotBytes += sign * item.SnapshotBytes;
+        ItemMemory += sign * item.Memory;
+        SnapshotBytes += sign * item.SnapshotBytes;
     }
 
-    private void Preserve(int partition)
+    private void Preserve(ulong hash, BlockAddress old, BlockAddress replacement)
     {
-        if (!HasViews) return;
+        if (_views.Count == 0 || !Heap.Rules.CopiesForViews) return;
         var anyClosed = false;
-        foreach (var view in _views) anyClosed |= !view.Preserve(_partitions, partition);
+        foreach (var view in _views) anyClosed |= !view.Preserve(NumberOf(hash), hash, old, replacement);
         if (anyClosed) _views.RemoveAll(static view => view.IsClosed);
     }
-}
-
-/// <summary>The partitions and counters of a <see cref="KeyTable"/>.</summary>
-internal readonly record struct TableContents(
-    KeyPartition?[] Partitions, long Count, long ItemBytes, long SnapshotBytes, int Used, int[]? SlotCounts)
-{
-    /// <summary>The heap bytes of an empty table.</summary>
-    public const int EmptyBytes = KeyTable.PartitionCount * sizeof(long);
-
-    public static TableContents Empty() => new(new KeyPartition?[KeyTable.PartitionCount], 0, 0, 0, 0, null);
 }

@@ -3,21 +3,25 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// The writer's interface to one database, which keeps its key table and expiry index consistent. A command first calls
+/// The writer's interface to one database, which tells the observers and the undo log of every change. A command first calls
 /// <see cref="LookupForWrite"/>, which removes an item that has expired by the entry's timestamp. A command that acts on the absence of a
 /// key thus makes it absent for all readers.
 /// </summary>
-internal sealed class Keyspace(
-    int number, KeyTable table, UndoLog undoLog, WriteObservers observers, ChangeNotifier notifier, TreeWriter writer)
+internal sealed class Keyspace(int number, Databases owner)
 {
+    /// <summary>The most spare capacity after a long string that grows.</summary>
+    private const int SpareBytesMax = ushort.MaxValue;
+
+    private readonly UndoLog _undoLog = owner.UndoLog;
+    private volatile KeyTable _table = owner.CreateTable();
+
     /// <summary>The database number.</summary>
     public int Number => number;
 
-    public KeyTable Table { get; } = table;
+    /// <summary>The current contents. A flush or a swap replaces the table.</summary>
+    public KeyTable Table => _table;
 
-    public ExpiryIndex Expiries { get; private set; } = new();
-
-    public KeyspaceContents Contents => new(Table.Contents, Expiries);
+    public ExpiryIndex Expiries => _table.Expiries;
 
     /// <summary>The current usage clock, see <see cref="Usage.ClockAfter"/>.</summary>
     public uint Clock { get; set; }
@@ -37,10 +41,10 @@ internal sealed class Keyspace(
     /// <summary>
     /// Looks up a key, records the access, and removes the item if it has expired. The result is valid until the key next changes.
     /// </summary>
-    public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp)
+    public WriteTarget LookupForWrite(ReadOnlySpan<byte> key, long timestamp, ItemAccess access = ItemAccess.Open)
     {
         var hash = Table.Hash(key);
-        var item = Table.Find(key, hash);
+        var item = Table.Find(key, hash, access);
         if (item is null) return new WriteTarget(key, hash, null);
         if (item.IsExpired(timestamp))
         {
@@ -49,21 +53,32 @@ internal sealed class Keyspace(
         }
 
         item.Usage = item.Usage.AfterAccess(Clock, ((ulong)timestamp * 0x9E3779B97F4A7C15) >> 32);
+        Table.Heap.SetUsage(item.Location.Address, item.Usage);
         return new WriteTarget(key, hash, item);
     }
 
     /// <summary>Sets a key to a string value.</summary>
     /// <param name="target">The key.</param>
     /// <param name="value">The value.</param>
-    /// <param name="array">An unshared array that holds exactly the value, which the item adopts; or null.</param>
+    /// <param name="array">An unshared array that holds exactly the value, which a long item adopts; or null.</param>
     /// <param name="version">The index of the writing entry.</param>
     /// <param name="expireAt">The expiry in Unix milliseconds, or <see cref="Item.NoExpiry"/>.</param>
     public void Write(in WriteTarget target, ReadOnlySpan<byte> value, byte[]? array, LogIndex version, long expireAt)
     {
-        if (array is null && target.Item?.ExpireAt == expireAt && TryOverwrite(target.Item, value.Length, version, out var bytes))
+        if (RecordHeader.OfString(target.Key.Length, value, version, expireAt) is { Fits: true } header)
+        {
+            var record = Table.Heap.Allocate(header, target.Key, target.Hash);
+            value.CopyTo(record.Record.Value);
+            Link(target.Item, record);
+        }
+        else if (array is null && target.Item?.ExpireAt == expireAt && TryOverwrite(target.Item, value.Length, version, out var bytes))
+        {
             value.CopyTo(bytes);
+        }
         else
-            Put(target.Item, Item.Create(target.Key, target.Item?.KeyArray, target.Hash, value, array, version, expireAt));
+        {
+            Put(target.Item, new StringItem(target.KeyArray, target.Hash, array ?? value.ToArray(), value.Length, version, expireAt));
+        }
     }
 
     /// <summary>
@@ -73,21 +88,20 @@ internal sealed class Keyspace(
     {
         if (source is CollectionItem collection)
         {
-            var isChange = ReferenceEquals(source, target.Item);
+            var isChange = source.IsSameAs(target.Item);
             if (!isChange) source.Pin();
             Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt, isChange);
             return;
         }
 
-        if (source.ValueArray is not { } array)
+        if (source is not StringItem text || RecordHeader.OfString(target.Key.Length, source.Value, version, expireAt).Fits)
         {
             Write(target, source.Value, null, version, expireAt);
             return;
         }
 
-        var isShared = !ReferenceEquals(source, target.Item) || !source.OwnsValue || MustPreserve(source);
-        var item = Item.Create(target.Key, target.Item?.KeyArray, target.Hash, source.Value, array, version, expireAt);
-        if (isShared && ReferenceEquals(item.ValueArray, array))
+        var item = new StringItem(target.KeyArray, target.Hash, text.ValueArray, text.Value.Length, version, expireAt);
+        if (!source.IsSameAs(target.Item) || !text.OwnsValue || MustPreserve(source))
         {
             source.Pin();
             item.Pin();
@@ -97,42 +111,25 @@ internal sealed class Keyspace(
     }
 
     /// <summary>
-    /// Opens a string value for modification in place, keeping its expiry. The value is copied first if a view or a rollback needs it, if
-    /// it is pinned, or if it outgrows its array. A growing value gets one sixteenth of spare capacity, because it is likely to grow again.
+    /// Opens a string value for modification in place, keeping its expiry. The value is copied first if a reader or a rollback needs it, or
+    /// if it outgrows its memory. The span is valid until the next write.
     /// </summary>
     /// <param name="target">The key.</param>
     /// <param name="length">The new length, at least the old one. Added bytes are zero.</param>
     /// <param name="version">The index of the writing entry.</param>
     public Span<byte> Edit(scoped in WriteTarget target, int length, LogIndex version)
     {
-        var old = target.Item;
-        var before = old is null ? 0 : old.Value.Length;
-        if (old is not null && TryOverwrite(old, length, version, out var value))
-        {
-            value[before..].Clear();
-            return value;
-        }
-
-        // The spare capacity is still zero: a value never shrinks within its array, and writes that may be rolled back go to a copy.
-        var array = old?.ValueArray;
-        if (array is null || array.Length < length || MustPreserve(old!) || !old!.OwnsValue)
-        {
-            var spare = 0 < before && before < length ? Math.Min(length / 16, LargeItem.SpareBytesMax) : 0;
-            array = new byte[length + spare];
-            old?.Value.CopyTo(array);
-        }
-
-        var expireAt = old?.ExpireAt ?? Item.NoExpiry;
-        var item = Item.Create(target.Key, old?.KeyArray, target.Hash, array.AsSpan(0, length), array, version, expireAt);
-        Put(old, item);
-        Invariant.Holds(item.TryOverwrite(length, version, out value));
-        return value;
+        var isLock = target.Item is { IsLock: true } old && old.Value.Length == length;
+        var expireAt = target.Item?.ExpireAt ?? Item.NoExpiry;
+        var header = new RecordHeader(ItemType.String, version, expireAt, target.Key.Length, length, IsLock: isLock);
+        return header.Fits ? EditRecord(target, header) : EditLongString(target, header);
     }
 
     /// <summary>Returns the tree writer, set to the collection of a key.</summary>
     public TreeWriter WriterFor(scoped in WriteTarget target)
     {
-        if (!Table.HasViews && !undoLog.IsRecording) writer.EndBorrows();
+        var writer = owner.Writer;
+        if (!owner.Views.Any && !_undoLog.IsRecording) writer.EndBorrows();
         writer.SetItem(target.Item as CollectionItem, target.Item is { } item && MustPreserve(item));
         return writer;
     }
@@ -142,24 +139,23 @@ internal sealed class Keyspace(
     public void Write(
         in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
     {
-        var key = target.Item?.KeyArray ?? target.Key.ToArray();
         var ownSince = isChange ? WriterFor(target).Acquire() : (long?)null;
-        writer.SetItem(null);
-        Put(target.Item, new CollectionItem(key, target.Hash, type, elements, index, version, expireAt, ownSince));
+        owner.Writer.SetItem(null);
+        Put(target.Item, new CollectionItem(target.KeyArray, target.Hash, type, elements, index, version, expireAt, ownSince));
     }
 
     public void Remove(Item item)
     {
-        Drop(item);
-        observers.OnWrite(number, item, null);
-        undoLog.Record(this, item, null);
+        Table.Unlink(item);
+        owner.Observers.OnWrite(number, item, null);
+        _undoLog.Record(this, item, null);
     }
 
     /// <summary>Removes an item that no command can see, which therefore does not count as a change.</summary>
     public void Drop(Item item)
     {
-        Table.Remove(item);
-        if (item is IExpiring { HeapIndex: >= 0 } expiring) Expiries.Remove(expiring);
+        Table.Unlink(item);
+        owner.Reclaimer.Retire(Table.Heap, item);
     }
 
     /// <summary>Removes an item that has expired by the timestamp, and records the keyspace events.</summary>
@@ -169,56 +165,53 @@ internal sealed class Keyspace(
         var isKeyExpired = item.ExpireAt <= timestamp;
         if (isKeyExpired) Expired++;
         else ExpiredFields += item.ElementCount;
-        notifier.Add(number, item.Key, isKeyExpired ? KeyEvent.Expired : KeyEvent.FieldsExpired, null);
-        if (!isKeyExpired) notifier.Add(number, item.Key, KeyEvent.Deleted, null);
+        owner.Notifier.Add(number, item.Key, isKeyExpired ? KeyEvent.Expired : KeyEvent.FieldsExpired, null);
+        if (!isKeyExpired) owner.Notifier.Add(number, item.Key, KeyEvent.Deleted, null);
     }
 
     /// <summary>Stores an item in place of <paramref name="old"/>, which is null if the key is absent.</summary>
     public void Put(Item? old, Item item)
     {
-        item.Usage = old?.Usage ?? Usage.New(Clock);
-        Table.Put(old, item);
-        if (old is IExpiring { HeapIndex: >= 0 } removed) Expiries.Remove(removed);
-        if (item is IExpiring { DueAt: < Item.NoExpiry } added) Expiries.Add(added);
-        observers.OnWrite(number, old, item);
-        undoLog.Record(this, old, item);
+        // The tables of scripts are read by every call of a script, and a record would be copied each time.
+        Table.Heap.Store(item, staysObject: number == Databases.ScriptDatabase);
+        Link(old, item);
     }
 
-    /// <summary>Relocates the items of one partition, see <see cref="KeyValueState.Relocate"/>.</summary>
-    /// <returns>The number of items visited.</returns>
-    public int Relocate(int partition, LogIndex upTo) => Table.ReplaceAll(partition, item =>
+    /// <summary>Enters an item that is already stored in the table's heap, in place of <paramref name="old"/>.</summary>
+    public void Link(Item? old, Item item)
     {
-        var moved = item.Version <= upTo ? item.Relocate() : item;
-        if (ReferenceEquals(moved, item)) return item;
-        moved.Usage = item.Usage;
-        if (item is IExpiring { HeapIndex: >= 0 } expiring) Expiries.Replace(expiring, (IExpiring)moved);
-        return moved;
-    });
+        var table = Table;
+        item.Usage = old?.Usage ?? Usage.New(Clock);
+        table.Heap.SetUsage(item.Location.Address, item.Usage);
+        table.Link(old, item);
+        owner.Observers.OnWrite(number, old, item);
+        _undoLog.Record(this, old, item);
+    }
 
     /// <summary>Removes all keys.</summary>
     /// <returns>The bytes allocated for the new, empty table.</returns>
     public long Clear()
     {
         if (Table.Count == 0) return 0;
-        Exchange(new KeyspaceContents(TableContents.Empty(), new ExpiryIndex()));
-        return TableContents.EmptyBytes;
+        Exchange(owner.CreateTable());
+        return KeyTable.EmptyBytes;
     }
 
     /// <summary>Replaces the contents of the keyspace in constant time.</summary>
-    public void Exchange(KeyspaceContents contents)
+    public void Exchange(KeyTable table)
     {
-        var previous = new KeyspaceContents(Table.Exchange(contents.Table), Expiries);
-        Expiries = contents.Expiries;
-        observers.OnReplace(number);
-        undoLog.Record(this, previous);
+        var previous = Table;
+        _table = table;
+        owner.Observers.OnReplace(number);
+        _undoLog.Record(this, previous);
     }
 
     /// <summary>Adds a string from a snapshot. Returns false if the key already exists.</summary>
     public bool TryRestore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         var hash = Table.Hash(key);
-        if (Table.Find(key, hash) is not null) return false;
-        Put(null, Item.Create(key, null, hash, value, null, version, expireAt));
+        if (Table.Find(key, hash, ItemAccess.View) is not null) return false;
+        Write(new WriteTarget(key, hash, null), value, null, version, expireAt);
         return true;
     }
 
@@ -226,24 +219,60 @@ internal sealed class Keyspace(
     public bool TryRestore(in CollectionHeader header, Tree elements, ICollectionIndex? index)
     {
         var hash = Table.Hash(header.Key);
-        if (Table.Find(header.Key, hash) is not null) return false;
+        if (Table.Find(header.Key, hash, ItemAccess.View) is not null) return false;
         Put(null, new CollectionItem(header.Key, hash, header.Type.Code, elements, index, header.Version, header.ExpireAt, ownedSince: 0));
         return true;
     }
 
+    private Span<byte> EditRecord(scoped in WriteTarget target, scoped in RecordHeader header)
+    {
+        var old = target.Item;
+        RecordItem item;
+        if (old is RecordItem record && old.Location.Address.Class == header.Class && !MustPreserve(old) && !owner.Reclaimer.IsHeld(old))
+        {
+            item = Table.Rewrite(record, header);
+        }
+        else
+        {
+            item = Table.Heap.Allocate(header, target.Key, target.Hash);
+            old?.Value.CopyTo(item.Record.Value);
+        }
+
+        item.Record.Value[(old?.Value.Length ?? 0)..].Clear();
+        Link(old, item);
+        return item.Record.Value;
+    }
+
+    /// <summary>A growing value gets one sixteenth of spare capacity, because it is likely to grow again.</summary>
+    private Span<byte> EditLongString(scoped in WriteTarget target, scoped in RecordHeader header)
+    {
+        var (old, length) = (target.Item, header.ValueLength);
+        if (old is not null && TryOverwrite(old, length, header.Version, out var value)) return value;
+
+        // The spare capacity is still zero: a value never shrinks within its array, and writes that may be rolled back go to a copy.
+        var array = old is StringItem text && !MustPreserve(old) && text.OwnsValue ? text.ValueArray : [];
+        if (array.Length < length)
+        {
+            var isGrowing = old is { Value.Length: > 0 } && old.Value.Length < length;
+            array = new byte[length + (isGrowing ? Math.Min(length / 16, SpareBytesMax) : 0)];
+            old?.Value.CopyTo(array);
+        }
+
+        Put(old, new StringItem(target.KeyArray, target.Hash, array, length, header.Version, header.ExpireAt));
+        return array.AsSpan(0, length);
+    }
+
     /// <summary>Returns true if an item must not be modified in place, because a view may read it or a rollback may restore it.</summary>
-    private bool MustPreserve(Item item) => Table.MayBeInView(item) || undoLog.MustPreserve(item);
+    private bool MustPreserve(Item item) => (item.Location.Address.IsObject && owner.Views.MayContain(item)) || _undoLog.MustPreserve(item);
 
     private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
     {
         value = default;
-        observers.OnWrite(number, item, item);
-        return !MustPreserve(item) && item.TryOverwrite(length, version, out value);
+        if (item is not StringItem text) return false;
+        owner.Observers.OnWrite(number, item, item);
+        return !MustPreserve(item) && text.TryOverwrite(length, version, out value);
     }
 }
-
-/// <summary>The keys and the expiry index of a keyspace.</summary>
-internal sealed record KeyspaceContents(TableContents Table, ExpiryIndex Expiries);
 
 /// <summary>The result of <see cref="Keyspace.LookupForWrite"/>: a key, its hash and its current item.</summary>
 internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Item? item)
@@ -254,4 +283,7 @@ internal readonly ref struct WriteTarget(ReadOnlySpan<byte> key, ulong hash, Ite
 
     /// <summary>The current item; null if the key is absent.</summary>
     public Item? Item { get; } = item;
+
+    /// <summary>The key as an immutable array, which is the current item's if that has one.</summary>
+    public byte[] KeyArray => Item?.KeyArray ?? Key.ToArray();
 }

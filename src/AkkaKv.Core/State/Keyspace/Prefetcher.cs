@@ -6,7 +6,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// Prefetches the data of upcoming commands into the CPU cache. A key lookup has five dependent cache misses, and one more per tree level.
+/// Prefetches the data of upcoming commands into the CPU cache. A key lookup has four dependent cache misses, and one more per tree level.
 /// This class advances all lookups of a batch one step at a time, so that their misses overlap.
 /// <para>
 /// Prefetching changes no state, and a wrong guess costs only nanoseconds. Each thread needs its own instance; the writer may run
@@ -47,26 +47,19 @@ internal sealed class Prefetcher
         _count = 0;
         if (hints.Length < 2) return; // A single lookup has nothing to overlap with.
 
-        foreach (var hint in hints) _ = state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.At(hint.Hash);
+        foreach (var hint in hints) state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.Prefetch(hint.Hash);
         foreach (var hint in hints)
         {
-            if (state.TableOf(hint.Database)?.PartitionOf(hint.Hash) is not { } partition) continue;
-            CpuCache.PrefetchItem(partition.At(hint.Hash));
-            CpuCache.PrefetchLine(partition.At(hint.Hash + 1));
+            if (state.TableOf(hint.Database) is { } table) table.Heap.Prefetch(table.FindByHash(hint.Hash));
         }
 
         var descents = default(TreeDescents);
         var count = 0;
         foreach (var hint in hints)
         {
-            var item = state.TableOf(hint.Database)?.PartitionOf(hint.Hash)?.FindByHash(hint.Hash);
-            CpuCache.PrefetchLine(item?.KeyArray);
-            if (item is not CollectionItem { Elements.Root: { } root } collection)
-            {
-                CpuCache.PrefetchItem(item?.ValueArray ?? (object?)item);
-                continue;
-            }
-
+            if (state.TableOf(hint.Database) is not { } table) continue;
+            if (table.Heap.ObjectAt(table.FindByHash(hint.Hash)) is not CollectionItem { Elements.Root: { } root } collection) continue;
+            CpuCache.PrefetchLine(collection.KeyArray);
             CpuCache.PrefetchLine(collection.Index);
             CpuCache.PrefetchHalf(root);
             if (hint.Order is { } order) descents[count++] = new TreeDescent(root, order);

@@ -3,24 +3,19 @@ using AkkaKv.Core.Sharding;
 namespace AkkaKv.Core.State;
 
 /// <summary>
-/// A consistent view of the state as of one log entry, which stays readable while the writer continues. Snapshots and KEYS use it. The view
-/// is copy-on-write by partition: before the writer first changes a partition that the view has not read yet, it copies the item references
-/// of that partition. The items themselves are not modified in place while a view may hold them. Several views may be open at once.
+/// A consistent view of the state as of one log entry, which stays readable while the writer continues. Snapshots and KEYS use it. It has a
+/// <see cref="TableView"/> for each database. Several views may be open at once.
 /// <para>
-/// <see cref="KeyValueState.OpenView"/> opens a view on the replica's thread; any single thread may then read it. The lock is held only to
-/// copy the references of one partition, never while encoding. Dispose a view that is not read to the end, or it retains the preserved
-/// items.
+/// <see cref="KeyValueState.OpenView"/> opens a view on the replica's thread; any single thread may then read it. Dispose a view that is
+/// not read to the end, or it retains the old item of every key that is written.
 /// </para>
 /// </summary>
 internal sealed class PointInTimeView : IDisposable
 {
-    /// <summary>The most empty partitions that are skipped while the lock is held, which takes about a microsecond.</summary>
-    private const int SkipsMax = 1024;
-
-    private readonly object _gate = new();
-    private List<DatabaseView>? _databases = [];
-    private int _databaseIndex;
-    private int _nextPartition;
+    private readonly List<(int Database, TableView View)> _tables = [];
+    private readonly List<Item> _batch = [];
+    private int _current;
+    private volatile bool _isClosed;
 
     public required ClusterId Cluster { get; init; }
 
@@ -60,41 +55,25 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
-    internal bool IsClosed => Volatile.Read(ref _databases) is null;
+    internal bool IsClosed => _isClosed;
 
     /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
     internal int Database { get; private set; }
 
-    /// <summary>Returns the items of the next non-empty partition. At the end, returns false and closes the view.</summary>
+    /// <summary>Returns the next items of one database, in no particular order. At the end, returns false and closes the view.</summary>
     /// <param name="items">At least one item. The caller owns the array.</param>
     public bool TryNext(out ReadOnlyMemory<Item> items)
     {
-        items = default;
-        while (true)
+        for (; _current < _tables.Count; _current++)
         {
-            // The lock is released in between, so that the writer never waits for a scan of all empty partitions.
-            lock (_gate)
-            {
-                if (_databases is null) return false;
-                if (_databaseIndex == _databases.Count)
-                {
-                    Close();
-                    return false;
-                }
-
-                var (database, partitions, preserved) = _databases[_databaseIndex];
-                var (number, last) = (_nextPartition, Math.Min(_nextPartition + SkipsMax, KeyTable.PartitionCount - 1));
-                while (number < last && partitions[number] is null && preserved[number] is null) number++;
-                _nextPartition = number + 1;
-                if (_nextPartition == KeyTable.PartitionCount) (_databaseIndex, _nextPartition) = (_databaseIndex + 1, 0);
-                var found = preserved[number] ?? partitions[number]?.ToArray() ?? [];
-                preserved[number] = null;
-                if (found.Length == 0) continue;
-                Database = database;
-                items = found;
-                return true;
-            }
+            if (!_tables[_current].View.TryNext(_batch)) continue;
+            (Database, items) = (_tables[_current].Database, _batch.ToArray());
+            _batch.Clear();
+            return true;
         }
+
+        (items, _isClosed) = (default, true);
+        return false;
     }
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
@@ -103,39 +82,14 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
     public void Dispose()
     {
-        lock (_gate) Close();
+        foreach (var (_, view) in _tables) view.Dispose();
+        _isClosed = true;
     }
 
     /// <summary>Adds a database to the view. Must be called before reading starts.</summary>
-    internal void Add(int database, TableContents contents)
+    internal void Add(int database, KeyTable table, ItemAccess access)
     {
-        _databases!.Add(new DatabaseView(database, contents.Partitions, new Item[]?[KeyTable.PartitionCount]));
-        Count += contents.Count;
+        _tables.Add((database, table.OpenView(access)));
+        Count += table.Count;
     }
-
-    /// <summary>
-    /// Copies the item references of a partition that the writer is about to change, unless the view has read it already. Returns false if
-    /// the view is closed and needs no further calls.
-    /// </summary>
-    internal bool Preserve(KeyPartition?[] current, int number)
-    {
-        lock (_gate)
-        {
-            if (_databases is null) return false;
-
-            // Match by array identity: after FLUSHALL the writer uses a new array of partitions, and the view's array no longer changes.
-            for (var i = _databaseIndex; i < _databases.Count; i++)
-            {
-                var (_, partitions, preserved) = _databases[i];
-                if (!ReferenceEquals(partitions, current) || (i == _databaseIndex && number < _nextPartition)) continue;
-                preserved[number] ??= partitions[number]?.ToArray() ?? [];
-            }
-
-            return true;
-        }
-    }
-
-    private void Close() => Volatile.Write(ref _databases, null);
-
-    private readonly record struct DatabaseView(int Database, KeyPartition?[] Partitions, Item[]?[] Preserved);
 }

@@ -20,7 +20,7 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt)) return KeyOccursTwice;
-        SinkFor(database, key)?.Invoke(database, Item.Create(key, null, 0, value, null, version, expireAt));
+        SinkFor(database, key)?.Invoke(database, new StringItem(key, value, version, expireAt));
         return null;
     }
 

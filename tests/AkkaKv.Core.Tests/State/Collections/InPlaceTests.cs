@@ -106,7 +106,7 @@ public sealed class InPlaceTests
     [Fact]
     public void Short_reads_cost_the_next_write_no_copy()
     {
-        _log.Do("HSET", "k", "field", "1");
+        _log.Do("HSET", "k", "field", "1", "too long for a record", new string('x', Page.OnlyPageBytesMax));
         var page = ((CollectionItem)_log.State.Peek(Key)!).Elements.Root;
 
         Assert.True(_log.State.TryReadOne(Key, static _ => { }, out _));

@@ -90,9 +90,6 @@ internal struct Child
         return key.IsEmpty ? 0 : order << (8 * (sizeof(ulong) - key.Length));
     }
 
-    /// <summary>Returns this child with its page or node replaced by a copy.</summary>
-    public readonly Child With(object copy) => new(copy, Count, Generation, _order, _key);
-
     /// <summary>Replaces the page or node with an unshared copy that was created in the given generation.</summary>
     public void ReplaceNode(object copy, long generation) => (Node, Generation) = (copy, generation);
 

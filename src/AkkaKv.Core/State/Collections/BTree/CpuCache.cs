@@ -11,6 +11,7 @@ namespace AkkaKv.Core.State.Collections;
 internal static class CpuCache
 {
     private const int LineBytes = 64;
+    private const int ArrayHeaderBytes = 16;
 
     /// <summary>Prefetches a page or a node.</summary>
     public static void Prefetch(object node) => Prefetch(node, Page.BytesMax);
@@ -20,17 +21,21 @@ internal static class CpuCache
     /// </summary>
     public static void PrefetchHalf(object node) => Prefetch(node, Page.BytesMax / 2);
 
-    /// <summary>Prefetches an item with a key and value of typical length.</summary>
-    public static void PrefetchItem(object? item) => Prefetch(item, 4 * LineBytes);
+    /// <summary>Prefetches the fields of an item that is an object.</summary>
+    public static void PrefetchItem(object? item) => Prefetch(item, 2 * LineBytes);
+
+    /// <summary>Prefetches a record, as far as a key and a value of typical length reach.</summary>
+    public static void PrefetchRecord(byte[] slab, int offset, int bytes) =>
+        Prefetch(slab, Math.Min(bytes + LineBytes, 4 * LineBytes), ArrayHeaderBytes + offset);
 
     /// <summary>Prefetches the first cache line of an object or array.</summary>
     public static void PrefetchLine(object? start) => Prefetch(start, LineBytes);
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static unsafe void Prefetch(object? target, int bytes)
+    private static unsafe void Prefetch(object? target, int bytes, int offset = 0)
     {
         if (!Sse.IsSupported || target is null) return;
-        var start = (byte*)Unsafe.As<object, nint>(ref target);
+        var start = (byte*)Unsafe.As<object, nint>(ref target) + offset;
         for (var at = 0; at < bytes; at += LineBytes) Sse.Prefetch0(start + at);
     }
 }

@@ -18,8 +18,6 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
     /// <summary>The number of pages that a rebuild can reuse in the time that removing one element takes.</summary>
     private const int PagesPerRemoval = 16;
 
-    private const int RelocatedBytesMax = 64 * 1024;
-
     public bool IsEmpty => Root is null;
 
     public long Count => Child.ChildrenOf(Root) is { } children ? Child.Sum(children) : Page.Count((byte[]?)Root);
@@ -59,8 +57,8 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         return tree;
     }
 
-    /// <summary>Returns a deep copy to reduce heap fragmentation, or this tree if it is too large to copy quickly.</summary>
-    public Tree Relocate() => Bytes > RelocatedBytesMax ? this : this with { Root = TreeSplicer.Copy(Root) };
+    /// <summary>Copies the elements to a span of <see cref="Bytes"/> bytes, where they form one page.</summary>
+    public void CopyTo(Span<byte> page) => Invariant.Holds(Copy(Root, page) == page.Length);
 
     /// <summary>The cursor of the first element, or the end if the tree is empty.</summary>
     public TreeCursor First => TreeCursor.Of(this, 0);
@@ -100,5 +98,20 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
         }
 
         return count + Page.Find((byte[]?)node, key, out _).Before;
+    }
+
+    /// <returns>The number of bytes copied.</returns>
+    private static int Copy(object? node, Span<byte> target)
+    {
+        if (Child.ChildrenOf(node) is not { } children)
+        {
+            var page = ((byte[]?)node).AsSpan();
+            page.CopyTo(target);
+            return page.Length;
+        }
+
+        var copied = 0;
+        foreach (var child in children) copied += Copy(child.Node, target[copied..]);
+        return copied;
     }
 }

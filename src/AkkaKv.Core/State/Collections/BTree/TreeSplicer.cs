@@ -62,14 +62,6 @@ internal static class TreeSplicer
         return parts;
     }
 
-    /// <summary>Returns a deep copy of a page or node.</summary>
-    public static object? Copy(object? node) => node switch
-    {
-        byte[] page => page.Clone(),
-        Child[] children => Array.ConvertAll(children, static child => child.With(Copy(child.Node)!)),
-        _ => null,
-    };
-
     /// <summary>Returns the root of the tree in which the parts replace the page at a cursor.</summary>
     public static object? Rebuild(in TreeCursor cursor, Parts parts) => Rebuild(cursor, parts, cursor.Depth);
 

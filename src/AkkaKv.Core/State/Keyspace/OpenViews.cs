@@ -1,0 +1,30 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// The views that may still be read. They refer to the items that are objects instead of copying them, so those must not change in place.
+/// All databases share one instance, because SWAPDB and a restore can move viewed items to any of them.
+/// </summary>
+internal sealed class OpenViews
+{
+    private readonly List<PointInTimeView> _views = [];
+
+    public bool Any => Newest is not null;
+
+    private PointInTimeView? Newest
+    {
+        get
+        {
+            while (_views.Count > 0 && _views[^1].IsClosed) _views.RemoveAt(_views.Count - 1);
+            return _views.Count > 0 ? _views[^1] : null;
+        }
+    }
+
+    public void Add(PointInTimeView view)
+    {
+        _views.RemoveAll(static old => old.IsClosed);
+        _views.Add(view);
+    }
+
+    /// <summary>Returns true if a view may contain the item. That is any item not written after the newest view opened.</summary>
+    public bool MayContain(Item item) => Newest is { } view && item.Version <= view.Position.Index;
+}

@@ -1,0 +1,116 @@
+using System.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// The items that one <see cref="KeyTable"/> had when the view was opened, for one reader on any thread. The reader goes through the
+/// partitions in order. When the writer changes a key that the reader has not passed, it hands over a copy of the old item, and excludes
+/// the old and the new address from the view. The reader takes these copies first, so they use little memory unless it stalls.
+/// </summary>
+/// <param name="access"><see cref="ItemAccess.Copy"/> or <see cref="ItemAccess.KeyOnly"/>.</param>
+internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
+{
+    /// <summary>The most preserved items in one batch.</summary>
+    private const int BatchMax = 256;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<Item> _preserved = new();
+    private readonly RecordItem _view = new();
+
+    /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
+    private readonly List<BlockAddress> _addresses = [];
+
+    /// <summary>For each size class, the blocks whose records are newer than the view, or have been preserved.</summary>
+    private readonly BitArray?[] _excluded = new BitArray?[SizeClass.Count];
+
+    private KeyTable? _table = table;
+    private int _nextPartition;
+
+    public bool IsClosed => Volatile.Read(ref _table) is null;
+
+    /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
+    public bool TryNext(List<Item> items)
+    {
+        while (items.Count == 0 && Volatile.Read(ref _table) is { } table)
+        {
+            lock (_gate)
+            {
+                while (items.Count < BatchMax && _preserved.TryDequeue(out var item)) items.Add(item);
+                if (items.Count > 0) break;
+            }
+
+            if (_nextPartition == KeyTable.PartitionCount) Dispose();
+            else ReadPartition(table, items);
+        }
+
+        return items.Count > 0;
+    }
+
+    /// <summary>Called by the writer before a key leaves one address or gets another. Returns false if the view is closed.</summary>
+    /// <param name="old">The key's current address; the default for a new key.</param>
+    /// <param name="replacement">The key's next address; the default if it has none.</param>
+    public bool Preserve(int partition, ulong hash, BlockAddress old, BlockAddress replacement)
+    {
+        if (partition < Volatile.Read(ref _nextPartition)) return !IsClosed;
+        lock (_gate)
+        {
+            if (_table is null) return false;
+            if (partition < _nextPartition) return true;
+            if (old != default && !IsExcluded(old))
+            {
+                var item = _table.Heap.Read(old, hash, _view)!;
+                _preserved.Enqueue(item is RecordItem record ? record.As(access) : item);
+                Exclude(old);
+            }
+
+            if (replacement != default) Exclude(replacement);
+            return true;
+        }
+    }
+
+    /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            Volatile.Write(ref _table, null);
+            _preserved.Clear();
+            _preserved.TrimExcess();
+            _view.Clear();
+            Array.Clear(_excluded);
+        }
+    }
+
+    /// <summary>
+    /// Reads the next partition that is not empty. It is copied without the lock: whatever changes meanwhile is excluded by the time of the
+    /// filter.
+    /// </summary>
+    private void ReadPartition(KeyTable table, List<Item> items)
+    {
+        var number = _nextPartition;
+        while (number < KeyTable.PartitionCount - 1 && table.PartitionAt(number) is null) number++;
+        _addresses.Clear();
+        table.PartitionAt(number)?.CopyTo(items, access, _addresses);
+        lock (_gate)
+        {
+            var count = 0;
+            for (var i = 0; i < items.Count && _table is not null; i++)
+            {
+                if (!IsExcluded(_addresses[i])) items[count++] = items[i];
+            }
+
+            items.RemoveRange(count, items.Count - count);
+            Volatile.Write(ref _nextPartition, number + 1);
+        }
+    }
+
+    private bool IsExcluded(BlockAddress address) =>
+        _excluded[address.Class] is { } bits && address.Index < bits.Length && bits[address.Index];
+
+    private void Exclude(BlockAddress address)
+    {
+        var bits = _excluded[address.Class] ??= new BitArray(0);
+        if (address.Index >= bits.Length) bits.Length = (int)Math.Min(int.MaxValue, 2L * (address.Index + 1));
+        bits[address.Index] = true;
+    }
+}

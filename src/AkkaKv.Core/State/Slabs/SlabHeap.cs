@@ -1,0 +1,159 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// The memory of one <see cref="KeyTable"/>. Most items are records in large byte arrays, which cost the garbage collector nothing. Long
+/// values and large collections stay objects, and get an address like records. Dropping the heap frees everything in it, so a flush takes
+/// constant time.
+/// </summary>
+/// <remarks>
+/// There is one writer. The members in the "Readers" section accept an outdated address from any thread, and then return nothing or another
+/// item. <see cref="KeyPartition"/> detects that.
+/// </remarks>
+internal sealed class SlabHeap(ReuseRules rules)
+{
+    private readonly object _identity = new();
+    private readonly SizeClass?[] _classes = new SizeClass?[SizeClass.Count];
+    private readonly SlabArray<Item?> _objects = new(blockLength: 1);
+    private readonly Stack<int> _freeObjects = new();
+
+    /// <summary>The classes that have become sparse since they were last compacted.</summary>
+    private readonly List<SizeClass> _sparse = [];
+
+    public ReuseRules Rules => rules;
+
+    /// <summary>True if <see cref="TryCopyBlockToMove"/> may have work.</summary>
+    public bool IsSparse => _sparse.Count > 0;
+
+    /// <summary>The size of the slabs of all records, in bytes.</summary>
+    public long SlabBytes => _classes.Sum(static sizeClass => sizeClass?.CapacityBytes ?? 0);
+
+    /* Readers. */
+
+    /// <summary>Returns the object or a view of the record at an address; null if there is neither.</summary>
+    /// <param name="view">The instance to use for a record; null to allocate one.</param>
+    public Item? Read(BlockAddress address, ulong hash, RecordItem? view = null)
+    {
+        if (address.IsObject) return ObjectAt(address);
+        if (!TryLocate(address, out var slab, out var offset, out var bytes)) return null;
+        if (!KeyRecord.TryRead(slab, offset, bytes, out var record)) return null;
+        view ??= new RecordItem();
+        view.Bind(record, hash, new ItemLocation(_identity, address), KeyRecord.UsageIn(slab.AsSpan(offset, bytes)));
+        return view;
+    }
+
+    /// <summary>Returns the item at an address if it is an object; otherwise null.</summary>
+    public Item? ObjectAt(BlockAddress address) =>
+        address.IsObject && _objects.TryLocate(address.Index, out var slab, out var offset) ? Volatile.Read(ref slab[offset]) : null;
+
+    /// <summary>Returns true if the item is stored in this heap, or was copied from it.</summary>
+    public bool IsHomeOf(Item item) => item.Location.Heap == _identity;
+
+    public Usage UsageAt(BlockAddress address) => TryLocate(address, out var slab, out var offset, out var bytes)
+        ? KeyRecord.UsageIn(slab.AsSpan(offset, bytes))
+        : ObjectAt(address)?.Usage ?? default;
+
+    public void SetUsage(BlockAddress address, Usage usage)
+    {
+        if (TryLocate(address, out var slab, out var offset, out var bytes)) KeyRecord.UsageIn(slab.AsSpan(offset, bytes)) = usage;
+        else ObjectAt(address)?.Usage = usage;
+    }
+
+    /// <summary>Prefetches the start of an item into the CPU cache.</summary>
+    public void Prefetch(BlockAddress address)
+    {
+        if (TryLocate(address, out var slab, out var offset, out var bytes)) CpuCache.PrefetchRecord(slab, offset, bytes);
+        else CpuCache.PrefetchItem(ObjectAt(address));
+    }
+
+    /* The writer. */
+
+    /// <summary>Creates a record with a key, and returns its view. The caller fills the value.</summary>
+    public RecordItem Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash)
+    {
+        var number = header.Class;
+        if (_classes[number] is not { } sizeClass) Volatile.Write(ref _classes[number], sizeClass = new SizeClass(number));
+        var item = Write(new BlockAddress(number, sizeClass.Allocate()), header, hash);
+        key.CopyTo(item.Record.Key);
+        return item;
+    }
+
+    /// <summary>Writes the header of the record at an address, and returns its view. The header must have the record's class.</summary>
+    public RecordItem Write(BlockAddress address, in RecordHeader header, ulong hash)
+    {
+        Invariant.Holds(TryLocate(address, out var slab, out var offset, out _));
+        var item = new RecordItem();
+        item.Bind(KeyRecord.Write(slab, offset, header), hash, new ItemLocation(_identity, address), usage: default);
+        return item;
+    }
+
+    /// <summary>Copies an item into a record if it fits, and otherwise keeps the object. Sets the item's location.</summary>
+    /// <param name="staysObject">True to keep the object in any case.</param>
+    public void Store(Item item, bool staysObject)
+    {
+        if (!staysObject && item.Header is { Fits: true } header)
+        {
+            var stored = Allocate(header, item.Key, item.Hash);
+            item.CopyValueTo(stored.Record);
+            item.Location = stored.Location;
+            return;
+        }
+
+        var index = _freeObjects.TryPop(out var free) ? free : _objects.Add();
+        item.Location = new ItemLocation(_identity, new BlockAddress(BlockAddress.ObjectClass, index));
+        Volatile.Write(ref _objects[index][0], item);
+    }
+
+    /// <summary>Makes an address available again. See <see cref="BlockReclaimer"/> for when that is safe.</summary>
+    public void Free(BlockAddress address)
+    {
+        if (address.IsObject)
+        {
+            Volatile.Write(ref _objects[address.Index][0], null);
+            _freeObjects.Push(address.Index);
+            return;
+        }
+
+        var sizeClass = _classes[address.Class]!;
+        var wasSparse = sizeClass.IsSparse;
+        sizeClass.Free(address.Index);
+        if (!wasSparse && sizeClass.IsSparse && !_sparse.Contains(sizeClass)) _sparse.Add(sizeClass);
+    }
+
+    /// <summary>
+    /// Copies the last record of a sparse class into a hole. The caller must refer to the copy from now on, and free the original. Every
+    /// block must be either free or in the table.
+    /// </summary>
+    /// <returns>False if no class is sparse.</returns>
+    public bool TryCopyBlockToMove(out BlockAddress original, out BlockAddress copy)
+    {
+        for (; _sparse.Count > 0; _sparse.RemoveAt(_sparse.Count - 1))
+        {
+            var sizeClass = _sparse[^1];
+            if (!sizeClass.TryFindBlockToMove(out var index)) continue;
+            (original, copy) = (new BlockAddress(sizeClass.Number, index), new BlockAddress(sizeClass.Number, sizeClass.Allocate()));
+            sizeClass[index].CopyTo(sizeClass[copy.Index]);
+            return true;
+        }
+
+        original = copy = default;
+        return false;
+    }
+
+    /// <summary>Returns the <see cref="Item.DueAt"/> of an item that is in the expiry index.</summary>
+    public long DueAt(BlockAddress address) => address.IsObject ? ObjectAt(address)!.DueAt : KeyRecord.ExpiryIn(BlockAt(address));
+
+    /// <summary>Returns the position in the expiry index of an item that has a <see cref="Item.DueAt"/>.</summary>
+    public ref int ExpiryPositionOf(BlockAddress address) =>
+        ref address.IsObject ? ref ObjectAt(address)!.ExpiryPosition : ref KeyRecord.ExpiryPositionIn(BlockAt(address));
+
+    private Span<byte> BlockAt(BlockAddress address) => _classes[address.Class]![address.Index];
+
+    private bool TryLocate(BlockAddress address, out byte[] slab, out int offset, out int bytes)
+    {
+        var sizeClass = Volatile.Read(ref _classes[address.Class]);
+        (slab, offset, bytes) = ([], 0, sizeClass?.BlockBytes ?? 0);
+        return sizeClass is not null && sizeClass.TryLocate(address.Index, out slab, out offset);
+    }
+}
