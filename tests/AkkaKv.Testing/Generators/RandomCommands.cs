@@ -17,6 +17,9 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
     /// <summary>Keeps commands such as SETBIT from building values that are slow to compare.</summary>
     private const int ValueBytesMax = 128 * 1024;
 
+    /// <summary>The default of the last one is among the <see cref="Extremes"/>.</summary>
+    private static readonly string[] Settings = ["hash-max-listpack-entries", "list-max-listpack-size", "list-compress-depth"];
+
     private static readonly string[] Extremes =
     [
         "0", "1", "-1", "2147483647", "4294967296", "281474976710655", "9223372036854775806", "9223372036854775807",
@@ -113,7 +116,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
             19 => ["EVAL", script, "0"],
             20 => ["SCRIPT", "LIMIT", random.Pick(["SHORT", "LONG"])],
             21 => [random.Pick(["SCRIPT", "FUNCTION"]), "FLUSH"],
-            _ => ["CONFIG", "SET", random.Pick(["hash-max-listpack-entries", "list-max-listpack-size"]), random.Pick(Extremes)],
+            _ => ["CONFIG", "SET", random.Pick(Settings), random.Pick(Extremes)],
         };
     }
 
