@@ -20,22 +20,32 @@ internal sealed class Dataset
     private const int Shifts = 256;
 
     private readonly byte[] _pattern;
+    private readonly bool _variesLength;
     private int[] _versions;
     private readonly ushort _run = (ushort)Stopwatch.GetTimestamp();
 
-    public Dataset(int keys, int valueBytes)
+    /// <param name="keys">The number of keys.</param>
+    /// <param name="valueBytes">The length of a value, or the mean length.</param>
+    /// <param name="variesLength">
+    /// Whether lengths are spread evenly from a quarter to seven quarters of the mean. Only <see cref="SessionWire"/> supports that.
+    /// </param>
+    public Dataset(int keys, int valueBytes, bool variesLength = false)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keys, 1);
-        ArgumentOutOfRangeException.ThrowIfLessThan(valueBytes, ValueBytesMin);
+        ArgumentOutOfRangeException.ThrowIfLessThan(valueBytes, variesLength ? 4 * ValueBytesMin : ValueBytesMin);
         ValueBytes = valueBytes;
+        _variesLength = variesLength;
         _versions = new int[keys];
-        _pattern = new byte[valueBytes + Shifts];
+        _pattern = new byte[ValueBytesMax + Shifts];
         new Random(1).NextBytes(_pattern);
     }
 
     public int Keys => _versions.Length;
 
+    /// <summary>The mean length of a value.</summary>
     public int ValueBytes { get; }
+
+    public int ValueBytesMax => _variesLength ? (2 * ValueBytes) - (ValueBytes / 4) : ValueBytes;
 
     /// <summary>The number of keys, counted from key 0, that were written at least once. The next fill starts at this key.</summary>
     public int Written { get; set; }
@@ -67,6 +77,15 @@ internal sealed class Dataset
             target[i] = (byte)('0' + (number % 10));
     }
 
+    /// <summary>Returns the length of one version of a key's value.</summary>
+    public int LengthOf(int key, int version)
+    {
+        if (!_variesLength)
+            return ValueBytes;
+        var lengths = (2 * (ValueBytesMax - ValueBytes)) + 1;
+        return ValueBytesMax - (int)(KeyChooser.Mix(((ulong)key << 32) | (uint)version) % (ulong)lengths);
+    }
+
     public void WriteValue(Span<byte> target, int key, int version)
     {
         BinaryPrimitives.WriteUInt16LittleEndian(target, _run);
@@ -80,7 +99,7 @@ internal sealed class Dataset
     /// </summary>
     public bool WasWritten(ReadOnlySpan<byte> value, int key)
     {
-        if (value.Length != ValueBytes || BinaryPrimitives.ReadInt32LittleEndian(value[2..]) != key)
+        if (value.Length < ValueBytesMin || BinaryPrimitives.ReadInt32LittleEndian(value[2..]) != key)
             return false;
 
         var version = BinaryPrimitives.ReadInt32LittleEndian(value[6..]);
@@ -91,5 +110,5 @@ internal sealed class Dataset
     }
 
     private ReadOnlySpan<byte> Filler(int key, int version) =>
-        _pattern.AsSpan(((key * 31) + version) & (Shifts - 1), ValueBytes - ValueBytesMin);
+        _pattern.AsSpan(((key * 31) + version) & (Shifts - 1), LengthOf(key, version) - ValueBytesMin);
 }

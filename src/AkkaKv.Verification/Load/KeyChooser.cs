@@ -55,7 +55,8 @@ internal sealed class KeyChooser
     // SplitMix64.
     private ulong NextUInt64() => Mix(_state += 0x9E3779B97F4A7C15UL);
 
-    private static ulong Mix(ulong z)
+    /// <summary>Scrambles the bits of a number.</summary>
+    public static ulong Mix(ulong z)
     {
         z = (z ^ (z >> 30)) * 0xBF58476D1CE4E5B9UL;
         z = (z ^ (z >> 27)) * 0x94D049BB133111EBUL;

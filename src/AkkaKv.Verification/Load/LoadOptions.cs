@@ -19,6 +19,12 @@ internal sealed record LoadOptions
     /// <summary>The pipeline depth: the number of requests in flight per connection; in cluster mode, per client.</summary>
     public int Depth { get; init; } = 1;
 
+    /// <summary>
+    /// Whether a closed loop sends <see cref="Depth"/> requests at once and waits for all replies, like a client library's pipeline.
+    /// Otherwise each reply makes room for the next request.
+    /// </summary>
+    public bool IsBatched { get; init; }
+
     /// <summary>The percentage of requests that are writes.</summary>
     public int PutPercent { get; init; } = 100;
 

@@ -168,8 +168,8 @@ internal sealed class LoadWorker : IDisposable
                 connection.Flush();
             if ((events & ~Native.Out) != 0)
                 connection.Receive();
-            if (_options.Rate == 0 && !_isEnding && connection.Client is { Free: > 0 and var free } client)
-                client.Issue(free, Now);
+            if (_options.Rate == 0 && !_isEnding && connection.Client.Free >= (_options.IsBatched ? _options.Depth : 1))
+                connection.Client.Issue(connection.Client.Free, Now);
         }
 
         if (_options.Rate > 0 && !_isEnding)
