@@ -1,3 +1,4 @@
+using AkkaKv.Benchmarks.Churn;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Micro;
 using AkkaKv.Benchmarks.Monitoring;
@@ -10,6 +11,7 @@ using AkkaKv.Benchmarks.Standard;
 [
     ("load", LoadCommand.Help, LoadCommand.RunAsync),
     ("standard", StandardCommand.Help, StandardCommand.RunAsync),
+    ("churn", ChurnCommand.Help, ChurnCommand.RunAsync),
     ("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
     ("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
     ("latency", LatencyCommand.Help, LatencyCommand.RunAsync),

@@ -29,14 +29,14 @@ internal static partial class CacheCommand
         var (requests, port) = (flags.Number("--requests", 1_200_000), flags.Number("--port", 21_000));
         var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
-        var redis = ChildProcess.Find("redis-server") ?? throw new ArgumentException("redis-server is not on the PATH.");
+        var redis = Peer.Redis.Require();
 
         var table = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
         table.WriteLine("| Policy | Store | Hit rate (%) | Keys held |\n|---|---|--:|--:|");
         foreach (var policy in Policies)
         {
             await AddRowAsync(await LocalCluster.StartAsync(port).ConfigureAwait(false), policy).ConfigureAwait(false);
-            await AddRowAsync(await RedisTarget.StartAsync(redis, port + 40, isDurable: false).ConfigureAwait(false), policy)
+            await AddRowAsync(await RedisTarget.StartAsync(redis, port + 40, RedisMode.InMemory).ConfigureAwait(false), policy)
                 .ConfigureAwait(false);
         }
 

@@ -30,14 +30,10 @@ internal static class FailoverCommand
         await using (var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false))
             failed = await MeasureAsync(cluster, times, table).ConfigureAwait(false);
 
-        if (ChildProcess.Find("etcd") is { } program)
+        if (Peer.Etcd.Find() is { } program)
         {
             await using var etcd = await EtcdTarget.StartAsync(program, port + 30).ConfigureAwait(false);
             await MeasureAsync(etcd, times, table).ConfigureAwait(false);
-        }
-        else
-        {
-            Console.Error.WriteLine("Skipping etcd: etcd is not on the PATH.");
         }
 
         var summary = string.Join('\n', table);

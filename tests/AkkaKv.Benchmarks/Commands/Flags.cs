@@ -41,6 +41,22 @@ internal sealed class Flags
     /// <exception cref="ArgumentException">The value is not an integer.</exception>
     public int Number(string name, int defaultValue) => Text(name) is { } text ? Parse(name, text) : defaultValue;
 
+    /// <exception cref="ArgumentException">The value is not a positive integer.</exception>
+    public int Count(string name, int defaultValue) => Number(name, defaultValue) is > 0 and var count
+        ? count
+        : throw new ArgumentException($"{name} must be at least 1.");
+
+    /// <summary>Returns the items that a comma-separated list names, in any case. Returns all items if the option is absent.</summary>
+    /// <exception cref="ArgumentException">The list is empty, or has an unknown name.</exception>
+    public List<T> Select<T>(string name, IReadOnlyList<T> items, Func<T, string> nameOf)
+    {
+        var known = items.Select(nameOf).ToArray();
+        var names = List(name) ?? known;
+        if (names.DefaultIfEmpty("").Except(known, StringComparer.OrdinalIgnoreCase).FirstOrDefault() is { } unknown)
+            throw new ArgumentException($"{name}: unknown name '{unknown}' (expected {string.Join(", ", known)}).");
+        return [.. items.Where(item => names.Contains(nameOf(item), StringComparer.OrdinalIgnoreCase))];
+    }
+
     /// <summary>Parses a comma-separated list of integers. Returns null if the option is absent.</summary>
     /// <exception cref="ArgumentException">An item is not an integer.</exception>
     public int[]? Numbers(string name) => List(name)?.Select(text => Parse(name, text)).ToArray();

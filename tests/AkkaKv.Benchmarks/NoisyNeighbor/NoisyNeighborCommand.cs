@@ -1,4 +1,5 @@
 using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification;
@@ -73,7 +74,7 @@ internal static class NoisyNeighborCommand
 
         await using var cluster = await LocalCluster.StartAsync(port, settings, count: isSingleServer ? 1 : 3).ConfigureAwait(false);
         await FillAsync(cluster).ConfigureAwait(false);
-        using var probes = new ProbeClients(cluster);
+        using var probes = new ProbeClients(cluster.Servers, cluster.Root);
         var rows = new List<(string Name, double MaxLatency, string Text)>();
         Console.WriteLine(Header);
         foreach (var client in Clients.Where(client => only is null || Array.Exists(only, client.Name.Contains)))

@@ -66,7 +66,7 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             cluster.Start(follower);
             values["Restart (s)"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
             var loads = await MeasureStallsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
-            var redisVersion = ChildProcess.Find("redis-server") is { } program ? Machine.VersionOfProgram(program) : null;
+            var redisVersion = Peer.Redis.Find() is { } program ? Machine.VersionOfProgram(program) : null;
             onResult(Result(elements, values, writes, reads, loads) with { RedisVersion = redisVersion });
         }
     }
@@ -124,9 +124,9 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
 
     private static async Task<double?> MeasureRedisMemoryAsync(Dataset data, CollectionCommands commands, LoadOptions options)
     {
-        if (ChildProcess.Find("redis-server") is not { } program)
+        if (Peer.Redis.Find() is not { } program)
             return null;
-        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + RedisTarget.SweepPortOffset, isDurable: false)
+        var redis = await RedisTarget.StartAsync(program, options.Servers[0].Port + RedisTarget.SweepPortOffset, RedisMode.InMemory)
             .ConfigureAwait(false);
         await using (redis.ConfigureAwait(false))
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
@@ -55,7 +56,7 @@ internal sealed class RestartSweep : Sweep
             };
             if (keys >= SignificantKeyCount)
                 values[BytesPerKey] = (memory - empty) * 1e6 / keys;
-            if (ChildProcess.Find("redis-server") is { } program)
+            if (Peer.Redis.Find() is { } program)
                 values[RedisColumn] = (await MeasureRedisAsync(program, keys, options).ConfigureAwait(false)).TotalSeconds;
             onResult(Result(keys, values, fill));
         }
@@ -64,14 +65,17 @@ internal sealed class RestartSweep : Sweep
     private static async Task<TimeSpan> MeasureRedisAsync(string program, int keys, LoadOptions options)
     {
         var port = options.Servers[0].Port + RedisTarget.SweepPortOffset;
-        var redis = (RedisTarget)await RedisTarget.StartAsync(program, port, isDurable: true).ConfigureAwait(false);
+        var redis = await RedisTarget.StartAsync(program, port, RedisMode.Replicated).ConfigureAwait(false);
         await using (redis.ConfigureAwait(false))
         {
             var data = new Dataset(keys, Workload.SmallValueBytes);
             await LoadCommand.FillAsync(options with { Servers = redis.Servers }, data, () => redis.BulkWire(data, null))
                 .ConfigureAwait(false);
             await redis.DrainAsync().ConfigureAwait(false);
-            return await redis.RestartPrimaryAsync().ConfigureAwait(false);
+            redis.Kill(0);
+            var clock = Stopwatch.StartNew();
+            await redis.StartAndWaitAsync(0).ConfigureAwait(false);
+            return clock.Elapsed;
         }
     }
 }

@@ -42,7 +42,7 @@ internal static class StandardCommand
         if (flags.Text("--against") is { } build)
             targets.Add(async () => await LocalCluster.StartAsync(port + 40, build: build).ConfigureAwait(false));
         if (flags.Has("--peers") || flags.Has("--peers-only"))
-            targets.AddRange(Peers.Find(port + 200));
+            targets.AddRange(FindPeers(port + 200));
         var stored = new ResultFile<StandardResult>(flags.Text("--out"), FileName);
         var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
@@ -56,6 +56,19 @@ internal static class StandardCommand
         Store(stored, results.ConvertAll(result => result with { Hardware = hardware }));
         new StandardReport(stored.All).Publish(documents);
         return results.Exists(result => result.Problems > 0) ? 1 : 0;
+    }
+
+    /// <summary>Returns a start function for each other store that is installed.</summary>
+    /// <param name="basePort">The first of 100 consecutive ports.</param>
+    private static IEnumerable<Func<Task<Target>>> FindPeers(int basePort)
+    {
+        if (Peer.Etcd.Find() is { } etcd)
+            yield return async () => await EtcdTarget.StartAsync(etcd, basePort).ConfigureAwait(false);
+        if (Peer.Redis.Find() is { } redis)
+        {
+            yield return async () => await RedisTarget.StartAsync(redis, basePort + 20, RedisMode.Replicated).ConfigureAwait(false);
+            yield return async () => await RedisTarget.StartAsync(redis, basePort + 40, RedisMode.InMemory).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Merges new results into the stored ones, so that a table never mixes versions of one store.</summary>

@@ -10,7 +10,7 @@ using AkkaKv.Verification.Load;
 namespace AkkaKv.Benchmarks.Targets;
 
 /// <summary>A local AkkaKv cluster with one process per server. Its data directory is deleted on disposal.</summary>
-internal sealed class LocalCluster : Target, IFailoverTarget
+internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
 {
     public const string ThisBuildName = "AkkaKv, 3 servers";
     public const string OtherBuildName = "AkkaKv, other build";
@@ -98,8 +98,13 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     {
         Kill(server);
         CloseIdleClients(server);
+        await StartAndWaitAsync(server).ConfigureAwait(false);
+    }
+
+    public Task StartAndWaitAsync(int server)
+    {
         Start(server);
-        await WaitUntilReadyAsync(server).ConfigureAwait(false);
+        return WaitUntilReadyAsync(server);
     }
 
     public async Task<bool> TryWriteAsync(int server)
@@ -116,7 +121,7 @@ internal sealed class LocalCluster : Target, IFailoverTarget
     public async Task<TimeSpan> WaitUntilReadyAsync(int server)
     {
         var start = Stopwatch.GetTimestamp();
-        await _cluster.Servers[server].WaitUntilReadyAsync().ConfigureAwait(false);
+        await _cluster.Servers[server].WaitUntilReadyAsync(LoadTimeout).ConfigureAwait(false);
         return Stopwatch.GetElapsedTime(start);
     }
 

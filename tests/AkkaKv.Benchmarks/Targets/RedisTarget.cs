@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using AkkaKv.Benchmarks.Reports;
@@ -7,52 +6,76 @@ using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Targets;
 
-/// <summary>
-/// Either a Redis primary with two replicas, all with <c>appendfsync always</c>, or a standalone Redis without persistence.
-/// </summary>
-internal sealed class RedisTarget : Target
+/// <summary>The configurations in which Redis is measured.</summary>
+internal enum RedisMode
+{
+    /// <summary>One server without persistence.</summary>
+    InMemory,
+
+    /// <summary>One server with <c>appendfsync always</c>.</summary>
+    Durable,
+
+    /// <summary>A primary and two replicas, all with <c>appendfsync always</c>.</summary>
+    Replicated,
+}
+
+/// <summary>Redis or Valkey.</summary>
+internal sealed class RedisTarget : Target, IRestartableTarget
 {
     public const string StandaloneName = "Redis, no persistence";
 
     /// <summary>The distance from a cluster's first client port to the port of a Redis that a sweep starts beside it.</summary>
     public const int SweepPortOffset = 80;
 
-    private const int Replicas = 2;
-
-    private readonly List<ChildProcess> _children = [];
+    private readonly ChildProcess?[] _children;
     private readonly TemporaryFolder _folder = new();
     private readonly string _program;
-    private readonly bool _isDurable;
+    private readonly RedisMode _mode;
     private readonly int _port;
+    private readonly string[] _options;
 
-    private RedisTarget(string program, int port, bool isDurable)
+    private RedisTarget(string program, int port, RedisMode mode, string[] options)
     {
         Version = Machine.VersionOfProgram(program);
-        _program = program;
-        _port = port;
-        _isDurable = isDurable;
+        (_program, _port, _mode, _options) = (program, port, mode, options);
+        _children = new ChildProcess?[1 + Replicas];
     }
 
-    public override string Name => _isDurable ? "Redis, primary and 2 replicas" : StandaloneName;
+    public override string Name => _mode switch
+    {
+        RedisMode.InMemory => StandaloneName,
+        RedisMode.Durable => "Redis, one server",
+        _ => "Redis, primary and 2 replicas",
+    };
 
     public override string Version { get; }
 
-    public override string Guarantees => _isDurable
-        ? "`appendfsync always`, and `WAIT 2` after each write except in W8 and W9. No automatic failover; "
-            + "reads go to the primary, without split-brain protection"
-        : "one server, neither durable nor replicated";
+    public override string Guarantees => _mode switch
+    {
+        RedisMode.InMemory => "one server, neither durable nor replicated",
+        RedisMode.Durable => "one server with `appendfsync always`",
+        _ => "`appendfsync always`, and `WAIT 2` after each write except in W8 and W9. No automatic failover; "
+            + "reads go to the primary, without split-brain protection",
+    };
 
     public override ImmutableArray<IPEndPoint> Servers => [new IPEndPoint(IPAddress.Loopback, _port)];
 
-    public override IEnumerable<ChildProcess> Processes => _children;
+    public override IEnumerable<ChildProcess> Processes => _children.OfType<ChildProcess>();
 
-    public static async Task<Target> StartAsync(string program, int port, bool isDurable)
+    private int Replicas => _mode == RedisMode.Replicated ? 2 : 0;
+
+    /// <summary>Starts the servers and waits until all reply.</summary>
+    /// <param name="program">The path of redis-server or valkey-server.</param>
+    /// <param name="port">The primary's port, which those of the replicas follow.</param>
+    /// <param name="mode">The persistence and replication.</param>
+    /// <param name="options">Additional arguments for the program.</param>
+    public static async Task<RedisTarget> StartAsync(string program, int port, RedisMode mode, params string[] options)
     {
-        var target = new RedisTarget(program, port, isDurable);
+        var target = new RedisTarget(program, port, mode, options);
         try
         {
-            for (var i = 0; i <= (isDurable ? Replicas : 0); i++)
-                await target.StartAsync(i).ConfigureAwait(false);
+            for (var i = 0; i <= target.Replicas; i++)
+                await target.StartAndWaitAsync(i).ConfigureAwait(false);
             return target;
         }
         catch
@@ -62,15 +85,14 @@ internal sealed class RedisTarget : Target
         }
     }
 
-    public override WireProtocol Wire(Dataset data) => new RespWire(data, _isDurable ? Replicas : 0);
+    public override WireProtocol Wire(Dataset data) => new RespWire(data, Replicas);
 
-    public override WireProtocol Wire(Dataset data, CollectionCommands commands) =>
-        new CollectionWire(data, commands, _isDurable ? Replicas : 0);
+    public override WireProtocol Wire(Dataset data, CollectionCommands commands) => new CollectionWire(data, commands, Replicas);
 
     public override WireProtocol BulkWire(Dataset data, CollectionCommands? commands) =>
         commands is null ? new RespWire(data) : new CollectionWire(data, commands);
 
-    public override Task DrainAsync() => !_isDurable ? Task.CompletedTask : Task.Run(() =>
+    public override Task DrainAsync() => Replicas == 0 ? Task.CompletedTask : Task.Run(() =>
     {
         // WAIT covers the connection's own last write, and with it all earlier writes in the replication stream.
         using var client = new RawClient(_port);
@@ -79,39 +101,40 @@ internal sealed class RedisTarget : Target
             throw new InvalidOperationException($"The Redis replicas did not catch up: {replies}");
     });
 
-    /// <summary>Kills the primary, and returns the time from its new start until it has loaded its data.</summary>
-    public async Task<TimeSpan> RestartPrimaryAsync()
+    public string DataDirectory(int server) => _folder.At(Text(server));
+
+    /// <summary>Kills a server together with any child that it has forked.</summary>
+    public void Kill(int server)
     {
-        _children[0].Dispose();
-        _children.RemoveAt(0);
-        var began = Stopwatch.GetTimestamp();
-        await StartAsync(0).ConfigureAwait(false);
-        return Stopwatch.GetElapsedTime(began);
+        _children[server]?.Dispose();
+        _children[server] = null;
+    }
+
+    public async Task StartAndWaitAsync(int server)
+    {
+        var directory = Directory.CreateDirectory(DataDirectory(server)).FullName;
+        List<string> arguments =
+        [
+            "--port", Text(_port + server), "--bind", "127.0.0.1", "--dir", directory, "--save", string.Empty,
+            "--repl-diskless-sync-delay", "0", .. _options,
+        ];
+        arguments.AddRange(_mode == RedisMode.InMemory ? ["--appendonly", "no"] : ["--appendonly", "yes", "--appendfsync", "always"]);
+        if (server > 0)
+            arguments.AddRange(["--replicaof", "127.0.0.1", Text(_port)]);
+        var child = _children[server] = new ChildProcess([_program, .. arguments]);
+
+        // The replica does not have to be in sync yet: DrainAsync waits for that before any measurement.
+        var endpoint = new IPEndPoint(IPAddress.Loopback, _port + server);
+        await child.EventuallyAsync(
+            () => Task.FromResult(RawClient.TryAsk(endpoint, "DBSIZE") is [':', ..]), "Redis has loaded its data", LoadTimeout);
     }
 
     public override ValueTask DisposeAsync()
     {
-        _children.ForEach(static child => child.Dispose());
+        for (var i = 0; i < _children.Length; i++)
+            Kill(i);
         _folder.Dispose();
         return ValueTask.CompletedTask;
-    }
-
-    private async Task StartAsync(int number)
-    {
-        var directory = Directory.CreateDirectory(_folder.At(Text(number))).FullName;
-        List<string> arguments =
-        [
-            "--port", Text(_port + number), "--bind", "127.0.0.1", "--dir", directory, "--save", string.Empty,
-            "--repl-diskless-sync-delay", "0",
-        ];
-        arguments.AddRange(_isDurable ? ["--appendonly", "yes", "--appendfsync", "always"] : ["--appendonly", "no"]);
-        if (number > 0)
-            arguments.AddRange(["--replicaof", "127.0.0.1", Text(_port)]);
-        _children.Insert(number, new ChildProcess([_program, .. arguments]));
-
-        // The replica does not have to be in sync yet: DrainAsync waits for that before any measurement.
-        var endpoint = new IPEndPoint(IPAddress.Loopback, _port + number);
-        await _children[number].EventuallyAsync(() => RawClient.TryAsk(endpoint, "DBSIZE") is [':', ..], "Redis has loaded its data");
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);

@@ -7,6 +7,9 @@ namespace AkkaKv.Benchmarks.Targets;
 /// <summary>A store under test: its server processes and its client protocol.</summary>
 internal abstract class Target : IAsyncDisposable
 {
+    /// <summary>The time that a server may take to load its data. Ten million keys can take minutes.</summary>
+    protected static readonly TimeSpan LoadTimeout = TimeSpan.FromMinutes(15);
+
     public abstract string Name { get; }
 
     /// <summary>The version of the running servers.</summary>

@@ -1,0 +1,74 @@
+using System.Text.Json;
+using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Targets;
+
+namespace AkkaKv.Benchmarks.Churn;
+
+/// <summary>Measures what realistic data costs one server in memory, CPU, disk and restart time, beside Redis and Valkey.</summary>
+internal static class ChurnCommand
+{
+    public const string Help = """
+        churn [--only sessions,hashes,cache] [--stores akkakv,redis,valkey] [--against DIRECTORY] [--keys 1000000] [--seconds 20]
+              [--times 1] [--cache-mib 200] [--port 21000]
+          Loads one new server with keys of varying length, overwrites them at random for --seconds, then kills and restarts it and
+          verifies its data. Prints memory, CPU, disk use, the longest waits of other clients, and the restart time.
+          Measures redis-server and valkey-server too, if they are on the PATH; --stores selects the stores, and requires them.
+          --against also measures the server build in DIRECTORY. --times repeats the runs by turns, and prints the medians.
+        """;
+
+    private static readonly Peer[] Peers = [Peer.Redis, Peer.Valkey];
+
+    private delegate Task<IRestartableTarget> Starter(ChurnWorkload workload);
+
+    public static async Task<int> RunAsync(Flags flags)
+    {
+        var workloads = flags.Select("--only", ChurnWorkload.All, static workload => workload.Name);
+        var (keys, duration, times) = (flags.Count("--keys", 1_000_000), flags.Count("--seconds", 20), flags.Count("--times", 1));
+        var stores = SelectStores(flags);
+        flags.RejectUnknown();
+
+        foreach (var workload in workloads)
+        {
+            var results = new List<ChurnResult>();
+            foreach (var (store, start) in Enumerable.Repeat(stores, times).SelectMany(static round => round))
+            {
+                await using var target = await start(workload).ConfigureAwait(false);
+                results.Add(await new ChurnTrial(target, store, workload, keys, TimeSpan.FromSeconds(duration)).RunAsync());
+                await Console.Error.WriteLineAsync(JsonSerializer.Serialize(results[^1])).ConfigureAwait(false);
+            }
+
+            Console.WriteLine(new ChurnReport(workload, keys, results).Details());
+        }
+
+        return 0;
+    }
+
+    private static List<(string Name, Starter Start)> SelectStores(Flags flags)
+    {
+        var (port, cacheBytes) = (flags.Number("--port", 21_000), flags.Count("--cache-mib", 200) * 1024L * 1024);
+        var names = flags.Select("--stores", [ChurnReport.ThisBuildName, .. Peers.Select(static peer => peer.Name)], static name => name);
+        List<(string, Starter)> stores = [];
+        if (names.Contains(ChurnReport.ThisBuildName))
+            stores.Add((ChurnReport.ThisBuildName, AkkaKv(build: null)));
+        if (flags.Text("--against") is { } other)
+        {
+            stores.Add(File.Exists(ServerBuild.In(other).Assembly)
+                ? (ChurnReport.OtherBuildName, AkkaKv(other))
+                : throw new ArgumentException($"--against: {ServerBuild.In(other).Assembly} does not exist."));
+        }
+
+        foreach (var peer in Peers.Where(peer => names.Contains(peer.Name)))
+        {
+            if ((flags.Has("--stores") ? peer.Require() : peer.Find()) is { } program)
+                stores.Add((peer.Name, Redis(program)));
+        }
+
+        return stores;
+
+        Starter AkkaKv(string? build) => async workload => await LocalCluster.StartAsync(
+            port, workload.Evicts ? $"max-memory = {cacheBytes}, max-memory-policy = allkeys-lru" : "", count: 1, build);
+
+        Starter Redis(string program) => async workload => await RedisTarget.StartAsync(
+            program, port, RedisMode.Durable, workload.Evicts ? ["--maxmemory", $"{cacheBytes}", "--maxmemory-policy", "allkeys-lru"] : []);
+    }
+}

@@ -1,0 +1,75 @@
+using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Targets;
+
+namespace AkkaKv.Benchmarks.Churn;
+
+/// <summary>Renders the results of one workload, with a column for each store. A cell is the median of the store's runs.</summary>
+internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<ChurnResult> results)
+{
+    public const string ThisBuildName = "AkkaKv";
+    public const string OtherBuildName = "Other build";
+
+    private static readonly Row Peak = new("Peak resident memory (MB)", static run => run.PeakBytes / 1e6);
+    private static readonly Row Fork = new("Added by a forked child (MB)", static run => run.ForkBytes / 1e6);
+    private static readonly Row Cpu = new("CPU per write (µs)", static run => run.MicrosecondsPerWrite);
+    private static readonly Row Restart = new("Restart after `kill -9` (s)", static run => run.RestartSeconds);
+
+    private static readonly Row[] Rows =
+    [
+        new("Keys held", static run => run.KeysHeld),
+        new("Idle resident memory (MB)", static run => run.IdleBytes / 1e6),
+        Peak,
+        new("Peak above idle (MB)", static run => (run.PeakBytes - run.IdleBytes) / 1e6),
+        Fork,
+        new("`used_memory` (MB)", static run => run.UsedMemoryBytes / 1e6),
+        new("Keys loaded per second", static run => run.LoadPerSecond),
+        new("Overwrites per second", static run => run.WritesPerSecond),
+        Cpu,
+        new("Added by forked children (µs)", static run => run.ForkMicrosecondsPerWrite),
+        new("Garbage collection (% of CPU)", static run => run.CollectorPercent),
+        new("Bytes written to disk per byte", static run => run.WriteAmplification),
+        new("Space on disk (MB)", static run => run.DiskBytes / 1e6),
+        new("Longest GET of another client (ms)", static run => run.LongestGetMs),
+        new("Longest SET of another client (ms)", static run => run.LongestSetMs),
+        Restart,
+        new("Peak memory in the restart (MB)", static run => run.RestartPeakBytes / 1e6),
+        new("Garbage collection in the restart (% of CPU)", static run => run.RestartCollectorPercent),
+    ];
+
+    private readonly ILookup<string, ChurnResult> _runs = results.ToLookup(static result => result.Store);
+
+    /// <summary>Renders every figure, and its ratio to Redis and to the other build where those were measured.</summary>
+    public string Details() => Render(
+        FormattableString.Invariant($"{workload.Title}, {keys:N0} keys"),
+        Rows,
+        [.. new[] { Peer.Redis.Name, OtherBuildName }.Where(store => _runs.Contains(store) && _runs.Contains(ThisBuildName))]);
+
+    /// <summary>Renders the README's table.</summary>
+    public string Headline() => Render(
+        FormattableString.Invariant($"One server, {keys:N0} {workload.Name} of {workload.MeanBytes} bytes on average"),
+        [Peak, Fork, Cpu, Restart],
+        []);
+
+    private string Render(string title, Row[] rows, string[] baselines)
+    {
+        var stores = _runs.Select(static runs => runs.Key).ToList();
+        return Table.Render(
+            [title, .. stores, .. baselines.Select(static baseline => $"{ThisBuildName} / {baseline}")],
+            rows.Where(row => stores.Exists(store => Median(row, store) is not null)).Select(row => stores
+                .Select(store => Median(row, store))
+                .Concat(baselines.Select(baseline => Ratio(row, baseline)))
+                .Select(Table.Number)
+                .Prepend(row.Label)));
+    }
+
+    private double? Ratio(Row row, string baseline) =>
+        Median(row, baseline) is > 0 and var other ? Median(row, ThisBuildName) / other : null;
+
+    private double? Median(Row row, string store)
+    {
+        var values = _runs[store].Select(row.Value).OfType<double>().Order().ToList();
+        return values.Count == 0 ? null : (values[(values.Count - 1) / 2] + values[values.Count / 2]) / 2;
+    }
+
+    private sealed record Row(string Label, Func<ChurnResult, double?> Value);
+}

@@ -1,0 +1,20 @@
+using System.Collections.Immutable;
+using System.Net;
+
+namespace AkkaKv.Benchmarks.Targets;
+
+/// <summary>A store that speaks RESP, and whose servers keep their data through a crash. Servers are identified by their index.</summary>
+internal interface IRestartableTarget : IAsyncDisposable
+{
+    string Version { get; }
+
+    ImmutableArray<IPEndPoint> Servers { get; }
+
+    string DataDirectory(int server);
+
+    /// <summary>Sends SIGKILL, and waits for the end of the process.</summary>
+    void Kill(int server);
+
+    /// <summary>Starts a stopped server, and waits until it serves its data.</summary>
+    Task StartAndWaitAsync(int server);
+}
