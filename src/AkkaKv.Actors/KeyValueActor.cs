@@ -318,7 +318,7 @@ internal sealed class KeyValueActor : ReplicationShell
 
     private void ConsiderSnapshot(Replica replica)
     {
-        _writer!.SetStateSnapshotBytes(replica.State.SnapshotBytes);
+        _writer!.SetStateSnapshotBytes(replica.State.SnapshotBytes, replica.State.AppliedIndex);
         _schedule.OnApplied(replica.State.AppliedIndex);
 
         // The disk reserve holds one snapshot, and an incoming one is about to replace this state anyway.

@@ -10,6 +10,9 @@ internal interface IFileSystem
     /// <summary>The directory's path, for error messages.</summary>
     string Root { get; }
 
+    /// <summary>False if <see cref="SyncDirectory"/> does nothing, so that a rename becomes durable only after some time.</summary>
+    bool SyncsDirectory => true;
+
     /// <summary>Locks the directory until the result is disposed, creating the lock file if needed.</summary>
     /// <exception cref="StorageRefusedException">Another process holds the lock, or the directory is inaccessible.</exception>
     IDisposable Lock(string name);
@@ -61,6 +64,9 @@ internal interface IFile : IDisposable
     /// <summary>The file's current length in bytes.</summary>
     long Length { get; }
 
+    /// <summary>The unit of the page cache. A write to a part of a page that is not cached must first read that page from disk.</summary>
+    int PageBytes => 1;
+
     /// <summary>Reads into <paramref name="destination"/>, starting at <paramref name="offset"/>.</summary>
     /// <returns>The number of bytes read, which is less than requested only at the end of the file.</returns>
     int Read(long offset, Span<byte> destination);
@@ -72,4 +78,12 @@ internal interface IFile : IDisposable
 
     /// <summary>Blocks until all previous writes are durable. After a failure, the content on disk is unknown.</summary>
     void Sync();
+
+    /// <summary>
+    /// Removes the synced content from <paramref name="offset"/> on from the page cache. Linux caches what was read or written in bulk as
+    /// large folios, and processes and accounts a whole folio for every small write to it.
+    /// </summary>
+    void DropCache(long offset = 0)
+    {
+    }
 }

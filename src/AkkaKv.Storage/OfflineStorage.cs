@@ -19,7 +19,7 @@ internal sealed class OfflineStorage : IDisposable
     {
         (_files, _lock) = (files, directoryLock);
         Identity = StorageIdentity.Read(files);
-        _snapshots = new SnapshotDirectory(files, pause: null, new DiskReserve(files));
+        _snapshots = new SnapshotDirectory(files, createThrottle: null, new DiskReserve(files));
         _log = LogRecovery.Run(files, Identity.StoreId, isReadOnly: true);
     }
 

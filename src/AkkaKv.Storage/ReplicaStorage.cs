@@ -12,8 +12,8 @@ namespace AkkaKv.Storage;
 /// <summary>
 /// A server's persistent state. It is opened and recovered at startup, and stays locked until the server stops. The directory contains
 /// <c>identity</c>, <c>lock</c>, <c>log-&lt;first index&gt;.wal</c>, <c>log-next.wal</c> (the preallocated next segment),
-/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files, <c>roster</c> once the servers have changed, and
-/// <c>distrusted</c> if the storage must not be used again.
+/// <c>snapshot-&lt;index&gt;.kv</c>, <c>reserve</c>, <c>*.tmp</c> for incomplete files and old segments that will be reused, <c>roster</c>
+/// once the servers have changed, and <c>distrusted</c> if the storage must not be used again.
 /// </summary>
 /// <remarks>
 /// The log is the source of truth. A snapshot becomes current when a log record that refers to it is durable. Only then are the previous
@@ -31,6 +31,7 @@ internal sealed class ReplicaStorage : IDisposable
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
     private long _stateBytes;
+    private long _stateIndex;
     private long _cleanupDueAtStateBytes;
     private volatile bool _isSegmentRefused;
 
@@ -43,7 +44,7 @@ internal sealed class ReplicaStorage : IDisposable
         _reserve = new DiskReserve(files);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
         _lateGrowthBytesMin = options.LateGrowthBytesMin;
-        Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? PauseSnapshot : null, _reserve);
+        Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? CreateSnapshotThrottle : null, _reserve);
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
@@ -54,7 +55,7 @@ internal sealed class ReplicaStorage : IDisposable
             else VerifySnapshot(content.Base);
             Snapshots.DropAllExcept(content.Base.Index);
             Identity = UpdateIdentity(identity, content);
-            Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasSpare));
+            Log = new WriteAheadLog(files, options, recovered, Snapshots, OpenSource(options, recovered.HasNext));
             Log.Start();
         }
         catch
@@ -103,6 +104,9 @@ internal sealed class ReplicaStorage : IDisposable
     /// because a snapshot is written beside the previous one.
     /// </summary>
     private long LateGrowthBytes => Math.Max(_segmentBytes / 2, 2 * _lateGrowthBytesMin);
+
+    /// <summary>A snapshot frees about as much log as there is data. The reserve is as large, so spares take no extra space.</summary>
+    private long SpareBytesMax => StateSnapshotBytes + (2L * _segmentBytes);
 
     /// <summary>Locks the directory and recovers the storage. An empty directory becomes uninitialized storage.</summary>
     /// <exception cref="DamagedDataException">Durable data is damaged (exit code 3).</exception>
@@ -209,6 +213,16 @@ internal sealed class ReplicaStorage : IDisposable
     }
 
     /// <summary>
+    /// The last entry that <see cref="StateSnapshotBytes"/> includes. The host sets it after that size, on any thread. Until it does, the
+    /// whole log after the snapshot counts as growth of the data.
+    /// </summary>
+    public LogIndex StateIndex
+    {
+        get => new(Volatile.Read(ref _stateIndex));
+        set => Volatile.Write(ref _stateIndex, value.Value);
+    }
+
+    /// <summary>
     /// True if the log or the data has grown enough that <see cref="CleanUp"/> must enlarge the disk reserve. Readable from any thread.
     /// </summary>
     public bool IsCleanupDue =>
@@ -228,7 +242,8 @@ internal sealed class ReplicaStorage : IDisposable
 
         // Retain the log after any snapshot that is being transferred. Otherwise the follower would need a new snapshot each time it
         // finishes one.
-        Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments);
+        Log.DropThrough(LogIndex.Min(Log.Base.Index, Snapshots.OldestOpen()), pause, _retainedSegments, TryKeepAsSpare);
+        while (_reserve.TakeSpare(keptBytes: SpareBytesMax) is { } spare) _files.DeleteDurably(spare, pause);
         _diskSpace = UpdateReserve();
         if (_diskSpace == DiskRoom.Enough) return _diskSpace;
         Log.DropThrough(Log.Base.Index, pause);
@@ -296,8 +311,9 @@ internal sealed class ReplicaStorage : IDisposable
 
     private static void RemoveTemporaries(IFileSystem files)
     {
-        foreach (var name in files.List())
-            if (FileNames.IsTemporary(name)) files.Delete(name);
+        var names = files.List().Where(FileNames.IsTemporary).ToLookup(FileNames.IsSpare);
+        foreach (var name in names[false]) files.Delete(name);
+        if (names.Contains(true)) new DiskReserve(files).AbsorbOldSpares(names[true]);
     }
 
     /// <summary>
@@ -331,9 +347,9 @@ internal sealed class ReplicaStorage : IDisposable
         return updated;
     }
 
-    private ISegmentSource OpenSource(StorageOptions options, bool hasSpare)
+    private ISegmentSource OpenSource(StorageOptions options, bool hasNext)
     {
-        var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasSpare, TryAdmitSegment);
+        var factory = new SegmentFactory(_files, _reserve, options.SegmentBytes, hasNext, TryAdmitSegment);
         return options.PrepareInBackground ? new BackgroundSegmentSource(factory) : factory;
     }
 
@@ -344,16 +360,18 @@ internal sealed class ReplicaStorage : IDisposable
     private (long Next, long Needed) MeasureSnapshots()
     {
         // Measure the log first, so that a concurrent checkpoint can only enlarge the result.
-        var log = Log.BytesAfterSnapshot;
+        var log = Log.BytesAfter(Log.Base.Index);
+        var unapplied = Log.BytesAfter(LogIndex.Max(StateIndex, Log.Base.Index));
         var (current, pending) = Snapshots.Measure(Log.Base.Index);
 
         // The state lacks entries that are not applied yet, and all data while a snapshot is loading.
-        var next = Math.Max(current + log, ExpectedSnapshotBytes);
+        var expected = ExpectedSnapshotBytes;
+        var next = Math.Max(expected, Math.Min(current + log, Math.Max(current, expected) + unapplied));
 
         // A snapshot that has grown leaves less space for its successor. The segments that it frees make up for that, except for the
         // entries in the segment in which it ends.
         var freed = Math.Max(0, log - _segmentBytes);
-        var growth = next - current - freed;
+        var growth = Math.Max(0, next - current - freed);
         return (next, Math.Max(0, next + growth + LateGrowthBytes - pending));
     }
 
@@ -378,10 +396,22 @@ internal sealed class ReplicaStorage : IDisposable
         return isOutgrown ? _segmentBytes / 2 : MeasureSnapshots().Needed;
     }
 
-    /// <summary>Throttles a snapshot, unless the log needs the segments that it frees.</summary>
-    private void PauseSnapshot(TimeSpan time)
+    /// <summary>Throttles a snapshot, unless it falls behind the log, or the log needs the segments that it frees.</summary>
+    private IoThrottle CreateSnapshotThrottle()
     {
-        if (!_isSegmentRefused) Thread.Sleep(time);
+        var pace = new SnapshotPace(Log.Written, freeLogBytes: _segmentBytes);
+        return new IoThrottle(time =>
+        {
+            if (pace.MayPauseAfterChunk(Log.Written) && !_isSegmentRefused) Thread.Sleep(time);
+        });
+    }
+
+    /// <summary>A reused segment gets entries at once after its rename, so that must be durable on demand.</summary>
+    private bool TryKeepAsSpare(LogSegment segment)
+    {
+        if (!_files.SyncsDirectory) return false;
+        _reserve.AddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
+        return true;
     }
 
     /// <summary>
@@ -394,9 +424,10 @@ internal sealed class ReplicaStorage : IDisposable
         var (next, forSnapshots) = MeasureSnapshots();
         var headroom = Math.Max(_segmentBytes / 2, next / 8);
 
-        // A snapshot that frees all segments but one does not end a shortage if the spare is about to take that space again.
-        var lacksSpare = _diskSpace == DiskRoom.Short && Log.Summary.Segments == 1 && !_files.List().Contains(FileNames.NextSegment);
-        var needed = forSnapshots + ((lacksSpare ? 2L : 1L) * _segmentBytes);
+        // A snapshot that frees all segments but one does not end a shortage if the next one is about to take that space again.
+        var lacksNext = _diskSpace == DiskRoom.Short && Log.Summary.Segments == 1
+            && !_files.List().Any(static name => name is FileNames.NextSegment or FileNames.ReusedSegment);
+        var needed = forSnapshots + ((lacksNext ? 2L : 1L) * _segmentBytes);
         var isEnough = _reserve.TryResize(needed + headroom);
 
         // Without the headroom, a shortage must be noticed before the data has grown by LateGrowthBytes.

@@ -29,9 +29,7 @@ internal static class StorageReplacement
         if (!TryPrepare(files, open, folder))
         {
             // The reserve holds no data, and is about as large as a snapshot. A server allocates it again when it starts.
-            var hasReserve = files.List().Contains(FileNames.Reserve);
-            if (hasReserve) files.Delete(FileNames.Reserve);
-            if (!hasReserve || !TryPrepare(files, open, folder))
+            if (!DiskReserve.TryDelete(files) || !TryPrepare(files, open, folder))
                 throw new StorageRefusedException($"the disk of {files.Root} has no space for a copy of the data, which is unchanged");
         }
 

@@ -15,6 +15,7 @@ public sealed class SeedTests
     private const int ScriptersOfSchedule = 3;
 
     private static readonly int ScheduleCountOfFive = LongRun.Count(40, 200);
+    private static readonly int ScheduleCountOfReuse = LongRun.Count(16, 200);
     private static readonly int ScheduleCountOfTransfers = LongRun.Count(40, 200);
 
     /// <summary>
@@ -53,6 +54,22 @@ public sealed class SeedTests
     [Fact]
     public void No_schedule_of_five_servers_violates_an_invariant() =>
         Schedules.AssertAllPass(500_001, ScheduleCountOfFive, new() { Servers = 5 }, static _ => { });
+
+    [Fact]
+    public void Reused_segments_survive_the_faults_of_every_schedule()
+    {
+        var (reused, crashes) = (0, 0);
+        for (var seed = 600_001UL; seed <= 600_000UL + (ulong)ScheduleCountOfReuse; seed++)
+        {
+            var cluster = new SimulatedCluster(seed, change: static plan => plan.WithReusedSegments());
+            var failure = Schedules.Run(cluster);
+            Assert.True(failure is null, $"seed {seed} with reused segments: {failure}");
+            reused += cluster.Servers.Sum(static server => server.Disk.ReusedSegments);
+            crashes += cluster.Crashes[(int)FileWork.Reuse];
+        }
+
+        Assert.True(reused > 40 && crashes > 10, $"Too little coverage: {reused} reused segments, {crashes} crashes while reusing one");
+    }
 
     [Fact]
     public void Transactions_are_atomic_and_isolated_in_every_schedule()

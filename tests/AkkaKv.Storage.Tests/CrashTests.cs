@@ -10,7 +10,22 @@ public sealed class CrashTests
     /// </summary>
     private const int FirstLargeSeed = 7;
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 9)];
+    /// <summary>From this seed on, the log continues in old segments. Odd seeds have a page cache.</summary>
+    private const int FirstReusingSeed = 10;
+    private const int LastSeed = 13;
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LastSeed)];
+
+    [Fact]
+    public void Workloads_reuse_segments()
+    {
+        for (var seed = FirstReusingSeed; seed <= LastSeed; seed++)
+        {
+            var disk = CreateDisk(seed, call: 0);
+            CreateWorkload(disk, seed).Run(Steps(seed));
+            Assert.True(disk.ReusedSegments > 1, $"Too little coverage: seed {seed} reuses {disk.ReusedSegments} segments");
+        }
+    }
 
     [Theory]
     [MemberData(nameof(Seeds))]
@@ -46,7 +61,7 @@ public sealed class CrashTests
         {
             for (var second = 1; second <= 30; second++)
             {
-                var disk = new SimulatedFileSystem((ulong)(seed * 1000) + (ulong)first);
+                var disk = CreateDisk(seed, first);
                 var work = CreateWorkload(disk, seed);
                 disk.Inject = operation => operation.Number == first ? new FileFault(FaultKind.CrashBefore) : default;
                 RunUntilFault(() => work.Run(Steps(seed)));
@@ -87,7 +102,7 @@ public sealed class CrashTests
         var calls = CountCalls(seed);
         for (var call = 1L; call <= calls; call++)
         {
-            var disk = new SimulatedFileSystem((ulong)(seed * 1000) + (ulong)call);
+            var disk = CreateDisk(seed, call);
             var work = CreateWorkload(disk, seed);
             disk.Inject = operation => operation.Number == call ? fault : default;
             RunUntilFault(() => work.Run(Steps(seed)));
@@ -103,14 +118,17 @@ public sealed class CrashTests
         }
     }
 
-    private static StorageWorkload CreateWorkload(SimulatedFileSystem disk, int seed) =>
-        new(disk, (ulong)seed, seed < FirstLargeSeed ? 450 : 4_000);
+    private static SimulatedFileSystem CreateDisk(int seed, long call) =>
+        new((ulong)(seed * 1000) + (ulong)call) { PageBytes = seed >= FirstReusingSeed && seed % 2 == 1 ? 4096 : 1 };
 
-    private static int Steps(int seed) => seed < FirstLargeSeed ? 25 : 12;
+    private static StorageWorkload CreateWorkload(SimulatedFileSystem disk, int seed) =>
+        new(disk, (ulong)seed, seed < FirstLargeSeed ? 450 : 4_000) { ReusesSegments = seed >= FirstReusingSeed };
+
+    private static int Steps(int seed) => seed is < FirstLargeSeed or >= FirstReusingSeed ? 25 : 12;
 
     private static long CountCalls(int seed)
     {
-        var disk = new SimulatedFileSystem((ulong)seed);
+        var disk = CreateDisk(seed, call: 0);
         CreateWorkload(disk, seed).Run(Steps(seed));
         return disk.Operations;
     }

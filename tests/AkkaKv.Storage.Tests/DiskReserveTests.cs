@@ -46,16 +46,25 @@ public sealed class DiskReserveTests
     /// space that it gets before a snapshot that frees almost nothing is written, and then one that covers the whole log.
     /// </summary>
     [Theory]
-    [InlineData(10)]
-    [InlineData(1_000)]
-    public void Log_and_snapshots_cycle_for_ever_after_growth_is_refused(int entriesPerSnapshot)
+    [InlineData(10, false)]
+    [InlineData(1_000, false)]
+    [InlineData(10, true)]
+    [InlineData(1_000, true)]
+    public void Log_and_snapshots_cycle_for_ever_after_growth_is_refused(int entriesPerSnapshot, bool isStateKnown)
     {
         const int EntryBytes = 900;
         for (var capacity = 80 * 1024; capacity < 240 * 1024; capacity += 7 * 1024)
         {
             using var storage = Records.Open(new SimulatedFileSystem { CapacityBytes = capacity });
-            var last = 0;
-            bool TryAppend() => storage.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 1 && ++last > 0;
+            var (last, keysMax) = (0, int.MaxValue);
+            bool TryAppend()
+            {
+                if (storage.Log.Write([Records.Append(1, last + 1, EntryBytes)]) == 0) return false;
+                last++;
+                if (isStateKnown) (storage.StateSnapshotBytes, storage.StateIndex) = (Math.Min(last, keysMax) * EntryBytes, new(last));
+                return true;
+            }
+
             DiskRoom Snapshot(int index, int keys)
             {
                 storage.WriteSnapshot(Records.At(1, index), keys * EntryBytes);
@@ -68,7 +77,7 @@ public sealed class DiskReserveTests
                 if (TryAppend() && last % entriesPerSnapshot == 0) Snapshot(last, last);
             }
 
-            var keys = last + 3;
+            var keys = keysMax = last + 3;
             for (var cycle = 0; cycle < 6; cycle++)
             {
                 var before = last;
@@ -78,6 +87,7 @@ public sealed class DiskReserveTests
                 if (last > before + 1) Snapshot(last, keys);
             }
 
+            keysMax = 0;
             Assert.True(TryAppend());
             Assert.True(Snapshot(last, keys: 0) >= DiskRoom.Low, $"A flush does not free a disk of {capacity} bytes.");
         }
@@ -101,6 +111,23 @@ public sealed class DiskReserveTests
 
         again.TakeSnapshot(120);
         Assert.Equal(DiskRoom.Enough, again.CleanUp());
+    }
+
+    [Fact]
+    public void Only_entries_that_are_not_applied_count_as_growth()
+    {
+        using var storage = Records.Open(_disk);
+        storage.WriteAll(Records.Appends(1, 1, 400, 1_000));
+        long Reserved(int applied)
+        {
+            (storage.StateSnapshotBytes, storage.StateIndex) = (50_000, new LogIndex(applied));
+            Assert.Equal(DiskRoom.Enough, storage.CleanUp());
+            return _disk.UsedBytes - storage.Log.Summary.Bytes;
+        }
+
+        Assert.InRange(Reserved(applied: 0), 400_000, 650_000);
+        Assert.InRange(Reserved(applied: 300), 150_000, 230_000);
+        Assert.InRange(Reserved(applied: 400), 50_000, 90_000);
     }
 
     [Fact]

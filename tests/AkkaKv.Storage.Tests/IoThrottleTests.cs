@@ -30,13 +30,23 @@ public sealed class IoThrottleTests
     {
         var pauses = 0;
         var disk = new SimulatedFileSystem();
-        var storage = new SnapshotDirectory(disk, _ => pauses++, new DiskReserve(disk));
+        var storage = new SnapshotDirectory(disk, () => new IoThrottle(_ => pauses++), new DiskReserve(disk));
         Write(storage.Receive(Records.Cluster, Records.At(1, 5)));
         Assert.Equal(0, pauses);
 
         // Two pauses while writing, and two while verifying.
         Write(storage.Create(Records.Cluster, Records.At(1, 6)));
         Assert.Equal(4, pauses);
+    }
+
+    [Fact]
+    public void Snapshot_pauses_only_while_it_is_ahead_of_the_log()
+    {
+        const int Start = 5_000_000, Free = 1_000_000, PerChunk = IoThrottle.ChunkBytes / 4;
+        var pace = new SnapshotPace(Start, Free);
+        Assert.True(pace.MayPauseAfterChunk(Start + Free + PerChunk));
+        Assert.False(pace.MayPauseAfterChunk(Start + Free + (3 * PerChunk)));
+        Assert.True(pace.MayPauseAfterChunk(Start + Free + (3 * PerChunk)));
     }
 
     private static void Write(SnapshotFileWriter writer)

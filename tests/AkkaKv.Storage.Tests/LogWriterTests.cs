@@ -142,7 +142,7 @@ public sealed class LogWriterTests
         using var writer = new LogWriter(storage, _listener);
         Assert.True(SpinWait.SpinUntil(() => !storage.IsCleanupDue, TimeSpan.FromSeconds(30)));
 
-        writer.SetStateSnapshotBytes(300_000);
+        writer.SetStateSnapshotBytes(300_000, LogIndex.Zero);
 
         _listener.WaitForDiskSpace(DiskRoom.Short);
     }

@@ -15,6 +15,28 @@ public sealed class OsFileSystemTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    public void Segments_are_reused_only_where_a_rename_can_be_synced(bool isPortable)
+    {
+        var files = OpenFileSystem(_folder.At("1"), isPortable);
+        var hadSpares = false;
+        using (var storage = ReplicaStorage.Open(files, Records.Options with { PrepareInBackground = true }))
+        {
+            for (var first = 1; first < 200; first += 40)
+            {
+                storage.WriteAll(Records.Appends(1, first, first + 39, 1_000));
+                storage.TakeSnapshot(first + 29);
+                hadSpares |= files.List().Any(FileNames.IsSpare);
+            }
+        }
+
+        Assert.Equal(files is OsFileSystem, hadSpares);
+        using var again = ReplicaStorage.Open(files, Records.Options);
+        Assert.Equal(Enumerable.Range(191, 10), again.Entries.Select(entry => (int)entry.Index.Value));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     public void Storage_on_a_real_disk_is_recovered(bool isPortable)
     {
         var files = OpenFileSystem(_folder.At("1"), isPortable);

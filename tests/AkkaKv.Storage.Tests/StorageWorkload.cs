@@ -19,6 +19,9 @@ internal sealed class StorageWorkload(SimulatedFileSystem disk, ulong seed, int 
     private List<StorageModel> _inFlight = [];
     private ReplicaStorage? _storage;
 
+    /// <summary>Whether snapshots cover the whole log, and come so often that most segments are reused.</summary>
+    public bool ReusesSegments { get; init; }
+
     public void Run(int steps)
     {
         _storage = Records.Open(disk);
@@ -64,6 +67,9 @@ internal sealed class StorageWorkload(SimulatedFileSystem disk, ulong seed, int 
                 break;
             case 1 when _durable!.Last > _durable.Base.Index:
                 Rewrite();
+                break;
+            case 2 or 5 or 6 when ReusesSegments && _durable!.Entries.Count > 0:
+                Checkpoint(_durable.Entries[^1].Position);
                 break;
             case 2 when _durable!.Entries.Count > 3:
                 Checkpoint(_durable.Entries[_durable.Entries.Count / 2].Position);

@@ -2,8 +2,8 @@ namespace AkkaKv.Storage.FileSystem;
 
 /// <summary>
 /// Disk space that is held back so that a full disk can be freed again: a snapshot must be written before the log it covers can be deleted,
-/// and deleting keys requires log entries. The reserve is a preallocated empty file. It shrinks when a write hits a full disk, and grows
-/// back when space is available. Thread-safe.
+/// and deleting keys requires log entries. The reserve consists of spares, which are old log segments that wait to be reused, and of a
+/// preallocated empty file for the rest. It shrinks when a write hits a full disk, and grows back when space is available. Thread-safe.
 /// </summary>
 internal sealed class DiskReserve
 {
@@ -12,14 +12,36 @@ internal sealed class DiskReserve
 
     private readonly Lock _lock = new();
     private readonly IFileSystem _files;
+    private readonly Queue<(string Name, long Bytes)> _spares = new();
+
+    /// <summary>The size of the reserve. The spares alone may be larger.</summary>
     private long _bytes;
+    private long _fileBytes;
+    private long _spareBytes;
 
     public DiskReserve(IFileSystem files)
     {
         _files = files;
-        if (!files.List().Contains(FileNames.Reserve)) return;
-        using var file = files.Open(FileNames.Reserve);
-        _bytes = file.Length;
+        if (files.List().Contains(FileNames.Reserve)) _bytes = _fileBytes = LengthOf(FileNames.Reserve);
+    }
+
+    /// <summary>Deletes the reserve of a stopped server. Returns false if there is none.</summary>
+    public static bool TryDelete(IFileSystem files)
+    {
+        var names = files.List().Where(static name => name == FileNames.Reserve || FileNames.IsSpare(name)).ToList();
+        foreach (var name in names) files.Delete(name);
+        return names.Count > 0;
+    }
+
+    /// <summary>Moves the space of an earlier run's spares to the file. Only the run that wrote a segment knows what it contains.</summary>
+    public void AbsorbOldSpares(IEnumerable<string> names)
+    {
+        foreach (var name in names)
+        {
+            var bytes = LengthOf(name);
+            _files.Delete(name);
+            TryResize(_bytes + bytes);
+        }
     }
 
     /// <summary>Resizes the reserve. Returns false and leaves its size unchanged if the disk is too full.</summary>
@@ -29,7 +51,7 @@ internal sealed class DiskReserve
         {
             try
             {
-                if (bytes != _bytes) _files.Preallocate(FileNames.Reserve, bytes);
+                ResizeFile(Math.Max(0, bytes - _spareBytes));
             }
             catch (StorageFailureException exception) when (exception.IsDiskFull)
             {
@@ -38,6 +60,31 @@ internal sealed class DiskReserve
 
             _bytes = bytes;
             return true;
+        }
+    }
+
+    /// <summary>Durably removes a closed segment from the log, and keeps it as a spare. The next resize shrinks the file by it.</summary>
+    public void AddSpare(string segment, string spare, long bytes)
+    {
+        _files.Rename(segment, spare);
+        _files.SyncDirectory();
+        lock (_lock)
+        {
+            _spares.Enqueue((spare, bytes));
+            _spareBytes += bytes;
+        }
+    }
+
+    /// <summary>Takes a spare out of the reserve, and returns its name. Returns null if there is none.</summary>
+    /// <param name="keptBytes">The size up to which spares are not taken.</param>
+    public string? TakeSpare(long keptBytes = 0)
+    {
+        lock (_lock)
+        {
+            if (_spareBytes <= keptBytes) return null;
+            var name = DequeueSpare();
+            Restore();
+            return name;
         }
     }
 
@@ -93,10 +140,38 @@ internal sealed class DiskReserve
     {
         lock (_lock)
         {
-            if (_bytes == 0) return false;
-            _bytes = Math.Max(0, _bytes - StepBytes);
-            _files.Preallocate(FileNames.Reserve, _bytes);
+            var held = _fileBytes + _spareBytes;
+            if (held == 0) return false;
+            if (_fileBytes > 0) ResizeFile(Math.Max(0, _fileBytes - StepBytes));
+            else _files.Delete(DequeueSpare());
+            _bytes = Math.Min(_bytes, Math.Max(_fileBytes + _spareBytes, held - StepBytes));
+            Restore();
             return true;
         }
+    }
+
+    /// <summary>Lets the file make up for a spare that has left, if the disk has the space.</summary>
+    private void Restore()
+    {
+        if (_bytes > _fileBytes + _spareBytes && !TryResize(_bytes)) _bytes = _fileBytes + _spareBytes;
+    }
+
+    private string DequeueSpare()
+    {
+        var (name, bytes) = _spares.Dequeue();
+        _spareBytes -= bytes;
+        return name;
+    }
+
+    private void ResizeFile(long bytes)
+    {
+        if (bytes != _fileBytes) _files.Preallocate(FileNames.Reserve, bytes);
+        _fileBytes = bytes;
+    }
+
+    private long LengthOf(string name)
+    {
+        using var file = _files.Open(name);
+        return file.Length;
     }
 }

@@ -33,6 +33,12 @@ internal static class FileNames
     /// </summary>
     public const string NextSegment = "log-next.wal";
 
+    /// <summary>
+    /// The next segment if it is an old file that is reused. It holds no entries under this name, which is a temporary one.
+    /// </summary>
+    public const string ReusedSegment = "log-reused.wal" + Temporary;
+
+    private const string SparePrefix = "spare-";
     private const string Temporary = ".tmp";
     private const string LogPrefix = "log-";
     private const string LogSuffix = ".wal";
@@ -43,6 +49,11 @@ internal static class FileNames
     /// Returns a segment's name, which contains the first index it may hold. That index is unique among the segments in use.
     /// </summary>
     public static string Segment(LogIndex first) => $"{LogPrefix}{Padded(first.Value)}{LogSuffix}";
+
+    /// <summary>Returns the name of a segment that the log no longer needs, and that waits to be reused.</summary>
+    public static string Spare(long segment) => $"{SparePrefix}{Padded(segment)}{Temporary}";
+
+    public static bool IsSpare(string name) => TryParse(name, SparePrefix, Temporary, out _);
 
     public static string Snapshot(long index) => $"{SnapshotPrefix}{Padded(index)}{SnapshotSuffix}";
 

@@ -2,18 +2,24 @@ namespace AkkaKv.Storage.FileSystem;
 
 /// <summary>A read buffer that serves small sequential reads from large chunks of a file.</summary>
 /// <param name="file">The file to read.</param>
-/// <param name="chunkBytes">The minimum size of each read from the file.</param>
-internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBytes)
+/// <param name="buffer">The initial buffer, whose length is the minimum size of each read from the file.</param>
+/// <param name="length">The length of the part of the file that may be read.</param>
+internal sealed class FileWindow(IFile file, byte[] buffer, long length)
 {
     public const int ChunkBytes = 1024 * 1024;
 
-    private byte[] _buffer = new byte[(int)Math.Min(chunkBytes, file.Length)];
+    private byte[] _buffer = buffer;
     private long _start;
     private int _count;
 
+    public FileWindow(IFile file)
+        : this(file, new byte[(int)Math.Min(ChunkBytes, file.Length)], file.Length)
+    {
+    }
+
     public IFile File => file;
 
-    public long Length { get; } = file.Length;
+    public long Length => length;
 
     /// <summary>
     /// Returns <paramref name="bytes"/> bytes at <paramref name="offset"/>, or fewer at the end of the file. Valid until the next call.
@@ -45,13 +51,31 @@ internal sealed class FileWindow(IFile file, int chunkBytes = FileWindow.ChunkBy
         return Length;
     }
 
+    /// <summary>Returns a copy of a range, which is shorter at the end of the file. A long one does not pass through the buffer.</summary>
+    public byte[] ToArray(long offset, int bytes)
+    {
+        if (bytes <= _buffer.Length / 2) return GetSpan(offset, bytes).ToArray();
+        var copy = GC.AllocateUninitializedArray<byte>(bytes);
+        var count = Copy(offset, copy);
+        return count == bytes ? copy : copy[..count];
+    }
+
     private void Fill(long offset, int bytes)
     {
-        if (_buffer.Length < bytes) _buffer = new byte[bytes];
+        var buffer = _buffer.Length < bytes ? new byte[bytes] : _buffer;
+        (_count, _start, _buffer) = (Copy(offset, buffer), offset, buffer);
+    }
+
+    /// <summary>Copies what the buffer holds of a range, and reads the rest.</summary>
+    /// <returns>The number of bytes, which is less than requested only at the end.</returns>
+    private int Copy(long offset, Span<byte> target)
+    {
+        target = target[..(int)Math.Clamp(length - offset, 0, target.Length)];
+        var held = offset >= _start ? (int)Math.Clamp(_start + _count - offset, 0, target.Length) : 0;
+        if (held > 0) _buffer.AsSpan((int)(offset - _start), held).CopyTo(target);
         try
         {
-            _count = file.Read(offset, _buffer);
-            _start = offset;
+            return held == target.Length ? held : held + file.Read(offset + held, target[held..]);
         }
         catch (StorageFailureException exception) when (exception.IsUnreadable)
         {

@@ -21,6 +21,8 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
 
     public long Length => RandomAccess.GetLength(handle);
 
+    public int PageBytes => Environment.SystemPageSize;
+
     public unsafe int Read(long offset, Span<byte> destination)
     {
         var total = 0;
@@ -79,6 +81,8 @@ internal sealed class OsFile(string path, string name, SafeFileHandle handle) : 
         if (_largeWrites is var (from, to)) _ = NativeFile.Advise(handle, from, to - from, NativeFile.DontNeed);
         _largeWrites = null;
     }
+
+    public void DropCache(long offset = 0) => _ = NativeFile.Advise(handle, offset, length: 0, NativeFile.DontNeed);
 
     public void Dispose() => handle.Dispose();
 }

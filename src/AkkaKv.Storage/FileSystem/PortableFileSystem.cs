@@ -24,6 +24,8 @@ internal sealed class PortableFileSystem : IFileSystem
 
     public string Root { get; }
 
+    public bool SyncsDirectory => false;
+
     public IDisposable Lock(string name)
     {
         try

@@ -5,8 +5,8 @@ using AkkaKv.Storage.Wal;
 namespace AkkaKv.Storage.Recovery;
 
 /// <summary>The result of recovery: the log's state and the point at which writing continues.</summary>
-/// <param name="HasSpare">An unused preallocated segment exists.</param>
-internal sealed record RecoveredLog(LogState Content, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasSpare);
+/// <param name="HasNext">An unused preallocated segment exists.</param>
+internal sealed record RecoveredLog(LogState Content, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasNext);
 
 /// <summary>
 /// Recovers the log at startup (rule R11). Everything it returns is durable. The last batches are rewritten and synced, because a crash
@@ -118,8 +118,9 @@ internal sealed class LogRecovery
     }
 
     /// <summary>
-    /// Rewrites the batches that are not known to be synced, and zeroes the torn tail. Being readable does not prove that they are durable:
-    /// they may exist only in the page cache. After a failed fsync the kernel marks such pages clean, so a sync alone would not write them.
+    /// Rewrites the batches that are not known to be synced, and zeroes the rest of the file, which may hold a torn write. Being readable
+    /// does not prove that they are durable: they may exist only in the page cache. After a failed fsync the kernel marks such pages clean,
+    /// so a sync alone would not write them.
     /// </summary>
     private static void MakeTailDurable(SegmentScanner scanner, IFile file)
     {
@@ -141,6 +142,7 @@ internal sealed class LogRecovery
         }
 
         file.Sync();
+        file.DropCache(scanner.Offset);
     }
 
     /// <summary>

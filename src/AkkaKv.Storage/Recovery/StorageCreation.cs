@@ -35,7 +35,7 @@ internal static class StorageCreation
         var builder = new BatchBuilder();
         builder.Begin(LogFormat.Seed(storage, segment: 1), offset: 0);
         builder.AddSegmentHeader(header);
-        builder.Write(file, sequence: 1, new LogAddress(1, 0), chain: 0, out _);
+        builder.Write(file, file.Length, sequence: 1, new LogAddress(1, 0), chain: 0, out _);
         file.Sync();
     }
 

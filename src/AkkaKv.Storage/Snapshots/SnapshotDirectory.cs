@@ -15,13 +15,13 @@ internal sealed class SnapshotDirectory
     private readonly Dictionary<string, SnapshotFileWriter?> _temporaries = [];
     private readonly Dictionary<long, long> _complete = []; // Length in bytes by snapshot index.
     private readonly List<LogIndex> _openReaders = []; // The snapshot index of each open reader.
-    private readonly Action<TimeSpan>? _pause;
+    private readonly Func<IoThrottle>? _createThrottle;
 
     /// <param name="files">The data directory.</param>
-    /// <param name="pause">Throttles the writing of local snapshots; null for no throttling.</param>
+    /// <param name="createThrottle">Creates the throttle of a local snapshot; null for no throttling.</param>
     /// <param name="reserve">The space to use when the disk is full.</param>
-    internal SnapshotDirectory(IFileSystem files, Action<TimeSpan>? pause, DiskReserve reserve) =>
-        (_files, _pause, Reserve) = (files, pause, reserve);
+    internal SnapshotDirectory(IFileSystem files, Func<IoThrottle>? createThrottle, DiskReserve reserve) =>
+        (_files, _createThrottle, Reserve) = (files, createThrottle, reserve);
 
     internal DiskReserve Reserve { get; }
 
@@ -32,7 +32,7 @@ internal sealed class SnapshotDirectory
     /// <param name="position">The last position that the snapshot covers.</param>
     /// <exception cref="StorageFailureException">The disk is full or has failed.</exception>
     public SnapshotFileWriter Create(ClusterId cluster, LogPosition position) =>
-        Start(cluster, position, "", new IoThrottle(_pause));
+        Start(cluster, position, "", _createThrottle?.Invoke() ?? new IoThrottle(pause: null));
 
     /// <summary>Starts a snapshot that is received from another replica. It may be written concurrently with a local snapshot.</summary>
     public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position) =>

@@ -26,6 +26,9 @@ internal sealed class BatchBuilder
     private int _borrowedBytes;
     private int _records;
 
+    /// <summary>True if a block inside the last written batch starts like a batch header, as a client's value can make it do.</summary>
+    public bool HasImitation { get; private set; }
+
     /// <summary>The length of the batch so far, including borrowed payloads.</summary>
     private int Length => _length + _borrowedBytes;
 
@@ -76,30 +79,47 @@ internal sealed class BatchBuilder
 
     /// <summary>Adds the header, pads the batch with zeros to a block boundary, and writes it without syncing.</summary>
     /// <param name="file">The segment file.</param>
+    /// <param name="fileBytes">The file's length.</param>
     /// <param name="checksum">The header's checksum, which is the next batch's chain value.</param>
-    /// <returns>The number of bytes written.</returns>
-    public int Write(IFile file, long sequence, LogAddress durable, uint chain, out uint checksum)
+    /// <returns>The batch's length on disk.</returns>
+    public int Write(IFile file, long fileBytes, long sequence, LogAddress durable, uint chain, out uint checksum)
     {
         var header = new BatchHeader(sequence, durable, Length - LogFormat.BatchHeaderBytes, _records, PayloadChecksum(), chain);
         checksum = header.Write(LogFormat.Seed(_segmentSeed, _offset), _buffer);
-        var padding = header.Bytes - Length;
+        var padding = (int)(EndOfWrite(file.PageBytes, fileBytes, header.Bytes) - _offset) - Length;
         Grow(_length + padding);
         _buffer.AsSpan(_length, padding).Clear();
         _length += padding;
 
+        HasImitation = false;
         var (from, offset) = (0, _offset);
         foreach (var payload in _borrowed)
         {
-            file.Write(offset, _buffer.AsSpan(from, payload.Offset - from));
+            WritePart(file, offset, _buffer.AsSpan(from, payload.Offset - from));
             offset += payload.Offset - from;
-            file.Write(offset, payload.Bytes.Span);
+            WritePart(file, offset, payload.Bytes.Span);
             offset += payload.Bytes.Length;
             from = payload.Offset;
         }
 
-        file.Write(offset, _buffer.AsSpan(from, _length - from));
+        WritePart(file, offset, _buffer.AsSpan(from, _length - from));
         _borrowed.Clear();
         return header.Bytes;
+    }
+
+    /// <summary>The first write to a page fills all of it, so that the kernel need not read the rest from disk.</summary>
+    private long EndOfWrite(int pageBytes, long fileBytes, int batchBytes)
+    {
+        var end = _offset + batchBytes;
+        var lastPage = (end - 1) / pageBytes * pageBytes;
+        return lastPage < _offset ? end : Math.Min(lastPage + pageBytes, fileBytes);
+    }
+
+    private void WritePart(IFile file, long offset, ReadOnlySpan<byte> bytes)
+    {
+        var first = offset == _offset ? LogFormat.BlockBytes : (int)(-offset & (LogFormat.BlockBytes - 1));
+        for (var at = first; at < bytes.Length; at += LogFormat.BlockBytes) HasImitation |= BatchHeader.MayStartWith(bytes[at..]);
+        file.Write(offset, bytes);
     }
 
     private uint PayloadChecksum()

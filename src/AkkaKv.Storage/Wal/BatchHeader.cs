@@ -30,6 +30,9 @@ internal readonly record struct BatchHeader(
         return BinaryPrimitives.ReadInt64LittleEndian(source[24..]) == 0 ? durable : unchecked(durable + 1);
     }
 
+    /// <summary>Returns true if the bytes could be the start of a header, even if they are fewer than its magic number.</summary>
+    public static bool MayStartWith(ReadOnlySpan<byte> bytes) => "AKLB"u8.StartsWith(bytes[..Math.Min(bytes.Length, sizeof(uint))]);
+
     /// <returns>The header's checksum, which is the next batch's chain value.</returns>
     public uint Write(uint seed, Span<byte> destination)
     {

@@ -44,6 +44,13 @@ namespace AkkaKv.Storage.Wal;
 /// others are deleted. Each header identifies its predecessor, so recovery recognizes superseded segments left by a crash. The names
 /// of the segments in use are therefore unique and increase in the order of writing.
 /// </para>
+/// <para>
+/// <em>Reuse.</em> A segment that a snapshot has made obsolete can become a later one without being zero-filled. Its old batches then
+/// follow the new ones, and fail verification like zeros, because their address has another segment number. A client that knows the
+/// storage id could prepare a value that passes as a batch of a later segment. A file is therefore reused only if this process has written
+/// all of it, and no block in it starts with the magic number except real headers. The file has a temporary name until its header is
+/// durable, and its final name is durable before it gets any records. Recovery thus needs no rules for reused segments.
+/// </para>
 /// </summary>
 internal static class LogFormat
 {

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using AkkaKv.Core;
 using AkkaKv.Storage.FileSystem;
 
@@ -9,13 +10,15 @@ namespace AkkaKv.Storage.Wal;
 /// </summary>
 internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, LogSegment?> findSegment)
 {
-    /// <summary>The smallest read buffer. Small reads avoid allocating the full megabyte.</summary>
-    private const int WindowBytesMin = 64 * 1024;
+    /// <summary>The size of a read from the file for small records. What lies beyond the requested entries is read in vain.</summary>
+    private const int WindowBytes = 32 * 1024;
 
     private const int BytesPerRead = 4 * 1024 * 1024;
 
     private readonly List<Entry> _entries = [];
+    private byte[] _buffer = [];
     private FileWindow? _window;
+    private (LogAddress Address, long PayloadEnd, long End) _batch;
     private long _bytes;
 
     /// <summary>Enumerates all entries after an index, and holds only the result of one read in memory.</summary>
@@ -29,17 +32,24 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
 
     public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax)
     {
+        var number = 0L;
+        _buffer = ArrayPool<byte>.Shared.Rent(WindowBytes);
         try
         {
             // Fetch all runs before reading, because the window would not contain what the writer appends afterwards.
             foreach (var run in index.Find(from, 2 + (bytesMax / EntryIndex.RunBytes)))
             {
-                if (findSegment(run.Segment) is not { } segment || !ReadRun(run, segment, from, bytesMax)) break;
+                number = run.Segment;
+                if (findSegment(number) is not { } segment || !ReadRun(run, segment, from, bytesMax)) break;
             }
         }
-        catch (ObjectDisposedException)
+        catch (Exception e) when (e is ObjectDisposedException || (e is DamagedDataException && findSegment(number) is null))
         {
-            // The segment was deleted concurrently. The entries read so far are valid.
+            // The segment was deleted or reused concurrently. The entries read so far are valid.
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(_buffer);
         }
 
         return _entries;
@@ -49,45 +59,51 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     private bool ReadRun(EntryRun run, LogSegment segment, LogIndex from, int bytesMax)
     {
         if (_window?.File != segment.File)
-            _window = new FileWindow(segment.File, Math.Clamp(bytesMax, WindowBytesMin, FileWindow.ChunkBytes));
-        var offset = run.BatchOffset;
-        var next = run.First;
-        while (next <= run.Last)
+            _window = new FileWindow(segment.File, _buffer, segment.Tail.Offset > 0 ? segment.Tail.Offset : segment.Length);
+        if (_batch.Address != new LogAddress(segment.Number, run.BatchOffset)) OpenBatch(segment, run.BatchOffset);
+        var offset = run.RecordOffset;
+        for (var next = run.First; next <= run.Last;)
         {
-            var cursor = OpenBatch(segment, offset, out var header);
-            while (next <= run.Last && cursor.TryNext(out var record))
-            {
-                if (record.Kind != LogRecordKind.Append || record.Offset < run.RecordOffset) continue;
-                if (next >= from && !TryAddEntry(segment, record, next, bytesMax)) return false;
-                next = next.Next;
-            }
+            if (offset == _batch.PayloadEnd) offset = OpenBatch(segment, _batch.End);
+            var length = LengthOfRecord(segment, offset);
+            if (_entries.Count > 0 && _bytes + length - LogFormat.RecordHeaderBytes > bytesMax) return false;
+            if (!new RecordCursor(_window.ToArray(offset, length), segment.Seed, offset).TryNext(out var record))
+                throw Damage(segment, offset);
 
-            if (next <= run.Last && !cursor.IsAtEnd) throw Damage(segment, cursor.Offset);
-            offset += header.Bytes;
+            offset += length;
+            if (record.Kind != LogRecordKind.Append) continue;
+            if (next >= from) Add(segment, record, next);
+            next = next.Next;
         }
 
         return true;
     }
 
-    private RecordCursor OpenBatch(LogSegment segment, long offset, out BatchHeader header)
+    /// <returns>The offset of the batch's first record.</returns>
+    private long OpenBatch(LogSegment segment, long offset)
     {
         var seed = LogFormat.Seed(segment.Seed, offset);
-        if (!BatchHeader.TryRead(seed, _window!.GetSpan(offset, LogFormat.BatchHeaderBytes), out header, out _) || header.Records == 0)
+        if (!BatchHeader.TryRead(seed, _window!.GetSpan(offset, LogFormat.BatchHeaderBytes), out var header, out _) || header.Records == 0)
             throw Damage(segment, offset);
 
-        var payload = _window.GetSpan(offset + LogFormat.BatchHeaderBytes, header.PayloadLength).ToArray();
-        return new RecordCursor(payload, segment.Seed, offset + LogFormat.BatchHeaderBytes);
+        var payload = offset + LogFormat.BatchHeaderBytes;
+        _batch = (new LogAddress(segment.Number, offset), payload + header.PayloadLength, offset + header.Bytes);
+        return payload;
     }
 
-    private bool TryAddEntry(LogSegment segment, in LogRecord record, LogIndex next, int bytesMax)
+    /// <summary>Returns the length of a record with its header. It is not verified yet, but lies within the batch.</summary>
+    private int LengthOfRecord(LogSegment segment, long offset) =>
+        BinaryPrimitives.TryReadInt32LittleEndian(_window!.GetSpan(offset, LogFormat.RecordHeaderBytes), out var length)
+        && length >= 0 && length <= _batch.PayloadEnd - offset - LogFormat.RecordHeaderBytes
+            ? LogFormat.RecordHeaderBytes + length
+            : throw Damage(segment, offset);
+
+    private void Add(LogSegment segment, in LogRecord record, LogIndex next)
     {
         var status = EntryCodec.TryRead(record.Content, int.MaxValue, out var entry, out _);
         if (status != OperationStatus.Done || entry!.Index != next) throw Damage(segment, record.Offset);
-        if (_entries.Count > 0 && _bytes + entry.EncodedLength > bytesMax) return false;
-
         _bytes += entry.EncodedLength;
         _entries.Add(entry);
-        return true;
     }
 
     private DamagedDataException Damage(LogSegment segment, long offset) =>

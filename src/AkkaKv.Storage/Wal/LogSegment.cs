@@ -17,6 +17,12 @@ internal sealed record LogSegment(long Number, IFile File, long Length, LogIndex
 
     /// <summary>The end of this segment. Set when the next segment is started.</summary>
     public LogTail Tail { get; init; }
+
+    /// <summary>True if the file has been a segment before, so that old batches follow the end of this one.</summary>
+    public bool IsReused { get; init; }
+
+    /// <summary>True if nothing in the file can pass for a batch of a later segment. Set when the next segment is started.</summary>
+    public bool IsReusable { get; init; }
 }
 
 /// <summary>The point at which writing continues.</summary>

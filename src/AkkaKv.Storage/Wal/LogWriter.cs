@@ -96,10 +96,13 @@ internal sealed class LogWriter : IDisposable
     }
 
     /// <summary>Sets <see cref="ReplicaStorage.StateSnapshotBytes"/>, and has the disk reserve enlarged if it has grown enough.</summary>
-    public void SetStateSnapshotBytes(long bytes)
+    /// <param name="bytes">The size.</param>
+    /// <param name="applied">The last entry that the size includes.</param>
+    public void SetStateSnapshotBytes(long bytes, LogIndex applied)
     {
         var hasGrown = bytes > _storage.StateSnapshotBytes;
         _storage.StateSnapshotBytes = bytes;
+        _storage.StateIndex = applied;
         if (hasGrown && _storage.IsCleanupDue) RequestCleanup();
     }
 

@@ -9,14 +9,15 @@ internal interface ISegmentSource : IDisposable
     void Prepare();
 
     /// <summary>
-    /// Returns the complete, durable file <see cref="FileNames.NextSegment"/>, or null while the disk is too full for it.
+    /// Returns the complete, durable file <see cref="FileNames.NextSegment"/> or <see cref="FileNames.ReusedSegment"/>, or null while the
+    /// disk is too full for it.
     /// </summary>
     IFile? Take();
 }
 
 /// <summary>
-/// Creates segments on the caller's thread. A segment is zero-filled and synced before it gets its name, so every segment file has its full
-/// length and later writes to it cannot run out of space.
+/// Supplies segments on the caller's thread, from the reserve's spares if there are any. A new segment is zero-filled and synced before it
+/// gets its name, so every segment file has its full length and later writes to it cannot run out of space.
 /// </summary>
 /// <remarks>
 /// Zero-filling gives lower fdatasync latency than fallocate, which leaves blocks marked as unwritten (so each first write still updates
@@ -26,17 +27,17 @@ internal interface ISegmentSource : IDisposable
 /// <param name="files">The data directory.</param>
 /// <param name="reserve">The space to use when the disk is full.</param>
 /// <param name="segmentBytes">The length of a segment.</param>
-/// <param name="hasSpare">Whether the previous run left a spare segment.</param>
+/// <param name="hasNext">Whether the previous run left an unused next segment.</param>
 /// <param name="tryAdmit">Returns whether the log may take the space for another segment. Null admits every segment.</param>
 internal sealed class SegmentFactory(
-    IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasSpare = false, Func<bool>? tryAdmit = null) : ISegmentSource
+    IFileSystem files, DiskReserve reserve, int segmentBytes, bool hasNext = false, Func<bool>? tryAdmit = null) : ISegmentSource
 {
     /// <summary>The smallest segment size, which fits the header, the reserved tail and a few records.</summary>
     public const int SegmentBytesMin = 16 * 1024;
 
     private static readonly byte[] Zeroes = new byte[IoThrottle.ChunkBytes];
 
-    private bool _hasSpare = hasSpare;
+    private bool _hasNext = hasNext;
 
     public void Prepare()
     {
@@ -44,31 +45,48 @@ internal sealed class SegmentFactory(
 
     public IFile? Take() => CreateOrReuse(new IoThrottle(pause: null), isWriterWaiting: static () => false);
 
-    /// <summary>Returns the spare segment from the previous run, or creates one. Returns null if the disk is full.</summary>
+    /// <summary>Returns the previous run's next segment, a spare or a new segment. Returns null if the disk is full.</summary>
     /// <param name="throttle">Throttles the zero-filling.</param>
     /// <param name="isWriterWaiting">
     /// Returns whether the log is blocked on this segment. The rest is then preallocated instead of zero-filled.
     /// </param>
     public IFile? CreateOrReuse(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
-        if (!_hasSpare) return Create(throttle, isWriterWaiting);
-
-        _hasSpare = false;
-        var spare = files.Open(FileNames.NextSegment);
-        if (spare.Length == segmentBytes) return spare;
-
-        spare.Dispose(); // The segment size setting has changed.
-        return Create(throttle, isWriterWaiting);
+        var file = OpenNext();
+        if (file is null && tryAdmit?.Invoke() != false) file = Reuse() ?? Create(throttle, isWriterWaiting);
+        file?.DropCache();
+        return file;
     }
 
     public void Dispose()
     {
     }
 
+    private IFile? OpenNext()
+    {
+        if (!_hasNext) return null;
+
+        _hasNext = false;
+        var file = files.Open(FileNames.NextSegment);
+        if (file.Length == segmentBytes) return file;
+
+        file.Dispose(); // The segment size setting has changed.
+        files.Delete(FileNames.NextSegment);
+        return null;
+    }
+
+    private IFile? Reuse()
+    {
+        if (reserve.TakeSpare() is not { } spare) return null;
+        files.Rename(spare, FileNames.ReusedSegment);
+
+        // The previous segment's rename must be durable before that of its successor can be.
+        files.SyncDirectory();
+        return files.Open(FileNames.ReusedSegment);
+    }
+
     private IFile? Create(IoThrottle throttle, Func<bool> isWriterWaiting)
     {
-        if (tryAdmit?.Invoke() == false) return null;
-
         var temporary = FileNames.TemporaryFor(FileNames.NextSegment);
         try
         {

@@ -43,6 +43,9 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     private LogAddress _durable;
     private bool _failed;
 
+    /// <summary>What becomes the current segment's <see cref="LogSegment.IsReusable"/>. An earlier run's segments never are.</summary>
+    private bool _isReusable;
+
     internal WriteAheadLog(
         IFileSystem files, StorageOptions options, RecoveredLog recovered, SnapshotDirectory snapshots, ISegmentSource source)
     {
@@ -92,20 +95,6 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     /// <summary>The number of bytes that this process has written. Readable from any thread.</summary>
     internal long Written => Volatile.Read(ref _written);
 
-    /// <summary>The size of the log after the snapshot, possibly slightly overestimated. Readable from any thread.</summary>
-    internal long BytesAfterSnapshot
-    {
-        get
-        {
-            if (_content.Index.Find(_content.Base.Index.Next, countMax: 1) is not [var first]) return 0;
-            lock (_segmentsLock)
-            {
-                var end = _segments.Where(segment => segment.Number >= first.Segment).Sum(segment => segment.Tail.Offset);
-                return end + (Current.Tail.Offset == 0 ? Volatile.Read(ref _offset) : 0) - first.BatchOffset;
-            }
-        }
-    }
-
     internal LogState Content => _content;
 
     private LogSegment Current => _segments[^1];
@@ -140,6 +129,17 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         WriteBatch(records, plan);
         _failed = false;
         return plan.Count;
+    }
+
+    /// <summary>Returns the size of the log after an entry, possibly slightly overestimated. Callable from any thread.</summary>
+    internal long BytesAfter(LogIndex index)
+    {
+        if (_content.Index.Find(index.Next, countMax: 1) is not [var first]) return 0;
+        lock (_segmentsLock)
+        {
+            var end = _segments.Where(segment => segment.Number >= first.Segment).Sum(segment => segment.Tail.Offset);
+            return end + (Current.Tail.Offset == 0 ? Volatile.Read(ref _offset) : 0) - first.BatchOffset;
+        }
     }
 
     /// <summary>Durably increments the incarnation. The new batch also records that the previous run's last batch was synced.</summary>
@@ -181,22 +181,20 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     public void MarkDurable()
     {
         Invariant.Holds(!_failed);
-        if (_offset + LogFormat.BlockBytes > Current.Length) return;
-
         _failed = true;
-        _builder.Begin(Current.Seed, _offset);
-        _builder.Write(Current.File, _sequence, _durable, _chain, out _);
+        WriteMarker();
         _failed = false;
     }
 
     /// <summary>
-    /// Deletes the segments that contain only entries up to <paramref name="index"/> and that recovery does not need. Concurrent reads end
+    /// Removes the segments that contain only entries up to <paramref name="index"/> and that recovery does not need. Concurrent reads end
     /// as if those entries were already gone. Callable from any thread, but not concurrently.
     /// </summary>
     /// <param name="index">The last index that may be deleted.</param>
     /// <param name="pause">See <see cref="IFileSystem.DeleteDurably"/>.</param>
     /// <param name="retained">The number of deletable segments to retain.</param>
-    public void DropThrough(LogIndex index, Action<TimeSpan>? pause, int retained = 0)
+    /// <param name="tryKeep">Is offered each reusable segment, and returns true if it has durably renamed the file.</param>
+    public void DropThrough(LogIndex index, Action<TimeSpan>? pause, int retained = 0, Func<LogSegment, bool>? tryKeep = null)
     {
         while (true)
         {
@@ -211,8 +209,9 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
             }
 
             // Delete oldest first and sync each deletion, so that a crash leaves no gap.
+            if (dropped.IsReusable) dropped.File.DropCache();
             dropped.File.Dispose();
-            _files.DeleteDurably(FileNames.Segment(dropped.First), pause);
+            if (!dropped.IsReusable || tryKeep?.Invoke(dropped) != true) _files.DeleteDurably(FileNames.Segment(dropped.First), pause);
         }
     }
 
@@ -237,7 +236,19 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     private LogSegment? FindSegment(long number)
     {
-        lock (_segmentsLock) return _segments.Find(segment => segment.Number == number);
+        lock (_segmentsLock)
+        {
+            // The current segment ends where it has been written. Reading ahead would fill the page cache for the writer with large folios.
+            var found = _segments.Find(segment => segment.Number == number);
+            return found is { Tail.Offset: 0 } ? found with { Tail = found.Tail with { Offset = Volatile.Read(ref _offset) } } : found;
+        }
+    }
+
+    private void WriteMarker()
+    {
+        if (_offset + LogFormat.BlockBytes > Current.Length) return;
+        BeginBatch();
+        _builder.Write(Current.File, Current.Length, _sequence, _durable, _chain, out _);
     }
 
     private BatchPlan Plan(ReadOnlySpan<DurableRecord> records)
@@ -304,7 +315,17 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
         _failed = true;
         var number = Current.Number + 1;
-        var segment = new LogSegment(number, file, file.Length, _content.Last, LogFormat.Seed(_content.StoreId, number));
+        var segment = new LogSegment(number, file, file.Length, _content.Last, LogFormat.Seed(_content.StoreId, number))
+        {
+            IsReused = file.Name == FileNames.ReusedSegment,
+        };
+        if (Current.IsReused && !segment.IsReused)
+        {
+            // If the next header is torn, recovery takes anything but zeros or a marker after this segment's end for a corrupt batch.
+            WriteMarker();
+            Current.File.Sync();
+        }
+
         WriteSegmentHeader(segment);
         ActivateSegment(segment);
         _source.Prepare();
@@ -317,7 +338,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         LogAddress previous = default;
         lock (_segmentsLock)
         {
-            _segments[^1] = Current with { Tail = new LogTail(_offset, _sequence, _chain) };
+            _segments[^1] = Current with { Tail = new LogTail(_offset, _sequence, _chain), IsReusable = _isReusable };
             if (_segments.FindLast(other => other.First < segment.First) is { } predecessor)
             {
                 previous = new LogAddress(predecessor.Number, predecessor.Tail.Offset);
@@ -325,21 +346,22 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
             }
         }
 
-        _offset = 0;
+        (_offset, _isReusable) = (0, true);
         _builder.Begin(segment.Seed, _offset);
         _builder.AddSegmentHeader(_content.CreateHeader(segment.Length, previous));
         FinishBatch(segment);
     }
 
     /// <summary>
-    /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. The directory is not synced
-    /// here: that happens before the next segment is created, and recovery also finds the segment under its old name.
+    /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. Recovery also finds a new
+    /// segment under its old name, so the directory need not be synced until the next one is prepared. It would delete a reused one.
     /// </summary>
     private void ActivateSegment(LogSegment segment)
     {
         var name = FileNames.Segment(segment.First);
         segment.File.Dispose();
-        _files.Rename(FileNames.NextSegment, name);
+        _files.Rename(segment.File.Name, name);
+        if (segment.IsReused) _files.SyncDirectory();
         var named = segment with { File = _files.Open(name) };
 
         List<LogSegment> superseded;
@@ -386,7 +408,8 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     private void FinishBatch(LogSegment segment)
     {
-        var bytes = _builder.Write(segment.File, _sequence, _durable, _chain, out var checksum);
+        var bytes = _builder.Write(segment.File, segment.Length, _sequence, _durable, _chain, out var checksum);
+        _isReusable &= !_builder.HasImitation;
         segment.File.Sync();
         _offset += bytes;
         Volatile.Write(ref _written, _written + bytes);

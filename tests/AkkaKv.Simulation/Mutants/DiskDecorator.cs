@@ -1,4 +1,5 @@
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Simulation.Mutants;
 
@@ -25,7 +26,7 @@ internal abstract class DiskDecorator(SimulatedFileSystem disk) : IFileSystem
 
     public void Quarantine(string name, string folder) => disk.Quarantine(name, folder);
 
-    public void SyncDirectory() => disk.SyncDirectory();
+    public virtual void SyncDirectory() => disk.SyncDirectory();
 
     /// <summary>A file whose sync is replaced by a callback.</summary>
     protected sealed class FileDecorator(IFile file, Action sync) : IFile
@@ -98,6 +99,31 @@ internal sealed class EarlyIdentityDisk(SimulatedFileSystem disk) : DiskDecorato
 {
     public override IFile Open(string name) =>
         name == "log-next.wal" && !Disk.Names.Contains("identity") ? new FileDecorator(Disk.Open(name), static () => { }) : base.Open(name);
+}
+
+/// <summary>Skips the directory sync after a reused segment has got its name, which a new segment does not need.</summary>
+internal sealed class LateReuseDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
+{
+    private bool _skipsSync;
+
+    public override void Rename(string name, string newName)
+    {
+        base.Rename(name, newName);
+        _skipsSync = name == FileNames.ReusedSegment;
+    }
+
+    public override void SyncDirectory()
+    {
+        if (!_skipsSync) base.SyncDirectory();
+        _skipsSync = false;
+    }
+}
+
+/// <summary>Skips the sync of a reused segment's header, so that the new name can be durable while the old header is.</summary>
+internal sealed class StaleHeaderDisk(SimulatedFileSystem disk) : DiskDecorator(disk)
+{
+    public override IFile Open(string name) =>
+        name == FileNames.ReusedSegment ? new FileDecorator(Disk.Open(name), static () => { }) : base.Open(name);
 }
 
 /// <summary>Ignores preallocation, so that the reserve file occupies no space.</summary>

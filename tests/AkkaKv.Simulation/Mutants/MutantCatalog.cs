@@ -267,6 +267,17 @@ internal static class MutantCatalog
             Disk = static disk => new EarlyCleanupDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
         },
+        new("reused segment gets entries before its name is durable")
+        {
+            Disk = static disk => new LateReuseDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.None).WithReusedSegments(),
+        },
+        new("reused segment is named before its header is durable")
+        {
+            Disk = static disk => new StaleHeaderDisk(disk),
+            AdjustPlan = static plan => Intensify(plan, Faults.None).WithReusedSegments(),
+            FirstSeed = 2,
+        },
         new("disk is rolled back although a majority depends on it")
         {
             AllowsUnsafeRollback = true,

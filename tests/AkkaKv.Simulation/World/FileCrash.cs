@@ -1,3 +1,5 @@
+using AkkaKv.Storage.FileSystem;
+
 namespace AkkaKv.Simulation.World;
 
 /// <summary>The file operations of a server that take several file system calls.</summary>
@@ -14,6 +16,9 @@ internal enum FileWork
 
     /// <summary>Recording a snapshot in the log and deleting the files that it replaces.</summary>
     Cleanup,
+
+    /// <summary>Writing the log, from the first use of an old segment on.</summary>
+    Reuse,
 }
 
 /// <summary>A crash in the middle of a <see cref="FileWork"/>.</summary>
@@ -38,8 +43,13 @@ internal sealed class FileCrash(FileWork work, int calls, FaultKind fault, Power
             random.Chance(0.6) ? (PowerLoss)random.Next(3) : null);
     }
 
+    /// <summary>Draws a crash while the log continues in an old segment, or in the first batches after that.</summary>
+    public static FileCrash DrawForReuse(Prng random) =>
+        new(FileWork.Reuse, 1 + random.Next(12), (FaultKind)((int)FaultKind.CrashBefore + random.Next(3)), (PowerLoss)random.Next(3));
+
     public FileFault Next(FileOperation operation)
     {
+        if (work == FileWork.Reuse && _calls == 0 && operation.Name != FileNames.ReusedSegment) return default;
         if (operation.Call is FileCall.Lock or FileCall.List or FileCall.Open or FileCall.Read) return default;
         return ++_calls == calls ? new FileFault(fault) : default;
     }

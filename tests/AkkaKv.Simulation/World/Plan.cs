@@ -145,6 +145,9 @@ internal sealed record Plan
     /// <summary>How far the limit may be exceeded before writes wait for eviction. By default they never wait.</summary>
     public long EvictionLagBytes { get; init; } = int.MaxValue;
 
+    /// <summary>Whether servers lose power while they begin to reuse a segment.</summary>
+    public bool CrashesInReuse { get; init; }
+
     /// <summary>Whether the servers get a rolling upgrade to the next version.</summary>
     public bool Upgrades { get; init; }
 
@@ -222,6 +225,21 @@ internal sealed record Plan
 
     /// <summary>Draws a clock rate: exact, or slow or fast by the maximum drift.</summary>
     public long DrawRate(Prng random) => 1_000_000 + ((long)ClockSpreadPerMillion * (random.Next(3) - 1));
+
+    /// <summary>Returns this plan with segments and snapshot intervals so small that a server reuses segments between crashes.</summary>
+    public Plan WithReusedSegments() => this with
+    {
+        SegmentBytes = 32 * 1024,
+        EntriesPerSnapshot = 25,
+        Steps = 3 * Steps,
+        ClientsPerServer = 1,
+        Reads = 0.1,
+        ThinkMilliseconds = 1,
+        DelayMilliseconds = 0.3,
+        SyncMilliseconds = 1,
+        MillisecondsBetweenFaults = 100,
+        CrashesInReuse = true,
+    };
 
     public bool Has(Faults fault) => (Faults & fault) != 0;
 }

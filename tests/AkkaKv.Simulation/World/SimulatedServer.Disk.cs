@@ -158,6 +158,7 @@ internal sealed partial class SimulatedServer
         _cluster.Trace.Add(1, Id.Ordinal, recovered.Incarnation, Memory.Last.Index.Value);
         Schedule(_replicaMailbox, ProcessReplica);
         if (!_cluster.Plan.IsScenario || _cluster.IsHealed) StartLeader();
+        if (_cluster.Plan.CrashesInReuse && !_cluster.IsHealed && _random.Chance(0.7)) CrashInside(FileCrash.DrawForReuse(_random));
         TryRun(CleanUp);
     }
 
@@ -210,7 +211,7 @@ internal sealed partial class SimulatedServer
                 : default;
         }
 
-        if (!TryRun(Write)) return;
+        if (!TryRun(() => RunFileWork(FileWork.Reuse, Write))) return;
         Disk.Inject = null; // Disarms a sync fault that was not triggered.
         _isWriting = false;
         if (!_isFull) StartWriting();

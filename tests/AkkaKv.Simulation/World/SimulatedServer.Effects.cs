@@ -168,7 +168,8 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
-        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry) _storage!.StateSnapshotBytes = replica.State.SnapshotBytes;
+        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry)
+            (_storage!.StateSnapshotBytes, _storage.StateIndex) = (replica.State.SnapshotBytes, replica.State.AppliedIndex);
         if (_storage!.IsCleanupDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
 

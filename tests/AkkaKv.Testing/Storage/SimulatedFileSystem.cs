@@ -1,4 +1,5 @@
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Testing;
 
@@ -101,6 +102,12 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
 
     /// <summary>The maximum total size of all files.</summary>
     public long CapacityBytes { get; set; } = long.MaxValue;
+
+    /// <summary>See <see cref="IFile.PageBytes"/>.</summary>
+    public int PageBytes { get; init; } = 1;
+
+    /// <summary>The number of old log segments that have become new ones.</summary>
+    public int ReusedSegments { get; private set; }
 
     /// <summary>The total size of all files.</summary>
     public long UsedBytes
@@ -213,6 +220,7 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
     public void Rename(string name, string newName) => Execute(FileCall.Rename, name, () =>
     {
         Find("rename", name);
+        if (name == FileNames.ReusedSegment) ReusedSegments++;
         return Change(names =>
         {
             if (names.Remove(name, out var file)) names[newName] = file;
@@ -351,6 +359,8 @@ internal sealed class SimulatedFileSystem(ulong seed = 1) : IFileSystem
         private bool _isClosed;
 
         public string Name => name;
+
+        public int PageBytes => disk.PageBytes;
 
         public long Length
         {
