@@ -200,7 +200,10 @@ public sealed partial class KeyValueState
     {
         for (var database = 0; database < Limits.DatabasesMax && !_databases.IsExpiryHeld; database++)
         {
-            _databases.Find(database)?.Expiries.Collect(nowUnixMilliseconds, max, into);
+            if (_databases.Find(database)?.Table is not { } table || table.Expiries.Soonest > nowUnixMilliseconds) continue;
+            var (due, view) = (new List<BlockAddress>(), new RecordItem());
+            table.Expiries.Collect(nowUnixMilliseconds, max, due);
+            foreach (var address in due) into.Add(table.Heap.KeyAt(address, view));
             if (into.Count > 0) return database;
         }
 

@@ -21,8 +21,10 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>The largest sample, which takes a few milliseconds.</summary>
     private const int SampleMax = 16 * 1024;
 
-    private readonly List<(Item Item, int Database)> _sample = [];
-    private readonly List<Item> _found = [];
+    private readonly List<Candidate> _sample = [];
+    private readonly List<ulong> _scores = [];
+    private readonly List<BlockAddress> _found = [];
+    private readonly RecordItem _view = new();
     private DeterministicRandom _random = new(seed);
 
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
@@ -40,19 +42,18 @@ internal sealed class KeyEvictor(long seed)
             if (share > 0) Sample(state, policy, database, (int)share);
         }
 
-        // Other threads update usage concurrently, so the scores are copied before sorting.
-        var clock = state.UsageClock;
-        var scores = new ulong[_sample.Count];
-        for (var i = 0; i < scores.Length; i++) scores[i] = ScoreOf(_sample[i].Item, policy, clock);
-        var sample = CollectionsMarshal.AsSpan(_sample);
-        scores.AsSpan().Sort(sample);
-        for (var i = 0; i <= sample.Length / SamplesPerKeyMin && i < sample.Length && bytes > 0; i++)
+        CollectionsMarshal.AsSpan(_scores).Sort(CollectionsMarshal.AsSpan(_sample));
+        for (var i = 0; i <= _sample.Count / SamplesPerKeyMin && i < _sample.Count && bytes > 0; i++)
         {
-            into.Add(sample[i]);
-            bytes -= sample[i].Item.Memory.At(state.Rules);
+            var (address, database) = _sample[i];
+            var item = state.TableOf(database)!.Heap.KeyAt(address, _view);
+            into.Add((item, database));
+            bytes -= item.Memory.At(state.Rules);
         }
 
         _sample.Clear();
+        _scores.Clear();
+        _view.Clear();
     }
 
     /// <summary>Returns the number of keys that the policy may evict.</summary>
@@ -94,27 +95,24 @@ internal sealed class KeyEvictor(long seed)
     /// <summary>Adds about <paramref name="count"/> keys of a database to the sample.</summary>
     private void Sample(KeyValueState state, EvictionPolicy policy, int database, int count)
     {
+        var table = state.TableOf(database)!;
         if (policy == EvictionPolicy.VolatileTtl)
         {
-            state.ExpiriesOf(database)!.Collect(Item.NoExpiry - 1, count, _found);
-            _found.RemoveAll(static item => !IsCandidate(item, EvictionPolicy.VolatileTtl)); // Locks tend to expire first.
+            table.Expiries.Collect(Item.NoExpiry - 1, count, _found);
+            _found.RemoveAll(address => !IsCandidate(table.Heap.Read(address, hash: 0, _view)!, policy)); // Locks tend to expire first.
         }
 
-        if (policy.IsVolatile())
+        if (!policy.IsVolatile()) table.Sample((int)_random.NextBelow(KeyTable.PartitionCount), count, _found);
+        else if (_found.Count <= count / 2) table.Expiries.Sample(count, ref _random, _found);
+
+        foreach (var address in _found)
         {
-            if (_found.Count <= count / 2) state.ExpiriesOf(database)!.Sample(count, ref _random, _found);
-        }
-        else
-        {
-            // Keys are ordered by hash, so neighbours are as good as a random choice.
-            count = (int)Math.Min(count, state.CountOf(database).Keys);
-            var table = state.TableOf(database)!;
-            if (table.Scan(_random.NextBelow(KeyValueState.ScanCursors), count, state.ExpiryTime, _found) == 0 && _found.Count < count)
-                table.Scan(0, count - _found.Count, state.ExpiryTime, _found);
+            var item = table.Heap.Read(address, hash: 0, _view)!;
+            if (!IsCandidate(item, policy) || (!policy.IsVolatile() && item.IsExpired(state.ExpiryTime))) continue;
+            _sample.Add(new Candidate(address, database));
+            _scores.Add(ScoreOf(item, policy, state.UsageClock));
         }
 
-        foreach (var item in _found)
-            if (IsCandidate(item, policy)) _sample.Add((item, database));
         _found.Clear();
     }
 
@@ -131,4 +129,6 @@ internal sealed class KeyEvictor(long seed)
             _ => (ulong)_random.NextBelow(long.MaxValue),
         };
     }
+
+    private readonly record struct Candidate(BlockAddress Address, int Database);
 }

@@ -68,19 +68,19 @@ internal sealed class ExpiryIndex(SlabHeap items)
     public void OnMoved(BlockAddress address) => At(items.ExpiryPositionOf(address)) = address;
 
     /// <summary>
-    /// Appends up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without their values and
-    /// without removing them from the index.
+    /// Appends the addresses of up to <paramref name="max"/> items that are due at or before <paramref name="now"/> to a list, without
+    /// removing them from the index.
     /// </summary>
-    public void Collect(long now, int max, List<Item> into)
+    public void Collect(long now, int max, List<BlockAddress> into)
     {
         if (Soonest > now || max <= 0) return;
 
         // Children never expire before their parent, so a breadth-first search only needs to descend below expired items.
-        var (queue, view) = (new Queue<int>(), new RecordItem());
+        var queue = new Queue<int>();
         queue.Enqueue(0);
         while (max > 0 && queue.TryDequeue(out var index))
         {
-            into.Add(KeyAt(index, view));
+            into.Add(At(index));
             max--;
             var first = (index * Arity) + 1;
             for (var child = first; child < first + Arity && child < _heap.Count; child++)
@@ -91,25 +91,20 @@ internal sealed class ExpiryIndex(SlabHeap items)
     }
 
     /// <summary>
-    /// Appends up to <paramref name="max"/> distinct items to a list, without their values: one from each of as many equal sections of the
+    /// Appends the addresses of up to <paramref name="max"/> distinct items to a list: one from each of as many equal sections of the
     /// heap. Neighbours would be no random sample, because keys that were written together are stored together.
     /// </summary>
-    public void Sample(int max, ref DeterministicRandom random, List<Item> into)
+    public void Sample(int max, ref DeterministicRandom random, List<BlockAddress> into)
     {
         long count = Math.Min(max, _heap.Count);
-        var view = new RecordItem();
         for (var i = 0; i < count; i++)
         {
             var (begin, end) = (i * (long)_heap.Count / count, (i + 1) * (long)_heap.Count / count);
-            into.Add(KeyAt((int)(begin + random.NextBelow(end - begin)), view));
+            into.Add(At((int)(begin + random.NextBelow(end - begin))));
         }
     }
 
     private ref BlockAddress At(int index) => ref _heap[index][0];
-
-    /// <summary>The result has no hash, which its users do not need.</summary>
-    private Item KeyAt(int index, RecordItem view) =>
-        items.Read(At(index), hash: 0, view) is var item && item == view ? view.As(ItemAccess.KeyOnly) : item!;
 
     private void CountKey(Item? item, int change)
     {

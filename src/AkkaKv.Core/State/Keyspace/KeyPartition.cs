@@ -104,6 +104,17 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
         }
     }
 
+    /// <summary>Appends the addresses of the items to a list, and prefetches the items.</summary>
+    public void CopyAddressesTo(List<BlockAddress> target)
+    {
+        foreach (var cell in _cells)
+        {
+            if (cell is Empty or Tombstone) continue;
+            heap.Prefetch(AddressIn(cell));
+            target.Add(AddressIn(cell));
+        }
+    }
+
     /// <summary>Gives a key another address, or the same one after a change in place.</summary>
     public void Replace(ulong hash, BlockAddress old, BlockAddress address)
     {

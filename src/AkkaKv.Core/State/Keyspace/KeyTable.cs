@@ -118,6 +118,17 @@ internal sealed class KeyTable
     }
 
     /// <summary>
+    /// Appends the addresses of at least <paramref name="count"/> distinct keys to a list, or of all. Keys are ordered by hash, so those of
+    /// neighbouring partitions are as good as a random choice.
+    /// </summary>
+    /// <param name="first">The number of the first partition.</param>
+    public void Sample(int first, int count, List<BlockAddress> into)
+    {
+        var end = into.Count + Math.Min(count, Count);
+        for (var i = 0; into.Count < end; i++) _partitions[(first + i) % PartitionCount]?.CopyAddressesTo(into);
+    }
+
+    /// <summary>
     /// Enters an item that is stored in <see cref="Heap"/> in place of <paramref name="old"/>, or adds it if that is null. The caller frees
     /// the old block.
     /// </summary>

@@ -141,6 +141,11 @@ internal sealed class SlabHeap(ReuseRules rules)
         return false;
     }
 
+    /// <summary>Returns an item without the value of a record, and without its hash.</summary>
+    /// <param name="view">The instance to use while a record is read.</param>
+    public Item KeyAt(BlockAddress address, RecordItem view) =>
+        Read(address, hash: 0, view) is var item && item == view ? view.As(ItemAccess.KeyOnly) : item!;
+
     /// <summary>Returns the <see cref="Item.DueAt"/> of an item that is in the expiry index.</summary>
     public long DueAt(BlockAddress address) => address.IsObject ? ObjectAt(address)!.DueAt : KeyRecord.ExpiryIn(BlockAt(address));
 
