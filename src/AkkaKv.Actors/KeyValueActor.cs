@@ -105,6 +105,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 break;
             case PeerMessage peer:
                 replica.Step(peer.From, peer.Message);
+                peer.Message.Release();
                 break;
             case Flush:
                 replica.Flush();

@@ -59,6 +59,7 @@ internal sealed class LeaderActor : ReplicationShell
         {
             case PeerMessage peer:
                 _leader.Step(peer.From, peer.Message);
+                peer.Message.Release();
                 RequestFlush();
                 break;
             case Flush:

@@ -141,16 +141,21 @@ internal sealed class PeerDirectory : IDisposable
         broadcast.OnSent();
     }
 
-    private void Deliver(ReplicaId from, Part to, byte[] message)
+    private void Deliver(ReplicaId from, Part to, ReadOnlyMemory<byte> message)
     {
         if (to == Part.Gateway)
+        {
             DeliverBroadcast(message);
+        }
         else if (PeerMessageCodec.Decode(message, from) is { } known)
+        {
+            known.Message.Retain();
             this[_self, to].Tell(known, ActorRefs.NoSender);
+        }
     }
 
     /// <summary>Drops the broadcast if the gateway is too far behind, which bounds memory use.</summary>
-    private void DeliverBroadcast(byte[] bytes)
+    private void DeliverBroadcast(ReadOnlyMemory<byte> bytes)
     {
         if (_gateway.IsNobody())
             return;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.Serialization;
+using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Actors;
@@ -17,10 +18,10 @@ internal sealed class Inbox
     /// <param name="input">The received bytes.</param>
     /// <param name="used">The number of bytes consumed.</param>
     /// <param name="to">The local recipient of the message.</param>
-    /// <param name="message">The message that this frame completes, or null.</param>
+    /// <param name="message">The message that this frame completes, or null. The caller releases its <see cref="PooledBuffer"/>.</param>
     /// <returns>False if the input does not hold a complete frame.</returns>
     /// <exception cref="SerializationException">The frame is invalid, and the rest of the stream cannot be read.</exception>
-    public bool TryRead(ReadOnlySpan<byte> input, out int used, out Part to, out byte[]? message)
+    public bool TryRead(ReadOnlySpan<byte> input, out int used, out Part to, out ReadOnlyMemory<byte>? message)
     {
         (used, to, message) = (0, default, null);
         if (input.Length < StreamFormat.HeaderBytes)
@@ -36,9 +37,16 @@ internal sealed class Inbox
         to = frame.To;
         var bytes = input[StreamFormat.HeaderBytes..used];
         if (frame is { IsContinuation: false, HasMore: false })
-            message = bytes.ToArray();
+        {
+            var whole = Allocate(to, bytes.Length);
+            bytes.CopyTo(whole.Span);
+            message = whole;
+        }
         else
+        {
             message = (to == Part.Gateway ? _broadcasts : _data).Append(frame, bytes);
+        }
+
         return true;
     }
 
@@ -48,6 +56,10 @@ internal sealed class Inbox
         _data.Clear();
         _broadcasts.Clear();
     }
+
+    /// <summary>Broadcasts are not pooled, because subscribers keep parts of them for any time.</summary>
+    private static Memory<byte> Allocate(Part to, int length) =>
+        to == Part.Gateway ? GC.AllocateUninitializedArray<byte>(length) : PooledBuffer.Rent(length);
 
     /// <summary>
     /// Reassembles one multi-frame message at a time. Chunks are collected in pooled blocks, because the garbage collector would move
@@ -61,7 +73,7 @@ internal sealed class Inbox
         private int _bytes;
 
         /// <returns>The complete message if this was its last chunk; otherwise null.</returns>
-        public byte[]? Append(StreamFormat.Frame frame, ReadOnlySpan<byte> chunk)
+        public ReadOnlyMemory<byte>? Append(StreamFormat.Frame frame, ReadOnlySpan<byte> chunk)
         {
             if (frame.IsContinuation != _bytes > 0)
                 throw new SerializationException("A chunk of a message is missing.");
@@ -84,9 +96,9 @@ internal sealed class Inbox
             if (frame.HasMore)
                 return null;
 
-            var message = GC.AllocateUninitializedArray<byte>(_bytes);
+            var message = Allocate(frame.To, _bytes);
             for (var filled = 0; filled < message.Length; filled += BlockBytes)
-                _blocks[filled / BlockBytes].AsSpan(0, Math.Min(BlockBytes, message.Length - filled)).CopyTo(message.AsSpan(filled));
+                _blocks[filled / BlockBytes].AsSpan(0, Math.Min(BlockBytes, message.Length - filled)).CopyTo(message.Span[filled..]);
             Clear();
             return message;
         }

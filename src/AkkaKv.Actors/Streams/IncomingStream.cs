@@ -121,8 +121,10 @@ internal sealed class IncomingStream : LoopMember, IDisposable
         while (_inbox!.TryRead(_input.Unread, out var used, out var to, out var message))
         {
             _input.Consume(used);
-            if (message is not null)
-                _streams.Deliver(Peer!.Value, to, message);
+            if (message is not { } bytes)
+                continue;
+            _streams.Deliver(Peer!.Value, to, bytes);
+            PooledBuffer.Release(bytes);
         }
     }
 

@@ -28,7 +28,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
     private const long WarningIntervalMilliseconds = 60_000;
 
     private readonly ReplicaId _self;
-    private readonly Action<ReplicaId, Part, byte[]> _deliver;
+    private readonly Action<ReplicaId, Part, ReadOnlyMemory<byte>> _deliver;
     private readonly PeerAddresses _addresses;
     private readonly IncomingStream?[] _peers = new IncomingStream?[Limits.ReplicasMax];
     private readonly List<IncomingStream> _pendingHandshakes = [];
@@ -49,7 +49,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         EventLoop loop,
         ReplicaId self,
         PeerAddresses addresses,
-        Action<ReplicaId, Part, byte[]> deliver,
+        Action<ReplicaId, Part, ReadOnlyMemory<byte>> deliver,
         PeerCertificate? certificate,
         ILoggingAdapter log)
         : base(loop)
@@ -115,7 +115,7 @@ internal sealed class IncomingStreams : LoopMember, IDisposable
         Log.Warning("Rejected a connection to the stream port that did not authenticate as a server of this cluster: {0}", problem);
     }
 
-    public void Deliver(ReplicaId from, Part to, byte[] message) => _deliver(from, to, message);
+    public void Deliver(ReplicaId from, Part to, ReadOnlyMemory<byte> message) => _deliver(from, to, message);
 
     /// <summary>
     /// Refuses a greeting whose sender has another roster: its ordinals or its certificate are not those of a known peer.

@@ -27,18 +27,14 @@ internal sealed class Outbox
     private readonly OutgoingLane _broadcasts = new(Broadcast.QueuedBytesMax);
     private bool _areBroadcastsFirst;
 
-    /// <summary>Queues a message, or drops it if its lane is full.</summary>
+    /// <summary>Queues a message, or drops it if its lane is full. The message is released once it has been sent.</summary>
     public void Add(Part to, PeerMessage message)
     {
-        if (!message.IsBulk)
-        {
-            if (_small.Count < SmallMax)
-                _small.Enqueue(new QueuedMessage(to, message.Encoded));
-        }
-        else
-        {
-            _data.Add(new QueuedMessage(to, message.Encoded));
-        }
+        var queued = new QueuedMessage(to, message.Encoded, message.Message);
+        if (message.IsBulk)
+            _data.Add(queued);
+        else if (_small.Count < SmallMax)
+            _small.Enqueue(queued);
     }
 
     /// <summary>Queues a gateway broadcast, or drops it if its lane is full.</summary>
@@ -57,7 +53,7 @@ internal sealed class Outbox
             if (packet.Length - filled < StreamFormat.HeaderBytes + message.Bytes.Length)
                 return filled;
             StreamFormat.WriteFrame(packet, message, 0, message.Bytes.Length, ref filled);
-            _small.Dequeue();
+            _small.Dequeue().Source?.Release();
         }
 
         _areBroadcastsFirst = !_areBroadcastsFirst;
@@ -80,4 +76,5 @@ internal sealed class Outbox
 }
 
 /// <summary>An encoded message and its recipient within the receiving server.</summary>
-internal readonly record struct QueuedMessage(Part To, WireBytes Bytes);
+/// <param name="Source">The message from which the bytes borrow; null for a broadcast.</param>
+internal readonly record struct QueuedMessage(Part To, WireBytes Bytes, Message? Source = null);

@@ -23,7 +23,7 @@ internal sealed class OutgoingLane(int bytesMax)
     public void Fill(Span<byte> packet, ref int filled)
     {
         while (_queue.TryPeek(out var message) && TryWriteChunk(packet, message, ref filled))
-            _queue.Dequeue();
+            _queue.Dequeue().Source?.Release();
     }
 
     public void Clear()

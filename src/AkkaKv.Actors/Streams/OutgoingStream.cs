@@ -85,6 +85,8 @@ internal sealed class OutgoingStream(
     {
         if (_phase != Phase.Disconnected || EventLoop.Clock >= _until)
             _outbox.Add(to, message);
+        else
+            message.Message.Release();
     }
 
     /// <summary>Queues a gateway broadcast for the next <see cref="Flush"/>. During a back-off the broadcast is dropped.</summary>

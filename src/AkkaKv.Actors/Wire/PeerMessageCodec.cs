@@ -100,7 +100,7 @@ internal static class PeerMessageCodec
         return writer.Take();
     }
 
-    /// <summary>Decodes a message. Its blocks and entries refer to the input, so the caller must not reuse the bytes.</summary>
+    /// <summary>Decodes a message. Its requests and entries refer to the input; see <see cref="Message.Retain"/>.</summary>
     /// <param name="bytes">The complete message.</param>
     /// <param name="from">The sending server.</param>
     /// <returns>Null for a kind that this version does not know.</returns>
@@ -143,10 +143,7 @@ internal static class PeerMessageCodec
         return bytes;
     }
 
-    /// <summary>
-    /// Returns the buffer capacity for a block: 0 if it is large enough to be borrowed. Only one block is borrowed; a second large one
-    /// grows the writer.
-    /// </summary>
+    /// <summary>Returns the buffer capacity for a block: 0 if it is long enough to be borrowed.</summary>
     private static int LengthOf(ReadOnlyMemory<byte> block) => block.Length < WireWriter.BorrowedBytesMin ? block.Length : 0;
 
     private static WireWriter WriteEntries(WireWriter writer, ImmutableArray<Entry> entries)
@@ -243,7 +240,7 @@ internal static class PeerMessageCodec
         MessageKind.Heartbeat => HeartbeatCodec.ReadHeartbeat(ref reader, epoch),
         MessageKind.LimitMemory => new Message.LimitMemory(epoch, ReadMemory(ref reader)),
         MessageKind.MemoryMeasured => new Message.MemoryMeasured(epoch, ReadMemory(ref reader)),
-        MessageKind.KeysRead => new Message.KeysRead(epoch, reader.Block()),
+        MessageKind.KeysRead => new Message.KeysRead(epoch, reader.Block().ToArray()),
         MessageKind.Revoke => new Message.Revoke(epoch, reader.Int64()),
         MessageKind.StandDown => new Message.StandDown(epoch),
         MessageKind.Fetch => new Message.Fetch(epoch, reader.Replica(), reader.Index(), reader.Index(), reader.Int32()),
@@ -285,7 +282,7 @@ internal static class PeerMessageCodec
             case MessageKind.SnapshotChunk:
                 var (transfer, position, length, offset) = (reader.Int64(), reader.Position(), reader.Int64(), reader.Int64());
                 var (seed, cluster) = (new StoreId(reader.Guid()), new ClusterId(reader.Guid()));
-                return new Message.SnapshotChunk(epoch, transfer, position, length, offset, reader.Block(), seed, cluster);
+                return new Message.SnapshotChunk(epoch, transfer, position, length, offset, reader.Block().ToArray(), seed, cluster);
             default:
                 return null;
         }

@@ -1,22 +1,27 @@
+using System.Runtime.InteropServices;
+
 namespace AkkaKv.Actors;
 
-/// <summary>
-/// An encoded message. One large block is borrowed instead of copied, because a copy of several MiB would need freshly mapped memory.
-/// </summary>
-/// <param name="Own">All bytes except the borrowed block.</param>
-/// <param name="BorrowedAt">The offset in those bytes at which the block belongs.</param>
-/// <param name="Borrowed">The borrowed block, which must not be modified.</param>
-internal readonly record struct WireBytes(ReadOnlyMemory<byte> Own, int BorrowedAt = 0, ReadOnlyMemory<byte> Borrowed = default)
+/// <summary>An encoded message. Its long blocks are borrowed instead of copied, and are valid for as long as the message is.</summary>
+/// <param name="Own">All bytes except the borrowed blocks.</param>
+/// <param name="Borrowed">The borrowed blocks in order, each with the offset in those bytes at which it belongs; null for none.</param>
+internal readonly record struct WireBytes(ReadOnlyMemory<byte> Own, List<(int At, ReadOnlyMemory<byte> Bytes)>? Borrowed = null)
 {
     /// <summary>The total length of the message.</summary>
-    public int Length => Own.Length + Borrowed.Length;
+    public int Length { get; } = Own.Length + (Borrowed?.Sum(static block => block.Bytes.Length) ?? 0);
 
     /// <summary>Copies bytes from an offset until the destination is full or the message ends.</summary>
     public void CopyTo(int offset, Span<byte> destination)
     {
-        Copy(Own.Span[..BorrowedAt], ref offset, ref destination);
-        Copy(Borrowed.Span, ref offset, ref destination);
-        Copy(Own.Span[BorrowedAt..], ref offset, ref destination);
+        var from = 0;
+        foreach (var (at, bytes) in CollectionsMarshal.AsSpan(Borrowed))
+        {
+            Copy(Own.Span[from..at], ref offset, ref destination);
+            Copy(bytes.Span, ref offset, ref destination);
+            from = at;
+        }
+
+        Copy(Own.Span[from..], ref offset, ref destination);
     }
 
     /// <summary>Copies the whole message into one array.</summary>

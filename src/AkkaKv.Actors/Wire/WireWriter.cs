@@ -6,17 +6,16 @@ namespace AkkaKv.Actors;
 
 /// <summary>
 /// Writes fixed-width little-endian fields into a pooled array, which grows if the estimate was too small. Only the result is allocated,
-/// and one large block is borrowed instead of copied (<see cref="WireBytes"/>).
+/// and long blocks are borrowed instead of copied (<see cref="WireBytes"/>).
 /// </summary>
 internal sealed class WireWriter(int bytesExpected)
 {
     /// <summary>The minimum size of a borrowed block. Smaller blocks are copied.</summary>
-    public const int BorrowedBytesMin = 256 * 1024;
+    public const int BorrowedBytesMin = 1024;
 
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(bytesExpected);
     private int _length;
-    private int _borrowedAt;
-    private ReadOnlyMemory<byte> _borrowed;
+    private List<(int At, ReadOnlyMemory<byte> Bytes)>? _borrowed;
 
     public WireWriter Byte(byte value)
     {
@@ -72,15 +71,15 @@ internal sealed class WireWriter(int bytesExpected)
     /// <summary>Returns the encoded message and releases the buffer. The writer cannot be used afterwards.</summary>
     public WireBytes Take()
     {
-        var result = new WireBytes(_bytes.AsSpan(0, _length).ToArray(), _borrowedAt, _borrowed);
+        var result = new WireBytes(_bytes.AsSpan(0, _length).ToArray(), _borrowed);
         Replace([]);
         return result;
     }
 
     private WireWriter Bytes(ReadOnlyMemory<byte> value)
     {
-        if (value.Length >= BorrowedBytesMin && _borrowed.IsEmpty)
-            (_borrowedAt, _borrowed) = (_length, value);
+        if (value.Length >= BorrowedBytesMin)
+            (_borrowed ??= []).Add((_length, value));
         else
             value.Span.CopyTo(Take(value.Length));
         return this;

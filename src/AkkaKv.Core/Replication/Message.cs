@@ -10,6 +10,18 @@ namespace AkkaKv.Core.Replication;
 /// <param name="Epoch">The epoch that the message belongs to. A reply carries the epoch of its request.</param>
 internal abstract record Message(Epoch Epoch)
 {
+    /// <summary>Adds a reference to each <see cref="PooledBuffer"/> that holds the message's requests or entries.</summary>
+    public void Retain() => ForEachPayload(PooledBuffer.Retain);
+
+    /// <summary>Releases one reference to each of these buffers.</summary>
+    public void Release() => ForEachPayload(PooledBuffer.Release);
+
+    private void ForEachPayload(Action<ReadOnlyMemory<byte>> action)
+    {
+        if (this is Forward forward) action(forward.Requests);
+        foreach (var entry in (this as Replicate)?.Entries ?? (this as Fetched)?.Entries ?? []) action(entry.Payload);
+    }
+
     // Leader to replica: starting an epoch.
 
     /// <summary>Asks whether the storage is initialized (rule R15) and the replica is led (rule R29). It changes nothing.</summary>

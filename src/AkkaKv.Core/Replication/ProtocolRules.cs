@@ -18,6 +18,9 @@ internal class ProtocolRules
     /// <summary>R1, R4: a promise or an acknowledgement is sent only when what it reports is durable.</summary>
     public virtual bool IsDurable(long ticket, long persisted) => ticket <= persisted;
 
+    /// <summary>R4: the buffer of an entry is not reused before the disk has written it.</summary>
+    public virtual bool RetainsUnwrittenEntries => true;
+
     /// <summary>
     /// R1: a promise reports the time since the last acknowledged heartbeat. A restart forgets that, so it counts as one.
     /// </summary>

@@ -23,10 +23,13 @@ internal readonly record struct Outgoing(ReplicaId To, Part Part, Message Messag
 /// </summary>
 internal sealed class Ready
 {
-    /// <summary>The records to write, in this order and after all earlier ones.</summary>
+    /// <summary>The records to write, in this order and after all earlier ones. Their entries are valid until they are durable.</summary>
     public List<DurableRecord> Persist { get; } = [];
 
-    /// <summary>The messages to send, in this order.</summary>
+    /// <summary>
+    /// The messages to send, in this order. The host calls <see cref="Message.Release"/> for each once it has been written to a stream or
+    /// processed by its local recipient.
+    /// </summary>
     public List<Outgoing> Send { get; } = [];
 
     /// <summary>Asynchronous operations. Each type names the method that receives its result.</summary>
@@ -46,7 +49,13 @@ internal sealed class Ready
         Notices.Clear();
     }
 
-    internal void ToReplica(ReplicaId to, Message message) => Send.Add(new Outgoing(to, Part.Replica, message));
+    internal void ToReplica(ReplicaId to, Message message) => Add(new Outgoing(to, Part.Replica, message));
 
-    internal void ToLeader(ReplicaId to, Message message) => Send.Add(new Outgoing(to, Part.Leader, message));
+    internal void ToLeader(ReplicaId to, Message message) => Add(new Outgoing(to, Part.Leader, message));
+
+    private void Add(Outgoing outgoing)
+    {
+        outgoing.Message.Retain();
+        Send.Add(outgoing);
+    }
 }

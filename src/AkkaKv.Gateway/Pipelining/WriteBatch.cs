@@ -36,6 +36,9 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
     /// <summary>The submitted commands, or the remainder that must be resubmitted.</summary>
     private ReadOnlyMemory<byte> _submitted;
+    /// <summary>The buffer of the first submission of these commands. A remainder may be a part of it.</summary>
+    private ReadOnlyMemory<byte> _buffer;
+
     private int _submittedCount;
 
     /// <summary>The number of commands in the batch whose replies have been written.</summary>
@@ -147,14 +150,25 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// <param name="reply">See <see cref="ImmediateReply"/>.</param>
     public void AddReply(byte[] reply, bool isSuppressed) => _specials.Add(new SpecialReply(_length++, reply, null, isSuppressed));
 
-    /// <summary>Returns the encoded commands, in memory that the batch does not reuse.</summary>
+    /// <summary>Returns the encoded commands, which are valid until <see cref="ReleaseSubmitted"/>.</summary>
     public ReadOnlyMemory<byte> Take()
     {
         _submittedCount = Count;
         _gatheredBytes = 0;
         if (!HasDeferred)
-            _submitted = _commands.Take();
+            _submitted = _buffer = _commands.TakePooled();
         return _submitted;
+    }
+
+    /// <summary>Gives up the buffer of the submitted commands, if all have their replies.</summary>
+    /// <param name="mayBeInUse">True if the replica has not replied, and may still read the commands.</param>
+    public void ReleaseSubmitted(bool mayBeInUse)
+    {
+        if (!IsEmpty)
+            return;
+        if (!mayBeInUse)
+            PooledBuffer.Release(_buffer);
+        _buffer = default;
     }
 
     /// <summary>Keeps the whole submission for another attempt, because none of it was executed.</summary>

@@ -178,6 +178,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
         if (Batch.IsEmpty)
             recorder.CountBatch(submitted.Span, call.Trace);
+        Batch.ReleaseSubmitted(mayBeInUse: call.IsAbandoned);
         call.ClearResults();
     }
 
@@ -187,6 +188,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         var isEmpty = call.Status == ReplyStatus.Committed && BlockingState.IsEmptyReply(call.Results.Span);
         context.BeginReply();
         Batch.WriteReplies(context.Replies, call.Status, call.Results.Span, _gateway.View);
+        Batch.ReleaseSubmitted(mayBeInUse: call.IsAbandoned);
         call.ClearResults();
         if (isEmpty)
             context.DiscardReply();

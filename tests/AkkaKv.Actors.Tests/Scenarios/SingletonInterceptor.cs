@@ -74,6 +74,7 @@ internal sealed class SingletonInterceptor : MinimalActorRef
     protected override void TellInternal(object message, IActorRef sender)
     {
         var peer = (PeerMessage)message;
+        peer.Message.Retain(); // The probe reads it later.
         lock (_lock)
         {
             if (_isHolding && peer.From != _host.Id && AcknowledgedIndex(peer.Message) is not null)

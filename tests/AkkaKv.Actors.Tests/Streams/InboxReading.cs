@@ -13,11 +13,11 @@ internal static class InboxReading
         while (inbox.TryRead(bytes[total..], out var used, out var to, out var message))
         {
             total += used;
-            if (message is null)
+            if (message is not { } whole)
                 continue;
             if (to == Part.Gateway)
-                broadcasts?.Add(message);
-            else if (PeerMessageCodec.Decode(message, new ReplicaId(2)) is { } known)
+                broadcasts?.Add(whole.ToArray());
+            else if (PeerMessageCodec.Decode(whole, new ReplicaId(2)) is { } known)
                 into?.Add(known);
         }
 

@@ -67,7 +67,9 @@ internal sealed class TestCluster
         if (Drops(from, outgoing)) return;
         var due = from == outgoing.To ? Clock.Now : Clock.Now + Latency;
         _wire.Enqueue((due, from, outgoing));
-        if (Chaos is { } chaos && chaos.OneIn(10)) _wire.Enqueue((due, from, outgoing));
+        if (Chaos is not { } chaos || !chaos.OneIn(10)) return;
+        outgoing.Message.Retain();
+        _wire.Enqueue((due, from, outgoing));
     }
 
     /// <summary>Disconnects a server from all others.</summary>

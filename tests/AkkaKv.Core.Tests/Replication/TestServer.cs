@@ -87,6 +87,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
     {
         if (outgoing.Part == Part.Leader) Leader?.Step(from, outgoing.Message);
         else Replica?.Step(from, outgoing.Message);
+        outgoing.Message.Release();
     }
 
     public void Flush()

@@ -31,7 +31,10 @@ internal sealed class TestStorage(StoreId id)
 
     public bool HasUnsynced => _unsynced.Count > 0;
 
-    public void Write(DurableRecord record) => _unsynced.Enqueue(record);
+    public void Write(DurableRecord record) => _unsynced.Enqueue(record with
+    {
+        Entry = record.Entry is { } entry ? new Entry(entry.Position, entry.Timestamp, entry.Kind, entry.Payload.ToArray()) : null,
+    });
 
     /// <summary>Makes all written records durable.</summary>
     /// <returns>The last ticket; 0 if there was no record.</returns>

@@ -53,6 +53,11 @@ internal sealed class MirrorLog
         return this[position.Index]?.Position == position;
     }
 
+    /// <summary>Returns a record whose entry stays valid after the replica has released its buffer.</summary>
+    public static DurableRecord WithOwnPayload(in DurableRecord record) => record.Entry is { } entry
+        ? record with { Entry = new Entry(entry.Position, entry.Timestamp, entry.Kind, entry.Payload.ToArray()) }
+        : record;
+
     public void Apply(in DurableRecord record)
     {
         switch (record.Kind)

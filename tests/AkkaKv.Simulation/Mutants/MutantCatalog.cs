@@ -67,6 +67,11 @@ internal static class MutantCatalog
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders) with { LogTailBytes = Plan.LogTailBytesToCrash },
             FirstSeed = 151,
         },
+        new("12c an entry's buffer is reused before it is written")
+        {
+            Rules = static (_, _) => new MutantRules { ReleasesUnwrittenEntries = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.SlowDisk) with { CountReceived = true },
+        },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("13b read with a read index ignores pending entries",
             new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex),

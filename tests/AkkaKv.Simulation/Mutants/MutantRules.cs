@@ -16,6 +16,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsUnloadedEntries { get; init; }
 
+    public bool ReleasesUnwrittenEntries { get; init; }
+
     public bool LeaseSurvivesPromise { get; init; }
 
     public bool CountsRepeatedHeartbeats { get; init; }
@@ -79,6 +81,8 @@ internal sealed class MutantRules : ProtocolRules
     public bool IgnoresRecentPromise { get; init; }
 
     public override bool PromiseCountsAsLeader => !IgnoresRecentPromise;
+
+    public override bool RetainsUnwrittenEntries => !ReleasesUnwrittenEntries;
 
     public override bool MayVote(StoreMode mode) => Vote?.Invoke() ?? base.MayVote(mode);
 

@@ -54,6 +54,7 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
         Deliver(from, sent, Delay());
         if (IsHealed || !plan.Has(Faults.Repetition) || !random.Chance(0.1)) return;
         Repeated++;
+        sent.Message.Retain();
         Deliver(from, sent, Delay() + Timeline.Milliseconds(random.Next(random.Chance(0.2) ? 2_000 : 20)));
     }
 
@@ -66,7 +67,11 @@ internal sealed class SimulatedNetwork(SimulatedCluster cluster, Plan plan, Prng
     }
 
     /// <summary>Delivers a message after one network delay, bypassing filters, loss and partitions.</summary>
-    public void DeliverSoon(ReplicaId from, Outgoing sent) => Deliver(from, sent, Delay());
+    public void DeliverSoon(ReplicaId from, Outgoing sent)
+    {
+        sent.Message.Retain();
+        Deliver(from, sent, Delay());
+    }
 
     private void Deliver(ReplicaId from, Outgoing sent, long delay) =>
         cluster.Timeline.After(delay, () => cluster.Servers[sent.To.Ordinal].Deliver(from, sent.Part, sent.Message));

@@ -227,7 +227,7 @@ internal sealed partial class SimulatedServer
             if (count == 0) break;
             foreach (ref readonly var record in records[..count])
             {
-                Durable!.Apply(record);
+                Durable!.Apply(MirrorLog.WithOwnPayload(record));
                 needsCleanup |= record.Kind is DurableRecordKind.Restart or DurableRecordKind.Identity;
                 if (Durable.Mode == StoreMode.Voter && (!WasRolledBack || HasCaughtUp())) (Lost, WasRolledBack) = (null, false);
             }

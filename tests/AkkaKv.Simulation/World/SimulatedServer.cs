@@ -75,16 +75,25 @@ internal sealed partial class SimulatedServer
 
     private Timeline Timeline => _cluster.Timeline;
 
+    /// <summary>Queues a message, and releases one reference to it when it has been processed.</summary>
     public void Deliver(ReplicaId from, Part part, Message message)
     {
         if (Replica is not { } replica || (from != Id && !Membership.Knows(from))) return;
         if (part == Part.Replica)
         {
-            PostToReplica(() => replica.Step(from, message));
+            PostToReplica(() =>
+            {
+                replica.Step(from, message);
+                message.Release();
+            });
         }
         else
         {
-            PostToLeader(leader => leader.Step(from, message));
+            PostToLeader(leader =>
+            {
+                leader.Step(from, message);
+                message.Release();
+            });
         }
     }
 
@@ -311,8 +320,9 @@ internal sealed partial class SimulatedServer
 
     private void ExecuteReady(Ready ready)
     {
-        foreach (var record in ready.Persist)
+        foreach (var original in ready.Persist)
         {
+            var record = MirrorLog.WithOwnPayload(original);
             _cluster.Checks.OnRecord(this, record);
             if (record.Kind == DurableRecordKind.Promise)
             {
@@ -321,7 +331,7 @@ internal sealed partial class SimulatedServer
             }
 
             Memory!.Apply(record);
-            _waiting.Add(record);
+            _waiting.Add(original);
         }
 
         if (ready.Persist.Count > 0 && (!IsPaused || _writesBeforePause)) StartWriting();

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics;
 using AkkaKv.Resp;
@@ -15,9 +16,11 @@ namespace AkkaKv.Core.Operations;
 /// </summary>
 internal sealed class OperationWriter
 {
-    private const int RetainedBytesMax = 64 * 1024;
+    /// <summary>The size of the writer's own array. A connection has a writer, so longer commands use a pooled one.</summary>
+    private const int OwnBytes = 256;
 
-    private byte[] _buffer = new byte[256];
+    private readonly byte[] _own = new byte[OwnBytes];
+    private byte[]? _grown;
     private int _missing;
 
     /// <summary>The number of commands written since the last <see cref="Take"/> or <see cref="Reset"/>.</summary>
@@ -27,23 +30,17 @@ internal sealed class OperationWriter
     public int Length { get; private set; }
 
     /// <summary>The bytes written so far. They are valid until any other member is called.</summary>
-    public ReadOnlySpan<byte> Written => _buffer.AsSpan(0, Length);
+    public ReadOnlySpan<byte> Written => Buffer.AsSpan(0, Length);
 
     /// <summary>The number of bytes that can be written before the buffer must grow.</summary>
-    public int Free => _buffer.Length - Length;
+    public int Free => Buffer.Length - Length;
 
     /// <summary>Reserves space in one step, so that the buffer does not grow while a long value is written.</summary>
     /// <returns>The reserved space, uninitialized.</returns>
     public Span<byte> Reserve(int bytes)
     {
-        if (Free < bytes)
-        {
-            var buffer = GC.AllocateUninitializedArray<byte>(checked(Length + Math.Max(Length, bytes)));
-            Written.CopyTo(buffer);
-            _buffer = buffer;
-        }
-
-        return _buffer.AsSpan(Length, bytes);
+        if (Free < bytes) Grow(bytes);
+        return Buffer.AsSpan(Length, bytes);
     }
 
     /// <summary>Writes a command as its client sent it.</summary>
@@ -93,7 +90,17 @@ internal sealed class OperationWriter
     /// <summary>Returns the commands in memory that the caller owns, and resets the writer.</summary>
     public ReadOnlyMemory<byte> Take()
     {
-        var commands = IsReused ? Written.ToArray() : _buffer.AsMemory(0, Length);
+        var commands = _grown is null || IsPooled(_grown) ? Written.ToArray() : _grown.AsMemory(0, Length);
+        Reset();
+        return commands;
+    }
+
+    /// <summary>Like <see cref="Take"/>, but hands over a <see cref="PooledBuffer"/>, which the caller releases.</summary>
+    public ReadOnlyMemory<byte> TakePooled()
+    {
+        if (_grown is null || !IsPooled(_grown)) return Take();
+        var commands = PooledBuffer.Adopt(_grown, Length);
+        _grown = null;
         Reset();
         return commands;
     }
@@ -101,18 +108,31 @@ internal sealed class OperationWriter
     /// <summary>Discards what was written.</summary>
     public void Reset()
     {
-        Length = 0;
-        Count = 0;
-        _missing = 0;
-        if (!IsReused) _buffer = new byte[256];
+        (Length, Count, _missing) = (0, 0, 0);
+        Replace(null);
     }
 
-    /// <summary>True if the buffer is reused. A large buffer is handed over with its commands.</summary>
-    private bool IsReused => _buffer.Length <= RetainedBytesMax;
+    private byte[] Buffer => _grown ?? _own;
+
+    private static bool IsPooled(byte[] grown) => grown.Length <= PooledBuffer.BytesMax;
 
     private Span<byte> GetSpan(int bytes)
     {
-        if (Free < bytes) Array.Resize(ref _buffer, Math.Max(_buffer.Length * 2, checked(Length + bytes)));
-        return _buffer.AsSpan(Length);
+        if (Free < bytes) Grow(bytes);
+        return Buffer.AsSpan(Length);
+    }
+
+    private void Grow(int bytes)
+    {
+        var length = checked(Length + Math.Max(Length, bytes));
+        var grown = length <= PooledBuffer.BytesMax ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+        Written.CopyTo(grown);
+        Replace(grown);
+    }
+
+    private void Replace(byte[]? grown)
+    {
+        if (_grown is not null && IsPooled(_grown)) ArrayPool<byte>.Shared.Return(_grown);
+        _grown = grown;
     }
 }

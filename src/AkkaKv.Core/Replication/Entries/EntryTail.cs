@@ -53,7 +53,11 @@ internal sealed class EntryTail
         Invariant.Holds(entry.Index == new LogIndex(_locations.Next));
         var isLarge = entry.Payload.Length > CopiedBytesMax;
         _locations.Add(new Location(_end, entry.EncodedLength, isLarge ? entry : null));
-        if (isLarge) return;
+        if (isLarge)
+        {
+            PooledBuffer.Retain(entry.Payload);
+            return;
+        }
         Span<byte> header = stackalloc byte[EntryCodec.HeaderBytes];
         EntryCodec.WriteHeader(entry, header);
         Append(header);
@@ -63,7 +67,7 @@ internal sealed class EntryTail
     /// <summary>Removes the oldest entry.</summary>
     public void DropFirst()
     {
-        _locations.TakeFirst();
+        if (_locations.TakeFirst().Large is { } entry) PooledBuffer.Release(entry.Payload);
         var begin = _locations.Count == 0 ? _end : _locations[_locations.First].Offset;
         while (_blocks.Count > 0 && (_blocks.First + 1) * BlockBytes <= begin)
         {

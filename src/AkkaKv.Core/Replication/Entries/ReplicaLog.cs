@@ -40,7 +40,7 @@ internal sealed class ReplicaLog
     /// </summary>
     public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Timestamp : _lastSettledTimestamp;
 
-    /// <summary>Returns an entry in memory. A settled entry is decoded on each call.</summary>
+    /// <summary>Returns an entry in memory, which is valid until the log is trimmed. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
 
     /// <summary>Returns the position of an index for which <see cref="KnowsPosition"/> is true.</summary>
@@ -72,6 +72,7 @@ internal sealed class ReplicaLog
     {
         Invariant.Holds(entry.Index == Last.Index.Next);
         Invariant.Holds(Last.Epoch <= entry.Epoch);
+        PooledBuffer.Retain(entry.Payload);
         _entries.Add(entry);
         _ends.Add(_end += entry.EncodedLength);
     }
@@ -89,7 +90,7 @@ internal sealed class ReplicaLog
 
         Invariant.Holds(Base.Index < index && index <= Last.Index);
         Invariant.Holds(!IsSettled(index));
-        while (_entries.Next > index.Value) _end -= _entries.TakeLast().EncodedLength;
+        while (_entries.Next > index.Value) _end -= Release(_entries.TakeLast()).EncodedLength;
         while (_ends.Next > index.Value) _ends.TakeLast();
     }
 
@@ -115,6 +116,12 @@ internal sealed class ReplicaLog
         }
     }
 
+    /// <summary>Drops the entries up to a committed index.</summary>
+    public void DropUpTo(LogIndex index)
+    {
+        while (Base.Index < index) DropFirst();
+    }
+
     /// <summary>
     /// Drops the oldest committed entries until the log fits in <paramref name="bytesMax"/>, and settles the other committed ones.
     /// </summary>
@@ -125,6 +132,7 @@ internal sealed class ReplicaLog
         {
             var entry = _entries.TakeFirst();
             _settled.Add(entry);
+            Release(entry);
             _lastSettled = entry.Position;
             _lastSettledTimestamp = entry.Timestamp;
         }
@@ -157,12 +165,20 @@ internal sealed class ReplicaLog
         return _end - (after == Base.Index ? _begin : _ends[after.Value]);
     }
 
+    /// <summary>Releases the payload of an entry that leaves <see cref="_entries"/>.</summary>
+    private static Entry Release(Entry entry)
+    {
+        PooledBuffer.Release(entry.Payload);
+        return entry;
+    }
+
     private bool IsSettled(LogIndex index) => index.Value < _entries.First;
 
     private int LengthOf(LogIndex index) => IsSettled(index) ? _settled.LengthOf(index) : _entries[index.Value].EncodedLength;
 
     private void ClearMemory(LogPosition start)
     {
+        while (_entries.Count > 0) Release(_entries.TakeFirst());
         _entries.Restart(start.Index.Next.Value);
         _settled.Restart(start.Index.Next);
         _ends.Restart(start.Index.Next.Value);
@@ -181,7 +197,7 @@ internal sealed class ReplicaLog
             return;
         }
 
-        _lastSettledTimestamp = _entries.TakeFirst().Timestamp;
+        _lastSettledTimestamp = Release(_entries.TakeFirst()).Timestamp;
         _lastSettled = Base;
         _settled.Restart(first.Next);
     }

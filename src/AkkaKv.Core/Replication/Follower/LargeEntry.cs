@@ -16,6 +16,7 @@ internal sealed class LargeEntry
     public LargeEntry(KeyValueState state, Entry entry, IResultSink origins)
     {
         (_state, _entry) = (state, entry);
+        PooledBuffer.Retain(entry.Payload);
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
             _results.Origins[(request.SessionId, request.Sequence)] = origins.OriginOf(request.SessionId, request.Sequence);
     }
@@ -31,6 +32,7 @@ internal sealed class LargeEntry
     {
         foreach (var held in _results.All) sink.OnResult(held.SessionId, held.Sequence, held.Outcome, held.Results, held.Work);
         _state.Publish(_entry);
+        PooledBuffer.Release(_entry.Payload);
     }
 
     private readonly record struct Result(long SessionId, long Sequence, RequestOutcome Outcome, ReadOnlyMemory<byte> Results, long Work);

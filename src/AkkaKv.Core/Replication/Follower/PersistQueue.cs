@@ -7,6 +7,9 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
 {
     private readonly Queue<HeldReply> _held = new();
 
+    /// <summary>The payloads that the disk may still read. The log may drop an entry earlier, if it is truncated or applied.</summary>
+    private readonly Queue<(long Ticket, ReadOnlyMemory<byte> Payload)> _writing = new();
+
     /// <summary>The time since which the disk has had work and has completed none.</summary>
     private Instant _busySince;
 
@@ -29,8 +32,13 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
 
     public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
 
-    public void Append(Entry entry) =>
+    public void Append(Entry entry)
+    {
         ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Append, Ticket = NextTicket(), Entry = entry });
+        if (!rules.RetainsUnwrittenEntries) return;
+        PooledBuffer.Retain(entry.Payload);
+        _writing.Enqueue((LastTicket, entry.Payload));
+    }
 
     public void Truncate(LogIndex from) =>
         ready.Persist.Add(new DurableRecord { Kind = DurableRecordKind.Truncate, Ticket = NextTicket(), From = from });
@@ -52,6 +60,7 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
         var now = clock.Now;
         if (now - _busySince >= settings.StallTimeout) _stallEndedAt = now;
         (Persisted, _busySince) = (ticket, now);
+        while (_writing.TryPeek(out var written) && written.Ticket <= ticket) PooledBuffer.Release(_writing.Dequeue().Payload);
         return true;
     }
 

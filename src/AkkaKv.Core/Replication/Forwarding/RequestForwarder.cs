@@ -371,8 +371,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             bytes += length;
         }
 
-        var requests = new byte[bytes];
-        var destination = requests.AsSpan();
+        var requests = PooledBuffer.Rent(bytes);
+        var destination = requests.Span;
         var skipDeduplication = _cursor < _missedBefore;
         var inFlight = _bytesInFlight + bytes;
         for (; _cursor < end; _cursor++)
@@ -384,6 +384,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         }
 
         if (bytes > 0) ready.ToLeader(_epoch.Leader, new Message.Forward(_epoch, requests, skipDeduplication));
+        PooledBuffer.Release(requests);
     }
 
     private void Retransmit(Ready ready, Instant now)

@@ -48,7 +48,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         return true;
     }
 
-    /// <summary>Returns the payload of the next entry: as many requests as fit, and at least one.</summary>
+    /// <summary>Returns the payload of the next entry: as many requests as fit, and at least one. The caller releases it.</summary>
     public ReadOnlyMemory<byte> Take()
     {
         var first = _queue.Dequeue();
@@ -63,14 +63,16 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
         }
 
         if (count == 0) return first;
-        var payload = new byte[length];
+        var payload = PooledBuffer.Rent(length);
         first.CopyTo(payload);
+        PooledBuffer.Release(first);
         var at = first.Length;
         for (; count > 0; count--)
         {
             var requests = _queue.Dequeue();
             Bytes -= requests.Length;
-            requests.CopyTo(payload.AsMemory(at));
+            requests.CopyTo(payload[at..]);
+            PooledBuffer.Release(requests);
             at += requests.Length;
         }
 
@@ -81,6 +83,7 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     public void Add(ReadOnlyMemory<byte> requests)
     {
         if (requests.IsEmpty) return;
+        PooledBuffer.Retain(requests);
         _queue.Enqueue(requests);
         Bytes += requests.Length;
     }

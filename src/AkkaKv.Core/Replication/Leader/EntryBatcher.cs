@@ -85,6 +85,7 @@ internal sealed class EntryBatcher(
             if (!MayAppend(term.Log.Last.Index - committed, isBacklogShort, now)) return;
             var payload = _requests.Take();
             term.Append(EntryKind.Requests, payload);
+            PooledBuffer.Release(payload);
             settings.Times.Queue.Add(_queuedAt, now);
             _uncommitted.Enqueue((term.Log.Last.Index, now));
             _queuedAt = _sealedAt = now;

@@ -313,6 +313,7 @@ internal sealed class LeaderTerm
         _term.Commit = commit;
         _batcher.OnCommitted(now);
         _leases.OnCommitted(agreed, now);
+        _term.Log.DropUpTo(LogIndex.Min(commit, _replicas.MatchedByAll()));
         _term.Log.Trim(commit, _settings.LogTailBytes);
         if (wasBarrierCommitted || !IsBarrierCommitted) return;
         _reads.OnBarrierCommitted(commit, _term.Barrier, _sequence);

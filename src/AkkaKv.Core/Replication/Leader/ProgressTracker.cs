@@ -102,6 +102,9 @@ internal sealed class ProgressTracker
     public LogIndex MatchedByMajority() =>
         new(Reached(_rules.QuorumOf(Roster, QuorumPurpose.Commits), static progress => progress.Match.Value));
 
+    /// <summary>Returns the highest index that is durable at every member, with or without a vote.</summary>
+    public LogIndex MatchedByAll() => All.Aggregate(LogIndex.End, static (all, progress) => LogIndex.Min(all, progress.Match));
+
     /// <summary>Returns the highest heartbeat that a majority has acknowledged.</summary>
     public ulong AcknowledgedByMajority() =>
         (ulong)Reached(_rules.QuorumOf(Roster, QuorumPurpose.Heartbeats), static progress => (long)progress.AckSequence);
