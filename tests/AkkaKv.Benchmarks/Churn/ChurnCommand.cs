@@ -1,5 +1,5 @@
-using System.Text.Json;
 using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Targets;
 
 namespace AkkaKv.Benchmarks.Churn;
@@ -20,11 +20,12 @@ internal static class ChurnCommand
 
     private delegate Task<IRestartableTarget> Starter(ChurnWorkload workload);
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
         var workloads = flags.Select("--only", ChurnWorkload.All, static workload => workload.Name);
         var (keys, duration, times) = (flags.Count("--keys", 1_000_000), flags.Count("--seconds", 20), flags.Count("--times", 1));
-        var stores = SelectStores(flags);
+        var cacheMebibytes = flags.Count("--cache-mib", 200);
+        var stores = SelectStores(flags, cacheMebibytes * 1024L * 1024);
         flags.RejectUnknown();
 
         foreach (var workload in workloads)
@@ -34,18 +35,23 @@ internal static class ChurnCommand
             {
                 await using var target = await start(workload).ConfigureAwait(false);
                 results.Add(await new ChurnTrial(target, store, workload, keys, TimeSpan.FromSeconds(duration)).RunAsync());
-                await Console.Error.WriteLineAsync(JsonSerializer.Serialize(results[^1])).ConfigureAwait(false);
+                output.Record("churn.jsonl", results[^1]);
             }
 
-            Console.WriteLine(new ChurnReport(workload, keys, results).Details());
+            var report = new ChurnReport(workload, keys, results);
+            output.Show($"churn-{workload.Name}", report.Details());
+            if (workload == ChurnWorkload.Sessions)
+                output.Blocks["churn-headline"] = report.Headline();
         }
 
+        output.Show("churn-method", $"Overwrites last {duration} s, and the cache is limited to {cacheMebibytes} MiB. "
+            + (times == 1 ? "Each column is a single run." : $"Each figure is the median of {times} runs."));
         return 0;
     }
 
-    private static List<(string Name, Starter Start)> SelectStores(Flags flags)
+    private static List<(string Name, Starter Start)> SelectStores(Flags flags, long cacheBytes)
     {
-        var (port, cacheBytes) = (flags.Number("--port", 21_000), flags.Count("--cache-mib", 200) * 1024L * 1024);
+        var port = flags.Number("--port", 21_000);
         var names = flags.Select("--stores", [ChurnReport.ThisBuildName, .. Peers.Select(static peer => peer.Name)], static name => name);
         List<(string, Starter)> stores = [];
         if (names.Contains(ChurnReport.ThisBuildName))

@@ -12,10 +12,10 @@ namespace AkkaKv.Benchmarks.Commands;
 internal static partial class CacheCommand
 {
     public const string Help = """
-        cache [--keys 500000] [--megabytes 50] [--requests 1200000] [--port 21000] [--update FILE ...]
+        cache [--keys 500000] [--megabytes 50] [--requests 1200000] [--port 21000]
           Runs 48 clients, spread over all servers, that GET keys of a Zipfian distribution and SET 1,000 bytes after each miss. Prints the
           hit rate of the second half of the requests under allkeys-lru and allkeys-lfu, for three servers and for the redis-server on the
-          PATH. --update replaces the block "cache" in the given documents with the table.
+          PATH.
         """;
 
     private const int Clients = 48;
@@ -23,11 +23,10 @@ internal static partial class CacheCommand
     private static readonly string Value = new('v', 1000);
     private static readonly string[] Policies = ["allkeys-lru", "allkeys-lfu"];
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
         var (keys, megabytes) = (flags.Number("--keys", 500_000), flags.Number("--megabytes", 50));
         var (requests, port) = (flags.Number("--requests", 1_200_000), flags.Number("--port", 21_000));
-        var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
         var redis = Peer.Redis.Require();
 
@@ -40,8 +39,8 @@ internal static partial class CacheCommand
                 .ConfigureAwait(false);
         }
 
-        Console.Write(table);
-        documents.Update("cache", _ => $"{table}\n{Machine.Caption()}");
+        table.WriteLine($"\n{keys:N0} keys, {megabytes} MB above the idle memory, and the second half of {requests:N0} reads.");
+        output.Show("cache", table.ToString());
         return 0;
 
         async Task AddRowAsync(Target target, string policy)

@@ -9,20 +9,18 @@ namespace AkkaKv.Benchmarks.Commands;
 internal static class FailoverCommand
 {
     public const string Help = """
-        failover [--times 10] [--port 21000] [--update FILE ...]
+        failover [--times 10] [--port 21000]
           Repeatedly kills or freezes the leader while clients write to the other two servers, and prints how long writes pause.
           Measures etcd too if it is on the PATH.
-          --update replaces the block "failover" in the given documents with the summary.
         """;
 
     private static readonly TimeSpan SteadyPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FaultPeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(10);
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
-        var (times, port) = (flags.Number("--times", 10), flags.Number("--port", 21_000));
-        var documents = new Documents(flags.Texts("--update"));
+        var (times, port) = (flags.Count("--times", 10), flags.Number("--port", 21_000));
         flags.RejectUnknown();
 
         List<string> table = ["| Store | Leader | Write pause p50 (ms) | Longest (ms) | Failed writes |", "|---|---|--:|--:|--:|"];
@@ -36,9 +34,7 @@ internal static class FailoverCommand
             await MeasureAsync(etcd, times, table).ConfigureAwait(false);
         }
 
-        var summary = string.Join('\n', table);
-        Console.WriteLine(summary);
-        documents.Update("failover", _ => $"{summary}\n\n{times} faults per row. {Machine.Caption()}");
+        output.Show("failover", $"{string.Join('\n', table)}\n\nFaults per row: {times}.");
         return failed == 0 ? 0 : 1;
     }
 
@@ -59,8 +55,7 @@ internal static class FailoverCommand
 
             pauses.Sort();
             table.Add(string.Create(
-                CultureInfo.InvariantCulture,
-                $"| {target.Name}, version {target.Version} | {fault} | {pauses[times / 2]:F0} | {pauses[^1]:F0} | {failed} |"));
+                CultureInfo.InvariantCulture, $"| {target.Name} | {fault} | {pauses[times / 2]:F0} | {pauses[^1]:F0} | {failed} |"));
             failedInAll += failed;
         }
 

@@ -74,14 +74,6 @@ internal sealed class Flags
         }
     }
 
-    /// <summary>Rejects a partial run that would overwrite a complete table because it has no stored results to merge with.</summary>
-    /// <exception cref="ArgumentException">The run is partial, and has <c>--update</c> but no <c>--out</c>.</exception>
-    public void RejectLossyUpdate(bool isPartial)
-    {
-        if (isPartial && Has("--update") && !Has("--out"))
-            throw new ArgumentException("A partial run with --update requires --out; otherwise the other results would be lost.");
-    }
-
     private static int Parse(string name, string text) =>
         int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number)
             ? number

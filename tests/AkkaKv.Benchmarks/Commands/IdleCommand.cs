@@ -8,22 +8,21 @@ namespace AkkaKv.Benchmarks.Commands;
 internal static class IdleCommand
 {
     public const string Help = """
-        idle [--seconds 30] [--port 21000] [--update FILE ...]
-          Starts three servers, waits one minute, and prints the CPU and memory use of each without any load.
-          --update replaces the block "idle" in the given documents with the table.
+        idle [--warmup 60] [--seconds 30] [--port 21000]
+          Starts three servers, waits for --warmup seconds, and prints the CPU and memory use of each without any load.
         """;
 
-    /// <summary>The delay before measuring. In the first minute, tiered compilation uses as much CPU as the idle work itself.</summary>
-    private static readonly TimeSpan SettleTime = TimeSpan.FromMinutes(1);
+    /// <summary>The default warm-up. In the first minute, tiered compilation uses as much CPU as the idle work itself.</summary>
+    private const int WarmUpSeconds = 60;
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
-        var (duration, port) = (flags.Seconds("--seconds", 30), flags.Number("--port", 21_000));
-        var documents = new Documents(flags.Texts("--update"));
+        var (warmUp, duration) = (flags.Seconds("--warmup", WarmUpSeconds), flags.Seconds("--seconds", 30));
+        var port = flags.Number("--port", 21_000);
         flags.RejectUnknown();
 
         await using var cluster = await LocalCluster.StartAsync(port).ConfigureAwait(false);
-        await Task.Delay(SettleTime).ConfigureAwait(false);
+        await Task.Delay(warmUp).ConfigureAwait(false);
         var before = cluster.Processes.Select(server => server.Cpu).ToList();
         await Task.Delay(duration).ConfigureAwait(false);
         var table = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
@@ -31,8 +30,7 @@ internal static class IdleCommand
         foreach (var (server, used, number) in cluster.Processes.Select((server, i) => (server, server.Cpu - before[i], i + 1)))
             table.WriteLine($"| {number} | {100 * (used / duration):F2} | {server.Memory / 1e6:F0} |");
 
-        Console.Write(table);
-        documents.Update("idle", _ => $"{table}\n{Machine.Caption()}");
+        output.Show("idle", table.ToString());
         return 0;
     }
 }

@@ -11,14 +11,13 @@ namespace AkkaKv.Benchmarks.Commands;
 internal static class LatencyCommand
 {
     public const string Help = """
-        latency [--minutes 10] [--puts PERCENT] [--connections 64] [--rate N] [--settings LINE ...] [--no-kill] [--port 21000]
-                [--update FILE ...]
+        latency [--seconds 600] [--warmup 15] [--puts PERCENT] [--connections 64] [--rate N] [--settings LINE ...] [--no-kill]
+                [--port 21000]
           Finds the peak throughput of three servers, then runs an open loop at half that rate against two of them. Reports every stall
           over 50 ms together with nearby snapshots, new log segments and slow fsyncs of a probe file. The third server is killed at 40%
           of the run and restarted at 50%; stalls around these events are counted separately.
           --rate sets a fixed rate in operations per second, which is necessary to compare builds.
           --settings adds lines to the server configuration, for example "snapshot-after = 8MiB" for frequent snapshots.
-          --update replaces the block "latency" in the given documents with the summary.
         """;
 
     /// <summary>
@@ -48,20 +47,20 @@ internal static class LatencyCommand
         (Phase.CatchUp, "During its restart and catch-up"),
     ];
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
-        var (minutes, port, injectFault) = (flags.Number("--minutes", 10), flags.Number("--port", 21_000), !flags.Has("--no-kill"));
+        var (seconds, port, injectFault) = (flags.Count("--seconds", 600), flags.Number("--port", 21_000), !flags.Has("--no-kill"));
         var options = new LoadOptions
         {
             Servers = [],
             Connections = flags.Number("--connections", 64),
             PutPercent = flags.Number("--puts", 50),
-            WarmUp = TimeSpan.FromSeconds(15),
+            WarmUp = flags.Seconds("--warmup", 15),
+            Duration = TimeSpan.FromSeconds(5),
             Progress = Console.Error,
         };
         var rate = flags.Number("--rate", 0);
         var settings = string.Join("\n  ", flags.Texts("--settings"));
-        var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
 
         await using var cluster = await LocalCluster.StartAsync(port, settings).ConfigureAwait(false);
@@ -75,10 +74,10 @@ internal static class LatencyCommand
             Depth = DepthMax,
             Rate = rate > 0 ? rate : Math.Max(1, (int)(peak.PerSecond / 2)),
             WarmUp = TimeSpan.FromSeconds(2),
-            Duration = TimeSpan.FromMinutes(minutes),
+            Duration = TimeSpan.FromSeconds(seconds),
         };
         await Console.Error.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture, $"Peak: {peak.PerSecond:N0} ops/s. Running at {options.Rate:N0} ops/s for {minutes} min."))
+            CultureInfo.InvariantCulture, $"Peak: {peak.PerSecond:N0} ops/s. Running at {options.Rate:N0} ops/s for {seconds} s."))
             .ConfigureAwait(false);
 
         var before = await MetricsAsync(cluster).ConfigureAwait(false);
@@ -92,11 +91,9 @@ internal static class LatencyCommand
         var result = await LoadRun.RunAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
         var summary = Summary(result, peak, monitor, await fault.ConfigureAwait(false));
         var servers = ServerTable(before, await MetricsAsync(cluster).ConfigureAwait(false), victim, injectFault);
-        Console.WriteLine($"{summary}\n{Timeline(result, monitor)}\n{servers}");
+        output.Show("latency", summary);
+        Console.WriteLine($"{Timeline(result, monitor)}\n{servers}");
         Console.WriteLine(result.ToJson("latency"));
-
-        // The timeline has no length limit, so documents get only the summary.
-        documents.Update("latency", _ => $"{summary}\n{Machine.Caption()}");
         return result.Problems.Count == 0 ? 0 : 1;
     }
 
@@ -116,7 +113,7 @@ internal static class LatencyCommand
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
         var (rate, options) = (result.Options.Rate, result.Options);
         text.WriteLine(
-            $"{rate:N0} ops/s for {options.Duration.TotalMinutes:N0} min (peak {peak.PerSecond:N0}; {options.PutPercent}% PUT, "
+            $"{rate:N0} ops/s for {options.Duration.TotalSeconds:N0} s (peak {peak.PerSecond:N0}; {options.PutPercent}% PUT, "
             + $"{options.Connections} connections to two servers), during which the servers wrote {monitor.Snapshots} snapshots.\n");
         text.WriteLine("| Latency (ms) | p50 | p99 | p99.9 | Max |\n|---|--:|--:|--:|--:|");
         foreach (var (name, histogram) in new[] { ("PUT", result.Puts), ("GET", result.Gets) })

@@ -5,7 +5,7 @@ using BenchmarkDotNet.Reports;
 namespace AkkaKv.Benchmarks.Micro;
 
 /// <summary>The result of one microbenchmark.</summary>
-internal sealed record MicroResult : IResult
+internal sealed record MicroResult
 {
     /// <summary>The suite, the method and any parameters.</summary>
     public required string Part { get; init; }
@@ -19,10 +19,6 @@ internal sealed record MicroResult : IResult
 
     /// <summary>The number of iterations behind the mean. An iteration may consist of many calls.</summary>
     public required int Measurements { get; init; }
-
-    public required string Version { get; init; }
-
-    public string Key => Part;
 
     /// <summary>Converts a report. Returns null if the benchmark did not complete.</summary>
     public static MicroResult? From(BenchmarkReport report)
@@ -41,12 +37,11 @@ internal sealed record MicroResult : IResult
             ErrorNanoseconds = statistics.N > 1 ? Math.Round(statistics.ConfidenceInterval.Margin, 2) : null,
             AllocatedBytes = report.GcStats.GetBytesAllocatedPerOperation(benchmark) ?? 0,
             Measurements = statistics.N,
-            Version = Machine.Version,
         };
     }
 
     /// <summary>Renders all results as one Markdown table.</summary>
-    public static string Table(IReadOnlyList<MicroResult> results, string machine)
+    public static string Table(IReadOnlyList<MicroResult> results)
     {
         var text = new StringWriter(CultureInfo.InvariantCulture) { NewLine = "\n" };
         text.WriteLine("| Benchmark | Mean | Error | Iterations | Allocated (bytes) |\n|---|--:|--:|--:|--:|");
@@ -57,7 +52,7 @@ internal sealed record MicroResult : IResult
                 + $"| {each.AllocatedBytes:N0} |");
         }
 
-        text.WriteLine($"\n{machine} Version {string.Join(" and ", results.Select(result => result.Version).Distinct())}.");
+        text.WriteLine($"\nVersion {Machine.Version}. {Machine.Describe()}");
         return text.ToString();
     }
 

@@ -11,7 +11,7 @@ namespace AkkaKv.Benchmarks.Monitoring;
 internal sealed class IdleSpinners : IDisposable
 {
     public const string Help = """
-        Every command except parts accepts --awake, for virtual machines: it stops idle vCPUs from halting, which reduces steal time.
+        Every command except refresh and parts accepts --awake, for virtual machines: it stops idle vCPUs from halting.
         """;
 
     private readonly List<ChildProcess> _loops = [];
@@ -29,12 +29,7 @@ internal sealed class IdleSpinners : IDisposable
             var number = core.ToString(CultureInfo.InvariantCulture);
             _loops.Add(new ChildProcess([taskset, "-c", number, chrt, "--idle", "0", "sh", "-c", "while kill -0 $PPID; do :; done"]));
         }
-
-        IsEnabled = true;
     }
-
-    /// <summary>Whether the busy loops were started for this run.</summary>
-    public static bool IsEnabled { get; private set; }
 
     public void Dispose() => _loops.ForEach(static loop => loop.Dispose());
 }

@@ -10,11 +10,10 @@ namespace AkkaKv.Benchmarks.NoisyNeighbor;
 internal static class NoisyNeighborCommand
 {
     public const string Help = """
-        worst [--only TEXT,...] [--alone] [--seconds 5] [--max-command-time 50ms] [--port 21000] [--update FILE ...]
+        worst [--only TEXT,...] [--alone] [--seconds 5] [--max-command-time 50ms] [--port 21000]
           Noisy-neighbor test. Starts three servers and floods one with each kind of expensive request in turn, while probe clients read
           and write small values on every server. Prints the probes' latency and the peak server memory; the first row is the baseline.
           --only selects the scenarios whose name contains one of the texts. --alone runs a single server instead of three.
-          --update replaces the block "worst" ("worst-alone" with --alone) with the baseline and the five slowest scenarios.
         """;
 
     private const string Baseline = "nobody (baseline)";
@@ -64,10 +63,9 @@ internal static class NoisyNeighborCommand
         new("EVAL that makes strings", "EVAL", "local t = {} for i = 1, 1e7 do t[i] = string.rep('x', 1000000) .. i end", "0"),
     ];
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
         var (only, duration, port) = (flags.List("--only"), flags.Seconds("--seconds", 5), flags.Number("--port", 21_000));
-        var documents = new Documents(flags.Texts("--update"));
         var isSingleServer = flags.Has("--alone");
         var settings = $"max-command-time = {flags.Texts("--max-command-time").LastOrDefault("50ms")}";
         flags.RejectUnknown();
@@ -95,7 +93,7 @@ internal static class NoisyNeighborCommand
         var shown = rows.Where(row => row.Name == Baseline)
             .Concat(rows.Where(row => row.Name != Baseline).OrderByDescending(row => row.MaxLatency).Take(SlowestShown));
         var table = string.Join('\n', shown.Select(row => row.Text).Prepend(Header));
-        documents.Update(isSingleServer ? "worst-alone" : "worst", _ => $"{table}\n\n{Machine.Caption()}");
+        output.Blocks["worst"] = table;
         return 0;
     }
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.RegularExpressions;
-using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Core;
 
 namespace AkkaKv.Benchmarks.Reports;
@@ -16,6 +15,9 @@ internal static class Machine
     /// <summary>The version and commit of this build.</summary>
     public static string Version => VersionOf(typeof(Entry).Assembly.Location);
 
+    /// <summary>The number and model of the CPUs.</summary>
+    public static string Processors => $"{Environment.ProcessorCount} cores ({CpuModel()})";
+
     /// <summary>Returns the version and commit of the assembly at a path.</summary>
     public static string VersionOf(string assembly) =>
         FileVersionInfo.GetVersionInfo(assembly).ProductVersion?.Split('+') is [var version, var commit]
@@ -26,20 +28,13 @@ internal static class Machine
     public static string VersionOfProgram(string program) =>
         Regex.Match(ChildProcess.TryRun(program, "--version").Output, @"\d+(\.\d+)+") is { Success: true } match ? match.Value : "unknown";
 
-    /// <summary>Describes the hardware for a benchmark that runs servers and a load generator.</summary>
-    public static string Describe() =>
-        $"{DescribeHardware()} Servers and load generator share the machine{(IdleSpinners.IsEnabled ? ", with `--awake`" : "")}.";
-
-    /// <summary>Returns the line that identifies a run below its results.</summary>
-    public static string Caption() => $"Version {Version}. {Describe()}";
-
     /// <summary>Describes CPU, memory, disk, OS and runtime in one sentence.</summary>
-    public static string DescribeHardware()
+    public static string Describe()
     {
         var directory = Path.GetTempPath();
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Environment.ProcessorCount} cores ({CpuModel()}), {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9:F0} GB RAM, "
+            $"{Processors}, {GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9:F0} GB RAM, "
             + $"{FileSystem(directory)} (4 KiB write + fsync: p50 {SyncMicroseconds(directory):F0} µs), "
             + $"{RuntimeInformation.OSDescription}, {RuntimeInformation.FrameworkDescription}.");
     }

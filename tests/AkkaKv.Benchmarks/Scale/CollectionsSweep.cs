@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using AkkaKv.Benchmarks.Commands;
 using AkkaKv.Benchmarks.Monitoring;
-using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
@@ -10,15 +9,14 @@ using AkkaKv.Verification.Load;
 namespace AkkaKv.Benchmarks.Scale;
 
 /// <summary>
-/// Measures one collection type by element count: command latency, memory (compared with Redis, if installed), restart time, and the
-/// maximum client latency during snapshots and while a follower rebuilds a lost disk. Small sizes use enough collections to total 100,000
-/// elements, so that the benchmark's own writes do not make them large.
+/// Measures one collection type by element count: its memory (compared with Redis, if installed) and, at the last size, the maximum client
+/// latency while a follower rebuilds a lost disk. Small sizes use enough collections to total 100,000 elements.
 /// </summary>
 internal sealed class CollectionsSweep(string name, string write, string read) : Sweep
 {
     public const string BytesPerElement = "Bytes per element";
     public const string RedisBytesPerElement = "Redis bytes per element";
-    public const string SnapshotMaxLatency = "Max latency during snapshots (ms)";
+    public const string RebuildSeconds = "Rebuild from empty disk (s)";
     public const string RebuildMaxLatency = "Max latency during rebuild (ms)";
 
     /// <summary>One sweep for each collection type.</summary>
@@ -54,69 +52,42 @@ internal sealed class CollectionsSweep(string name, string write, string read) :
             if (await MeasureRedisMemoryAsync(data, commands, options).ConfigureAwait(false) is { } bytes)
                 values[RedisBytesPerElement] = bytes;
 
-            var singleClient = options with { Connections = 1 };
-            var writes = await LoadRun.RunAsync(singleClient with { PutPercent = 100 }, data, () => cluster.Wire(data, commands))
-                .ConfigureAwait(false);
-            var reads = await LoadRun.RunAsync(singleClient with { PutPercent = 0 }, data, () => cluster.Wire(data, commands))
-                .ConfigureAwait(false);
-            values[$"{write.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(writes.All, 50);
-            values[$"{read.Split(' ')[0]} p50 (ms)"] = LoadResult.Milliseconds(reads.All, 50);
-
-            cluster.Kill(follower);
-            cluster.Start(follower);
-            values["Restart (s)"] = (await cluster.WaitUntilReadyAsync(follower).ConfigureAwait(false)).TotalSeconds;
-            var loads = await MeasureStallsAsync(cluster, follower, data, commands, options, values).ConfigureAwait(false);
-            var redisVersion = Peer.Redis.Find() is { } program ? Machine.VersionOfProgram(program) : null;
-            onResult(Result(elements, values, writes, reads, loads) with { RedisVersion = redisVersion });
+            onResult(elements == sizes[^1]
+                ? Result(elements, values, await MeasureRebuildAsync(cluster, follower, data, commands, options, values))
+                : Result(elements, values));
         }
     }
 
     /// <summary>Measures the maximum latency of a 50% write load on two servers, at half of the cluster's peak throughput.</summary>
-    private static async Task<LoadResult> MeasureStallsAsync(
+    private static async Task<LoadResult> MeasureRebuildAsync(
         LocalCluster cluster, int follower, Dataset data, CollectionCommands commands, LoadOptions options,
         Dictionary<string, double> values)
     {
         options = options with { Servers = cluster.Servers.RemoveAt(follower), PutPercent = 50 };
         var all = await RunAsync().ConfigureAwait(false);
         options = options with { WarmUp = TimeSpan.Zero, Rate = Math.Max(1, (int)(all.PerSecond / 2)), Depth = LatencyCommand.DepthMax };
-        var slowestSync = 0.0;
+        await cluster.StopAsync(follower).ConfigureAwait(false);
+        cluster.DeleteData(follower);
+
+        var (slowestSync, longest, steal) = (0.0, 0.0, StealSample.Take());
         using (new DiskProbe(cluster.Root, took => slowestSync = Math.Max(slowestSync, took.TotalMilliseconds)))
         {
-            if (commands.Elements >= SignificantKeyCount)
+            var rebuild = cluster.StartAndCatchUpAsync(follower);
+            while (!rebuild.IsCompleted)
             {
-                // Wait for two snapshots, because the first may have started before the measurement.
-                await using var monitor = new ClusterMonitor(cluster);
-                (values[SnapshotMaxLatency], values["Steal (%)"]) =
-                    await MaxLatencyAsync(() => monitor.Snapshots >= 2).ConfigureAwait(false);
+                var load = await RunAsync().ConfigureAwait(false);
+                (all, longest) = (all.Merge(load), Math.Max(longest, load.Milliseconds(100)));
             }
 
-            await cluster.StopAsync(follower).ConfigureAwait(false);
-            cluster.DeleteData(follower);
-            var rebuild = cluster.StartAndCatchUpAsync(follower);
-            var (longest, _) = await MaxLatencyAsync(() => rebuild.IsCompleted).ConfigureAwait(false);
-            values["Rebuild from empty disk (s)"] = (await rebuild.ConfigureAwait(false)).CaughtUp.TotalSeconds;
-            values[RebuildMaxLatency] = longest;
+            values[RebuildSeconds] = (await rebuild.ConfigureAwait(false)).CaughtUp.TotalSeconds;
         }
 
+        values[RebuildMaxLatency] = longest;
         values["Max probe fsync (ms)"] = slowestSync;
+        values["Steal (%)"] = StealSample.Take().PercentSince(steal);
         return all;
 
         Task<LoadResult> RunAsync() => LoadRun.RunAsync(options, data, () => cluster.Wire(data, commands));
-
-        async Task<(double Milliseconds, double StealPercent)> MaxLatencyAsync(Func<bool> isDone)
-        {
-            var longest = (Milliseconds: 0.0, StealPercent: 0.0);
-            do
-            {
-                var steal = StealSample.Take();
-                var load = await RunAsync().ConfigureAwait(false);
-                all = all.Merge(load);
-                if (load.Milliseconds(100) > longest.Milliseconds)
-                    longest = (load.Milliseconds(100), StealSample.Take().PercentSince(steal));
-            }
-            while (!isDone());
-            return longest;
-        }
     }
 
     private static string WithSizeInKey(string command, int elements) =>

@@ -1,5 +1,3 @@
-using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
@@ -23,9 +21,7 @@ internal sealed class ConnectionsSweep : Sweep
     public override async Task RunAsync(
         LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
-        var data = new Dataset(Workload.Keys, Workload.SmallValueBytes);
-        options = options with { Servers = cluster.Servers };
-        await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
+        (var data, options) = await WarmUpAsync(cluster, options).ConfigureAwait(false);
         foreach (var connections in sizes)
         {
             var run = options with { Connections = connections };

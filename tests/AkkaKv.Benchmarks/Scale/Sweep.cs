@@ -1,4 +1,5 @@
-using AkkaKv.Benchmarks.Reports;
+using AkkaKv.Benchmarks.Commands;
+using AkkaKv.Benchmarks.Standard;
 using AkkaKv.Benchmarks.Targets;
 using AkkaKv.Verification.Load;
 
@@ -21,11 +22,8 @@ internal sealed record ChartSpec(string Name, string Title, string YLabel, param
 /// <summary>A series of measurements in which one parameter grows.</summary>
 internal abstract class Sweep
 {
-    /// <summary>The column for memory per key, relative to a newly started, empty server.</summary>
-    protected const string BytesPerKey = "Bytes per key";
-
-    /// <summary>The minimum key count for per-key results. Below it, the fixed overhead of the process dominates.</summary>
-    protected const int SignificantKeyCount = 100_000;
+    /// <summary>The warm-up of each point after <see cref="WarmUpAsync"/>, in which its connections are opened.</summary>
+    private static readonly TimeSpan PointWarmUp = TimeSpan.FromSeconds(1);
 
     /// <summary>The name for <c>--only</c>. With the prefix "scale-", it also names the sweep's block in documents.</summary>
     public abstract string Name { get; }
@@ -40,7 +38,7 @@ internal abstract class Sweep
     /// <summary>Runs the sweep against a newly started cluster.</summary>
     /// <param name="cluster">The cluster under test.</param>
     /// <param name="sizes">The parameter values, in ascending order.</param>
-    /// <param name="options">The warm-up time and duration of each measurement.</param>
+    /// <param name="options">The warm-up time of the sweep, and the duration of each measurement.</param>
     /// <param name="onResult">Receives each result as soon as it is available.</param>
     public abstract Task RunAsync(LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult);
 
@@ -53,7 +51,19 @@ internal abstract class Sweep
                 problems[problem] = problems.GetValueOrDefault(problem) + count;
         }
 
-        return new ScaleResult(Name, x, values, problems, Machine.Version);
+        return new ScaleResult(Name, x, values, problems);
+    }
+
+    /// <summary>Reads and writes small values until the servers have compiled those paths.</summary>
+    /// <returns>The keys that were written, and the options for the points of the sweep.</returns>
+    protected static async Task<(Dataset Data, LoadOptions Options)> WarmUpAsync(LocalCluster cluster, LoadOptions options)
+    {
+        var data = new Dataset(Workload.Keys, Workload.SmallValueBytes);
+        options = options with { Servers = cluster.Servers };
+        await LoadCommand.FillAsync(options, data, () => cluster.Wire(data)).ConfigureAwait(false);
+        await LoadRun.RunAsync(options with { PutPercent = 50, Duration = TimeSpan.Zero }, data, () => cluster.Wire(data))
+            .ConfigureAwait(false);
+        return (data, options with { WarmUp = PointWarmUp });
     }
 
     /// <summary>Returns the largest resident set size among the servers, in MB.</summary>

@@ -25,7 +25,7 @@ internal sealed class ValuesSweep : Sweep
     public override async Task RunAsync(
         LocalCluster cluster, IReadOnlyList<int> sizes, LoadOptions options, Action<ScaleResult> onResult)
     {
-        options = options with { Servers = cluster.Servers, Connections = Connections };
+        (_, options) = await WarmUpAsync(cluster, options with { Connections = Connections }).ConfigureAwait(false);
         foreach (var bytes in sizes)
         {
             var data = new Dataset(Math.Min(Workload.Keys, DataBytesMax / bytes), bytes);

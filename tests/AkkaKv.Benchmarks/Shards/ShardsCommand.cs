@@ -8,11 +8,10 @@ internal static class ShardsCommand
 {
     public const string Help = """
         shards [--only total,per-shard,rebalance] [--shards 1,2,4] [--keys 400000] [--rate 4000] [--shard-rates 1000,4000]
-               [--rebalance-keys 1000000] [--rebalance-load 1000] [--warmup 20] [--seconds 6] [--port 21000] [--update FILE ...]
+               [--rebalance-keys 1000000] [--rebalance-load 1000] [--warmup 20] [--seconds 6] [--port 21000]
           total      CPU per write and memory per server of a plain store and of shards, all with --keys keys and --rate writes per second
           per-shard  CPU per write relative to the plain store, when each shard receives the same writes per second (--shard-rates)
           rebalance  keys moved per second from one shard to a second, and the clients' longest pauses, under --rebalance-load requests/s
-          --update replaces the blocks "shards-total", "shards-per-shard" and "shards-rebalance" in the given documents with the tables.
         """;
 
     public const int ValueBytes = 100;
@@ -21,18 +20,14 @@ internal static class ShardsCommand
     private const string PerShard = "per-shard";
     private const string Rebalance = "rebalance";
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
-        string[] all = [Total, PerShard, Rebalance];
-        var parts = flags.List("--only") ?? all;
+        var parts = flags.Select("--only", [Total, PerShard, Rebalance], static part => part);
         var (shards, shardRates) = (flags.Numbers("--shards") ?? [1, 2, 4], flags.Numbers("--shard-rates") ?? [1000, 4000]);
         var (keys, rate) = (flags.Number("--keys", 400_000), flags.Number("--rate", 4000));
         var (rebalanceKeys, rebalanceLoad) = (flags.Number("--rebalance-keys", 1_000_000), flags.Number("--rebalance-load", 1000));
         var (warmUp, slices, port) = (flags.Seconds("--warmup", 20), flags.Number("--seconds", 6), flags.Number("--port", 21_000));
-        var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
-        if (parts.Except(all).FirstOrDefault() is { } unknown)
-            throw new ArgumentException($"--only: unknown part '{unknown}' (expected {string.Join(", ", all)}).");
         int[] counts = [.. shards.DefaultIfEmpty(), .. shardRates.DefaultIfEmpty(), keys, rate, rebalanceKeys, rebalanceLoad, slices];
         if (counts.Min() < 1)
             throw new ArgumentException("The numbers of shards, keys and seconds, and all rates, must be at least 1.");
@@ -52,10 +47,6 @@ internal static class ShardsCommand
             Publish(Rebalance, await RebalanceMeasurement.RunAsync(port, rebalanceKeys, rebalanceLoad, warmUp / 2).ConfigureAwait(false));
         return 0;
 
-        void Publish(string part, string table)
-        {
-            Console.WriteLine(table);
-            documents.Update($"shards-{part}", _ => $"{table}\n{Machine.Caption()}");
-        }
+        void Publish(string part, string table) => output.Show($"shards-{part}", table);
     }
 }

@@ -8,25 +8,19 @@ namespace AkkaKv.Benchmarks.Standard;
 /// <summary>Runs the standard workloads against three AkkaKv servers, and optionally against other stores or another build.</summary>
 internal static class StandardCommand
 {
-    public const string FileName = "standard.jsonl";
-
     public const string Help = """
         standard [--peers | --peers-only] [--against DIRECTORY] [--only W1,W7,X,...] [--warmup SECONDS] [--seconds 10] [--threads 1]
-                 [--port 21000] [--out DIRECTORY] [--update FILE ...]
+                 [--port 21000]
           Starts three servers and runs the string workloads (W1 to W9) and the collection workloads (X1 to Z3), interleaved in 250 ms
           slices. Prints each result as JSON to standard error, and Markdown tables to standard output.
           --peers also measures etcd and Redis, if etcd and redis-server are on the PATH.
           --against also measures the server build in DIRECTORY, and prints the throughput ratios.
           --only selects workloads by name, or groups by letter.
-          --out stores the results in DIRECTORY. Stored results that are not measured again remain, unless the version has changed.
-          --update replaces the blocks "standard" and "standard-collections" in the given documents, and "standard-headline" and
-          "standard-details" where present.
         """;
 
-    public static async Task<int> RunAsync(Flags flags)
+    public static async Task<int> RunAsync(Flags flags, Output output)
     {
         var port = flags.Number("--port", 21_000);
-        flags.RejectLossyUpdate(isPartial: flags.Has("--only") || flags.Has("--peers-only"));
         var selectors = flags.List("--only");
         var workloads = Workload.All.Where(workload => selectors?.Any(workload.Matches) ?? true).ToList();
         var options = new LoadOptions
@@ -43,18 +37,15 @@ internal static class StandardCommand
             targets.Add(async () => await LocalCluster.StartAsync(port + 40, build: build).ConfigureAwait(false));
         if (flags.Has("--peers") || flags.Has("--peers-only"))
             targets.AddRange(FindPeers(port + 200));
-        var stored = new ResultFile<StandardResult>(flags.Text("--out"), FileName);
-        var documents = new Documents(flags.Texts("--update"));
         flags.RejectUnknown();
         if (selectors?.FirstOrDefault(selector => !workloads.Exists(workload => workload.Matches(selector))) is { } unknown)
             throw new ArgumentException($"Unknown workload '{unknown}'.");
         if (targets.Count == 0 || workloads.Count == 0)
             throw new ArgumentException("Nothing to measure: no store or no workload is selected.");
 
-        var hardware = Machine.Describe();
         var results = await MeasureAsync(targets, workloads, options).ConfigureAwait(false);
-        Store(stored, results.ConvertAll(result => result with { Hardware = hardware }));
-        new StandardReport(stored.All).Publish(documents);
+        results.ForEach(result => output.Record("standard.jsonl", result));
+        new StandardReport(results).Publish(output);
         return results.Exists(result => result.Problems > 0) ? 1 : 0;
     }
 
@@ -69,17 +60,6 @@ internal static class StandardCommand
             yield return async () => await RedisTarget.StartAsync(redis, basePort + 20, RedisMode.Replicated).ConfigureAwait(false);
             yield return async () => await RedisTarget.StartAsync(redis, basePort + 40, RedisMode.InMemory).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Merges new results into the stored ones, so that a table never mixes versions of one store.</summary>
-    private static void Store(ResultFile<StandardResult> stored, List<StandardResult> results)
-    {
-        bool IsOutdated(StandardResult old) => results.Exists(result => result.Target == old.Target && result.Version != old.Version);
-
-        // A new AkkaKv version also discards the peers' results: they were measured when the machine ran at a different speed.
-        var isNewBuild = stored.All.Any(old => old.Target == LocalCluster.ThisBuildName && IsOutdated(old));
-        stored.RemoveAll(old => isNewBuild || IsOutdated(old));
-        results.ForEach(stored.Put);
     }
 
     private static async Task<List<StandardResult>> MeasureAsync(

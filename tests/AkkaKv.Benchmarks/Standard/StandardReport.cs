@@ -7,18 +7,17 @@ namespace AkkaKv.Benchmarks.Standard;
 /// <summary>Renders the results of the standard workloads: compact tables for documents, and every measurement for the console.</summary>
 internal sealed class StandardReport(IReadOnlyList<StandardResult> results)
 {
-    public void Publish(Documents documents)
+    public void Publish(Output output)
     {
-        Console.WriteLine($"{Strings()}\n{Collections()}\n{Details()}{BuildRatios()}");
-        documents.Update("standard", _ => Strings());
-        documents.Update("standard-collections", _ => Collections());
-        documents.TryUpdate("standard-headline", _ => Headline());
-        documents.TryUpdate("standard-details", _ => Details());
+        output.Show("standard", Strings());
+        output.Show("standard-collections", Collections());
+        output.Blocks["standard-headline"] = Headline();
+        Console.WriteLine($"{Details()}{BuildRatios()}");
     }
 
     /// <summary>Renders the README's table: one write and one read workload, for the replicated stores.</summary>
     private string Headline() => Table(
-        $"Throughput (ops/s), servers and load on {results[0].Hardware?.Split(',')[0]}",
+        $"Throughput (ops/s), servers and load on {Machine.Processors}",
         results.Where(result => result.Workload is "W2" or "W4" && result.Target != RedisTarget.StandaloneName),
         Throughput,
         label: result => result.Title)
@@ -35,10 +34,10 @@ internal sealed class StandardReport(IReadOnlyList<StandardResult> results)
         text.WriteLine(Table(
             "Server CPU (µs/op)", strings, result => FormattableString.Invariant($"{result.ServersMicroseconds:N1}")));
         foreach (var store in results.GroupBy(result => result.Target))
-            text.WriteLine($"- **{store.Key}**, version {store.First().Version}: {store.First().Guarantees}.");
+            text.WriteLine($"- **{store.Key}**: {store.First().Guarantees}.");
 
         var runs = results.Select(result => FormattableString.Invariant(
-            $"{result.Seconds:0.##} s per workload after {result.WarmUpSeconds:0.##} s of warm-up. {result.Hardware}"));
+            $"{result.Seconds:0.##} s per workload after {result.WarmUpSeconds:0.##} s of warm-up."));
         foreach (var run in runs.Distinct())
             text.WriteLine($"\n{run}");
         return text.ToString();

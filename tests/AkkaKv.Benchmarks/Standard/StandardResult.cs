@@ -1,9 +1,7 @@
-using AkkaKv.Benchmarks.Reports;
-
 namespace AkkaKv.Benchmarks.Standard;
 
 /// <summary>The result of one standard workload against one store.</summary>
-internal sealed record StandardResult : IResult
+internal sealed record StandardResult
 {
     public required string Target { get; init; }
 
@@ -40,9 +38,4 @@ internal sealed record StandardResult : IResult
 
     /// <summary>The version of the store.</summary>
     public required string Version { get; init; }
-
-    /// <summary>The hardware that the result was measured on.</summary>
-    public string? Hardware { get; init; }
-
-    public string Key => $"{Target} {Workload}";
 }

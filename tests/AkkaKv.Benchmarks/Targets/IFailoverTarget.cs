@@ -11,8 +11,6 @@ internal interface IFailoverTarget
 
     string Name { get; }
 
-    string Version { get; }
-
     ImmutableArray<IPEndPoint> Servers { get; }
 
     ChildProcess this[int server] { get; }

@@ -88,9 +88,6 @@ internal sealed class LocalCluster : Target, IFailoverTarget, IRestartableTarget
 
     public string DataDirectory(int server) => _cluster.Servers[server].DataDirectory;
 
-    /// <summary>Returns the total length of a server's files, including preallocated space.</summary>
-    public long DiskBytes(int server) => new DirectoryInfo(DataDirectory(server)).EnumerateFiles().Sum(file => file.Length);
-
     /// <summary>Deletes the data directory of a stopped server.</summary>
     public void DeleteData(int server) => Directory.Delete(DataDirectory(server), recursive: true);
 

@@ -1,0 +1,56 @@
+using System.Text.RegularExpressions;
+using AkkaKv.Benchmarks.Reports;
+
+namespace AkkaKv.Benchmarks.Refresh;
+
+/// <summary>
+/// The performance page with its charts, and the README. A generated block is the text between the lines <c>&lt;!-- name --&gt;</c> and
+/// <c>&lt;!-- /name --&gt;</c>.
+/// </summary>
+/// <param name="root">The directory of the README.</param>
+internal sealed partial class Documents(string root)
+{
+    private readonly string _page = Path.Combine(root, "docs", "performance.md");
+    private readonly string _readme = Path.Combine(root, "README.md");
+    private readonly string _files = Path.Combine(root, "docs", Output.FilesDirectory);
+
+    /// <summary>Checks that each block has a place, and that the page has no other block, which would keep old figures.</summary>
+    /// <exception cref="ArgumentException">A document or a block is missing, or a block is unknown.</exception>
+    public void Check(IReadOnlyCollection<string> blocks)
+    {
+        var (inPage, inReadme) = (BlocksIn(_page), BlocksIn(_readme));
+        if (blocks.Except(inPage).Except(inReadme).ToList() is [_, ..] missing)
+            throw new ArgumentException($"Neither {_page} nor {_readme} has the markers of these blocks: {string.Join(", ", missing)}.");
+        if (inPage.Except(blocks).ToList() is [_, ..] unknown)
+            throw new ArgumentException($"No part fills these blocks of {_page}: {string.Join(", ", unknown)}. Remove them.");
+    }
+
+    /// <summary>Replaces all blocks, charts and raw results. Nothing is replaced until every new file has been written.</summary>
+    public void Write(Output output)
+    {
+        Check(output.Blocks.Keys);
+        var texts = output.Files.ToDictionary(file => Path.Combine(_files, file.Key), static file => file.Value);
+        foreach (var document in (string[])[_page, _readme])
+        {
+            texts[document] = Block().Replace(File.ReadAllText(document), block =>
+                block.Groups["name"].Value is var name && output.Blocks.TryGetValue(name, out var markdown)
+                    ? $"<!-- {name} -->\n{markdown.Trim('\n')}\n<!-- /{name} -->"
+                    : block.Value);
+        }
+
+        var outdated = Directory.CreateDirectory(_files).GetFiles()
+            .Where(file => file.Extension is ".svg" or ".jsonl" && !output.Files.ContainsKey(file.Name)).ToList();
+        foreach (var (path, text) in texts)
+            File.WriteAllText($"{path}.new", text);
+        foreach (var path in texts.Keys)
+            File.Move($"{path}.new", path, overwrite: true);
+        outdated.ForEach(static file => file.Delete());
+    }
+
+    private static List<string> BlocksIn(string document) => File.Exists(document)
+        ? [.. Block().Matches(File.ReadAllText(document)).Select(static block => block.Groups["name"].Value)]
+        : throw new ArgumentException($"{document} does not exist.");
+
+    [GeneratedRegex(@"<!-- (?<name>[\w-]+) -->\n.*?<!-- /\k<name> -->", RegexOptions.Singleline)]
+    private static partial Regex Block();
+}
