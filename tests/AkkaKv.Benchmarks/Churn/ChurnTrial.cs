@@ -11,10 +11,11 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
     public const int Connections = 4;
     public const int BatchLength = 100;
 
-    /// <summary>Redis evicts before any command, and its own buffers count, so a cache's size differs a little after a restart.</summary>
-    private const double CacheSizeTolerance = 0.05;
+    /// <summary>A cache may evict further keys when it starts, so its key count only has to stay within this share.</summary>
+    private const double CacheSizeTolerance = 0.1;
 
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan EvictionSettleTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan VerifyTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ForkPollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -44,6 +45,8 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
         var before = Sample();
         var (overwrites, longestGet, longestSet) = await OverwriteAsync().ConfigureAwait(false);
         var after = Sample();
+        if (workload.Evicts)
+            await Task.Delay(EvictionSettleTime).ConfigureAwait(false); // AkkaKv evicts in the background, behind the writes.
         var (usedMemory, keysHeld) = (Info("memory", "used_memory"), CountKeys());
 
         target.Kill(0);
