@@ -64,6 +64,7 @@ internal sealed record Rules
         HasPrimary = true,
         TellsScriptsOfFullDisks = true,
         EstimatesRecords = true,
+        OrdersSmallCollections = true,
         UsesLegacyErrors = false,
     };
 
@@ -179,6 +180,12 @@ internal sealed record Rules
 
     /// <summary>The memory of a key is that of its record, instead of the objects that earlier releases stored it in.</summary>
     public bool EstimatesRecords { get; private init; }
+
+    /// <summary>
+    /// Small hashes and sets keep their insertion order (<see cref="State.Collections.NameMap"/>), and small sets of integers are listed in
+    /// numerical order.
+    /// </summary>
+    public bool OrdersSmallCollections { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

@@ -11,6 +11,11 @@ internal sealed record Difference(Step Step, Step Observer, Reply Expected, Repl
 /// <summary>Runs episodes on both servers and finds their differences.</summary>
 internal sealed class Comparison(Connection redis, Connection akkaKv, IReadOnlySet<string> writes)
 {
+    /// <summary>
+    /// True once the episode may have stored a small set in an unspecified order: from a large set, or by a long SADD with repetitions.
+    /// </summary>
+    private bool _mayDifferInOrder;
+
     /// <summary>Returns the differences up to the first one after which the servers hold different data.</summary>
     public List<Difference> Run(Episode episode)
     {
@@ -48,21 +53,29 @@ internal sealed class Comparison(Connection redis, Connection akkaKv, IReadOnlyS
 
     private void Reset(Episode episode)
     {
+        _mayDifferInOrder = false;
         foreach (var server in (Connection[])[redis, akkaKv]) server.Pipeline([["HELLO", episode.IsResp3 ? "3" : "2"], ["FLUSHALL"]]);
     }
 
     private List<Difference> Compare(IReadOnlyList<Step> steps)
     {
-        static string[] Probe(Step step) => ["EXISTS", step.Arguments.Skip(1).FirstOrDefault() ?? ""];
+        static IEnumerable<IReadOnlyList<string>> Probes(Step step) =>
+            step.ListedKeys.Select(key => new[] { "OBJECT", "ENCODING", key })
+                .Prepend(["EXISTS", step.Arguments.ElementAtOrDefault(1) ?? ""]);
 
-        var expected = new Queue<Reply>(redis.Pipeline([.. steps.SelectMany(step => step.Requests.Prepend(Probe(step)))]));
+        var expected = new Queue<Reply>(redis.Pipeline([.. steps.SelectMany(step => Probes(step).Concat(step.Requests))]));
         var actual = new Queue<Reply>(akkaKv.Pipeline([.. steps.SelectMany(step => step.Requests)]));
         var differences = new List<Difference>();
         foreach (var step in steps)
         {
             var isKeyMissing = expected.Dequeue().Text == "0";
+            var encodings = step.ListedKeys.Select(_ => expected.Dequeue()).Where(reply => !reply.IsNull).Select(reply => reply.Text)
+                .ToList();
+            _mayDifferInOrder |= step.Name.EndsWith("STORE", StringComparison.Ordinal) && encodings.Contains("hashtable");
+            _mayDifferInOrder |= step is { Name: "SADD", Arguments.Count: > 2 + 128 };
             var (left, right) = Normalizer.Normalize(
-                step, KnownDifferences.Mask(step, step.TakeReply(expected)), KnownDifferences.Mask(step, step.TakeReply(actual)));
+                step, _mayDifferInOrder ? [] : encodings, KnownDifferences.Mask(step, step.TakeReply(expected)),
+                KnownDifferences.Mask(step, step.TakeReply(actual)));
             if (left.ToString() != right.ToString()) differences.Add(new Difference(step, step, left, right, isKeyMissing));
         }
 

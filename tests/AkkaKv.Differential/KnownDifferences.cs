@@ -48,9 +48,8 @@ internal static class KnownDifferences
         ("OBJECT ENCODING is an approximation", d => d.Step.Name == "OBJECT ENCODING" && d.Expected.Type == '$' && d.Actual.Type == '$'),
         ("OBJECT FREQ and IDLETIME do not run in the log",
             d => Rejects(d, "ERR OBJECT FREQ is not allowed") || Rejects(d, "ERR OBJECT IDLETIME is not allowed")),
-        ("SORT orders ties by their bytes", d => d.Step.Name is "SORT" or "SORT_RO" && Succeeds(d) && (d.Step.Has("ALPHA")
-            ? d.Step.Has("BY") || IsBinary($"{d.Expected}{d.Actual}")
-            : d.Step.Has("BY") && d.Step.Arguments[1] == "set1" && d.Step.ValuesOf("BY").Any(pattern => !pattern.Contains('*')))),
+        ("SORT orders ties by their bytes", d => d.Step.Name is "SORT" or "SORT_RO" && Succeeds(d) && d.Step.Has("ALPHA")
+            && (d.Step.Has("BY") || IsBinary($"{d.Expected}{d.Actual}"))),
         ("approximate trimming is exact", d => d.Step.Name is "XADD" or "XTRIM" && d.Step.Has("~") && Succeeds(d)),
         ("entries delivered together have one delivery time", d => d.Step.Name == "XREADGROUP" && Succeeds(d)
             && d.Step.ValuesOf("CLAIM").Contains("0")),

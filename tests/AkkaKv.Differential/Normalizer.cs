@@ -9,9 +9,15 @@ internal static class Normalizer
     private const long ClockToleranceMilliseconds = 30_000;
 
     /// <summary>Returns both replies in a form in which they are equal if they agree.</summary>
-    public static (Reply Expected, Reply Actual) Normalize(Step step, Reply expected, Reply actual)
+    /// <param name="encodings">Redis's encodings of the <see cref="Step.ListedKeys"/> that exist.</param>
+    public static (Reply Expected, Reply Actual) Normalize(Step step, IReadOnlyList<string> encodings, Reply expected, Reply actual)
     {
-        (expected, actual) = (Normalize(step, expected), Normalize(step, actual));
+        var isOrdered = encodings.Count > 0
+            && encodings.All(encoding => encoding == "intset" || (encoding == "listpack" && step.Name is not ("SUNION" or "SDIFF")));
+        if (!isOrdered) (expected, actual) = (Normalize(step, expected), Normalize(step, actual));
+        else if (encodings.Contains("listpack") && step.Name is "SMEMBERS" or "SINTER" or "SSCAN")
+            (expected, actual) = (SortLeadingIntegers(expected), SortLeadingIntegers(actual));
+
         if (step.Via == Via.Resp3Script) (expected, actual) = (SortMaps(expected), SortMaps(actual));
         return step.Name switch
         {
@@ -44,11 +50,20 @@ internal static class Normalizer
         Items = [.. reply.Items.Chunk(width).OrderBy(group => group[0].ToString(), StringComparer.Ordinal).SelectMany(group => group)],
     };
 
-    /// <summary>A script returns a map in the order of a Lua table, which is unspecified.</summary>
+    /// <summary>AkkaKv sorts a set whenever only integers are left in it. Redis does not, once the set has held another member.</summary>
+    private static Reply SortLeadingIntegers(Reply reply)
+    {
+        if (reply.Items is null or [_, { Items: not null }]) return reply.Map((item, _) => SortLeadingIntegers(item));
+        var integers = reply.Items.TakeWhile(item => long.TryParse(item.Text, CultureInfo.InvariantCulture, out var number)
+            && number.ToString(CultureInfo.InvariantCulture) == item.Text).ToList();
+        return reply with { Items = [.. integers.OrderBy(NumberOf), .. reply.Items.Skip(integers.Count)] };
+    }
+
+    /// <summary>A script returns a map or a set in the order of a Lua table, which is unspecified.</summary>
     private static Reply SortMaps(Reply reply)
     {
         reply = reply.Map((item, _) => SortMaps(item));
-        return reply.Type == '%' ? Sort(reply, 2) : reply;
+        return reply.Type is '%' or '~' ? Sort(reply, reply.Type == '%' ? 2 : 1) : reply;
     }
 
     private static Reply Shape(Reply reply) => reply.Items is null ? reply with { Text = "?" } : reply.Map((item, _) => Shape(item));

@@ -28,6 +28,14 @@ internal sealed record Step(IReadOnlyList<string> Arguments, Via Via = Via.Direc
     /// <summary>The servers may hold different data after this step, so the episode deletes its key next.</summary>
     public bool HasRandomEffect => Arguments.Count > 1 && (Name == "SPOP" || (Name == "XADD" && Has("*")));
 
+    /// <summary>The keys whose encoding in Redis decides whether the result has a defined order.</summary>
+    public IEnumerable<string> ListedKeys => Arguments.Skip(1).Take(Name switch
+    {
+        "SINTER" or "SUNION" or "SDIFF" or "SINTERSTORE" or "SUNIONSTORE" or "SDIFFSTORE" => Arguments.Count,
+        "SMEMBERS" or "SSCAN" or "SORT" or "SORT_RO" or "HKEYS" or "HVALS" or "HGETALL" or "HSCAN" => 1,
+        _ => 0,
+    });
+
     public bool Has(params string[] options) => Arguments.Skip(1).Intersect(options, StringComparer.OrdinalIgnoreCase).Any();
 
     /// <summary>Returns the argument after each occurrence of an option.</summary>

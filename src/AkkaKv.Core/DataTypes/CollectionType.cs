@@ -32,12 +32,19 @@ internal abstract class CollectionType(ItemType code, string name, KeyEvents eve
     /// </summary>
     public virtual bool MayBeEmpty => false;
 
+    /// <summary>The most elements of a value in the sequenced form of a <see cref="NameMap"/>; 0 if the type has no such form.</summary>
+    public virtual int SequencedMax => 0;
+
     /// <summary>Returns true if a value may have these numbers of elements and auxiliary elements.</summary>
     public bool IsShape(long elements, long auxiliary) =>
         MayBeEmpty ? elements >= 0 && auxiliary > 0 : elements > 0 && (auxiliary == 0 || (auxiliary > 0 && Auxiliary is not null));
 
     /// <summary>Returns true for a valid element.</summary>
     public abstract bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+    /// <summary>Returns true if valid elements are also valid together.</summary>
+    /// <param name="allowsSequenced">False if they must not have the sequenced form of a <see cref="NameMap"/>.</param>
+    public bool AreConsistent(Tree elements, bool allowsSequenced) => SequencedMax == 0 || new NameMap(elements).IsValid(allowsSequenced);
 
     /// <summary>Rebuilds the index of a value that has been read whole. Returns false if that is impossible.</summary>
     /// <param name="buildsIndex">False if the caller only validates the value.</param>

@@ -7,7 +7,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.DataTypes;
 
-/// <summary>A type whose elements are a <see cref="NameTree"/>: a set, a sorted set or a hash.</summary>
+/// <summary>A type whose elements are a <see cref="NameTree"/> or a <see cref="NameMap"/>: a set, a sorted set or a hash.</summary>
 internal abstract class NameTreeType(ItemType code, string name, KeyEvents events, params (string Name, Categories Category)[] groups)
     : CollectionType(code, name, events, groups)
 {
@@ -20,9 +20,9 @@ internal abstract class NameTreeType(ItemType code, string name, KeyEvents event
     /// <summary>An upper bound for the hash and the lengths that <see cref="NameTreeBuilder"/> stores with each name.</summary>
     private const int NameOverheadBytes = 16;
 
-    /// <summary>Returns true for a name that is preceded by its hash.</summary>
+    /// <summary>Returns true for a name that is preceded by its hash, or by a sequence number if the type has them.</summary>
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        key.Length >= NameTree.HashBytes && key.SequenceEqual(NameTree.KeyOf(NameTree.In(key), stackalloc byte[NameTree.StackBufferBytes]));
+        (SequencedMax > 0 && NameMap.HasSequenceNumber(key)) || NameTree.IsKey(key);
 
     public sealed override string? Check(DumpType encoding, ReadOnlySpan<byte> content, DumpLimits limits) =>
         new DumpedElements(encoding, Code, content, limits).Check();
@@ -46,6 +46,7 @@ internal abstract class NameTreeType(ItemType code, string name, KeyEvents event
 
         if (elements.Error is not null) return new(elements.Error);
         var areUnique = names.TryComplete(out var tree) & times.TryComplete(out var expiries);
+        if (areUnique && limits.Rules.OrdersSmallCollections) tree = names.ToSequenced(SequencedMax) ?? tree;
         return areUnique && TryRestoreIndex(tree, expiries, buildsIndex: true, out var index)
             ? new(null, elements.Work, tree, index)
             : new(DumpedElements.BadFormat, elements.Work);

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations;
 /// The base of HSCAN, SSCAN and ZSCAN. An element that exists during the whole iteration is returned, and a cursor is valid on every
 /// server. A small collection is returned in one call, as in Redis.
 /// </summary>
-/// <typeparam name="T">The collection type; its elements are <see cref="NameTree"/>.</typeparam>
+/// <typeparam name="T">The collection type; its elements are a <see cref="NameTree"/> or a <see cref="NameMap"/>.</typeparam>
 internal abstract class ElementScan<T>(int code, string group, string line, string summary, string extraOption = "") : Operation(
     code, group, line, summary, CommandFlags.ReadOnly, KeySpec.One)
     where T : struct, ICollectionValue<T>
@@ -27,13 +27,14 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         var options = ScanOptions.Read(x.Arguments, 2, extraOption, Rules.Current);
         var isSmall = collection.Elements.Count <= SingleCallMax;
         if (isSmall && options.Cursor == 0 && TryWriteInOwnOrder(ref x, options, collection)) return;
-        var names = new NameTree(collection.Elements);
-        var count = isSmall ? SingleCallMax : options.CountIn(x);
+        var ordered = x.Rules.OrdersSmallCollections ? FindOrdered(ref x, collection, options.Cursor) : null;
+        var (names, start) = ordered is null ? (new NameTree(collection.Elements), options.Cursor) : (new NameTree(ordered.Value), 0);
+        var count = ordered?.Count ?? (isSmall ? SingleCallMax : options.CountIn(x));
         if (!x.Budget.TryAdmit(WorkOfElement * Math.Min(count, collection.Elements.Count), memoryBytes: 0)) return;
 
         // The reply starts with the number of elements, so the range is traversed twice.
         var matching = 0;
-        var position = names.From(options.Cursor);
+        var position = names.From(start);
         var cursor = 0L;
         for (var i = 0; position.IsFound && (i < count || NameTree.ScanCursorAt(position) == cursor); i++)
         {
@@ -47,7 +48,7 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
         x.Reply.Array(2);
         x.Reply.Bulk(end.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(hasValues ? 2 * matching : matching);
-        position = names.From(options.Cursor);
+        position = names.From(start);
         for (; position.IsFound && (end == 0 || NameTree.ScanCursorAt(position) < end) && !x.Budget.IsExceeded; position.MoveNext())
         {
             if (!Matches(ref x, options, collection, position)) continue;
@@ -60,6 +61,12 @@ internal abstract class ElementScan<T>(int code, string group, string line, stri
 
     /// <summary>Replies with a whole small collection in the order of its type. Returns false if it has no order.</summary>
     protected virtual bool TryWriteInOwnOrder(ref Execution x, in ScanOptions options, T collection) => false;
+
+    /// <summary>
+    /// Returns the elements in the sequenced form if they must be listed in that order; otherwise null. They are returned in one call,
+    /// whatever the cursor, so a cursor is never a sequence number.
+    /// </summary>
+    protected virtual Tree? FindOrdered(ref Execution x, T collection, long cursor) => null;
 
     /// <summary>Returns false for an element that has expired.</summary>
     protected virtual bool IsLive(T collection, in TreeCursor position) => true;

@@ -67,6 +67,8 @@ internal sealed class ItemLoader(Databases databases)
             var expected = elements.Count + count;
             type.Add(fragment, count, ref elements, ref index, keyspace.WriterFor(target));
             if (elements.Count != expected) return Malformed(header); // A key occurs twice.
+            var allowsSequenced = x.Rules.OrdersSmallCollections && header.Database != Databases.ScriptDatabase;
+            if (!type.AreConsistent(elements, allowsSequenced)) return Malformed(header);
         }
 
         keyspace.Write(target, type.Code, elements, index ?? type.Auxiliary?.Placeholder, x.Index, header.ExpireAt, isChange: true);

@@ -53,7 +53,8 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
             .WriteTo(_record);
         if (collection is not null)
         {
-            _open = (elements.First, auxiliary);
+            var needsHashed = !Rules.OrdersSmallCollections && DataTypeTable.Of(collection).SequencedMax > 0;
+            _open = ((needsHashed ? new NameMap(elements).ToHashed() : elements).First, auxiliary);
             return;
         }
 

@@ -23,11 +23,11 @@ public sealed class SortTests
 
         log.RaiseTo(FeatureLevel.V6);
 
-        Transcript.Verify(log, $"""
+        Transcript.Verify(log, """
             SORT ids BY nosort DESC LIMIT 1 3 STORE to = 3
             LRANGE to 0 -1 = [5, 42, 3]
             EVAL return(redis.call('sort_ro','ids','by','nosort','get','#')) 0 = [1, 100, 20, 3, 42, 5, 9]
-            SORT ids BY nosort = {unsorted}
+            SORT ids BY nosort = [1, 3, 5, 9, 20, 42, 100]
             SORT l BY nosort BY w_* STORE to = 2
             LRANGE to 0 -1 = [b, 0x10]
             SORT hex = [2, 0x10]

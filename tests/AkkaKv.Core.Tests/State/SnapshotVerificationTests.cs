@@ -6,6 +6,8 @@ namespace AkkaKv.Core.Tests.State;
 /// <summary>Rule R31: a snapshot that is not the state, or that could not be restored, fails its verification.</summary>
 public sealed class SnapshotVerificationTests
 {
+    private const string LongName = "too-long-for-the-sequenced-form-which-allows-sixty-four-bytes-at-most";
+
     [Theory]
     [InlineData("SET key a", "SET key b", "keys of database 0")]
     [InlineData("SET key a PXAT 5000000", "SET key a PXAT 5000001", "keys of database 0")]
@@ -27,9 +29,11 @@ public sealed class SnapshotVerificationTests
     }
 
     [Theory]
-    [InlineData("SADD damaged member")]
-    [InlineData("HSET damaged field value")]
+    [InlineData("SADD damaged " + LongName)]
+    [InlineData("HSET damaged field " + LongName)]
     [InlineData("ZADD damaged 1 member")]
+    [InlineData("SADD damaged member0 member1")] // In the sequenced form, the damage makes a name occur twice.
+    [InlineData("HSET damaged field0 value field1 value")]
     public void An_item_that_staging_would_refuse_fails_the_verification_but_still_loads(string command)
     {
         var state = After(command);

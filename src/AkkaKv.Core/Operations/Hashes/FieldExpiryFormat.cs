@@ -6,21 +6,21 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Hashes;
 
-/// <summary>The auxiliary elements of a hash: the key of each field that expires, with its time.</summary>
+/// <summary>The auxiliary elements of a hash: the <see cref="NameTree"/> key of each field that expires, with its time.</summary>
 internal sealed class FieldExpiryFormat : AuxiliaryFormat
 {
     public override bool RefersToElements => true;
 
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Tree? elements) =>
         value.Length == sizeof(long) && BinaryPrimitives.ReadInt64BigEndian(value) is > 0 and < Item.NoExpiry
-        && elements?.TryGet(key, out _) != false;
+        && (elements is null || HasField(elements.Value, key));
 
     public override bool TryRestore(Tree elements, Tree auxiliary, out ICollectionIndex? index)
     {
         index = null;
         for (var time = auxiliary.First; time.IsFound; time.MoveNext())
         {
-            if (time.Value.Length != sizeof(long) || !elements.Find(time.Key).IsFound) return false;
+            if (time.Value.Length != sizeof(long) || !HasField(elements, time.Key)) return false;
         }
 
         index = new FieldExpiryIndex(ScoreIndex.Of(auxiliary), elements.Count);
@@ -54,4 +54,7 @@ internal sealed class FieldExpiryFormat : AuxiliaryFormat
         index = new HashValue(elements, times, Timestamp: 0).Index;
         return true;
     }
+
+    private static bool HasField(Tree elements, ReadOnlySpan<byte> key) =>
+        NameTree.IsKey(key) && new NameMap(elements).Has(NameTree.In(key));
 }

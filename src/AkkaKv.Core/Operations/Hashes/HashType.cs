@@ -12,6 +12,8 @@ internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents
 {
     public override AuxiliaryFormat Auxiliary { get; } = new FieldExpiryFormat();
 
+    public override int SequencedMax => NameMap.SequencedFieldsMax;
+
     public override void Edit(in ReceivedEdit edit, ref Tree elements, ref ICollectionIndex? index, TreeWriter writer)
     {
         base.Edit(edit, ref elements, ref index, writer);

@@ -37,7 +37,9 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return false;
         var before = hash.Count;
         var pairs = x.Arguments.From(2);
-        hash = pairs.Count == 2 ? hash.Put(pairs[0], pairs[1], writer: writer) : hash.Put(pairs).Expire(pairs, step: 2, Item.NoExpiry);
+        hash = pairs.Count == 2
+            ? hash.Put(pairs[0], pairs[1], Item.NoExpiry, writer, x.Rules.OrdersSmallCollections)
+            : hash.Put(pairs, x.Rules.OrdersSmallCollections, writer).Expire(pairs, step: 2, Item.NoExpiry);
         x.Write(target, hash, (x.Count - 2) / 2);
         added = hash.Count - before;
         return true;
@@ -54,7 +56,7 @@ internal sealed class HSetNx() : Operation(
     {
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
         var isNew = !hash.Find(x[2]).IsFound;
-        if (isNew) x.Write(target, hash.Put(x[2], x[3], writer: writer), 1);
+        if (isNew) x.Write(target, hash.Put(x[2], x[3], Item.NoExpiry, writer, x.Rules.OrdersSmallCollections), 1);
         x.Reply.Integer(isNew ? 1 : 0);
     }
 }
@@ -99,7 +101,7 @@ internal sealed class HIncrBy() : Operation(
         }
 
         Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
-        x.Write(target, hash.Put(x[2], IntegerText.Format(sum, text), hash.ExpiryOf(x[2]), writer), 1);
+        x.Write(target, hash.Put(x[2], IntegerText.Format(sum, text), hash.ExpiryOf(x[2]), writer, x.Rules.OrdersSmallCollections), 1);
         x.Reply.Integer(sum);
     }
 }
@@ -131,7 +133,7 @@ internal sealed class HIncrByFloat() : Operation(
         }
 
         var text = DecimalText.Format(sum);
-        x.Write(target, hash.Put(x[2], text, hash.ExpiryOf(x[2]), writer), 1);
+        x.Write(target, hash.Put(x[2], text, hash.ExpiryOf(x[2]), writer, x.Rules.OrdersSmallCollections), 1);
         x.Reply.Bulk(text);
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using AkkaKv.Core.Operations.Sets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -52,8 +53,10 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var memoryBytes = (count * Unsafe.SizeOf<SortedElement>()) + ((long)(end - start) * options.Gets.Count * sizeof(int));
         if (!x.Budget.TryChargeElements(work) || !x.Budget.TryAdmit(elements: 0, memoryBytes)) return;
 
-        // Without sorting, the collection's own order applies and only the requested range is read.
-        var isBackward = !options.Sorts && options.IsReversed;
+        // Without sorting, the collection's own order applies and only the requested range is read. Redis never reverses a set's.
+        var isListedSet = !options.Sorts && type == ItemType.Set && x.Rules.OrdersSmallCollections;
+        if (isListedSet) elements = x.InListingOrder(new SetValue(elements)).Elements;
+        var isBackward = !options.Sorts && options.IsReversed && !isListedSet;
         var sorted = new SortedElement[count];
         var cursor = elements.At(options.Sorts ? 0 : isBackward ? elements.Count - 1 - start : start);
         foreach (ref var element in sorted.AsSpan())

@@ -79,8 +79,9 @@ file static class SetCombiner
     /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after an error
     /// reply or a refusal.
     /// </summary>
+    /// <param name="limit">The most members to find, if the result is only counted.</param>
     public static bool TryCombine(
-        this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long limit = long.MaxValue)
+        this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long? limit = null)
     {
         result = default;
         var (sets, inputs) = (new SetValue[end - start], default(CopiedItems));
@@ -95,9 +96,38 @@ file static class SetCombiner
         for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.MergeCost * sets[i].Count;
         if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
         if (!x.Budget.TryChargeElements(work)) return false;
+        var (hashed, conversions) = (new SetValue[sets.Length], default(HashedSets));
+        for (var i = 0; i < sets.Length; i++)
+        {
+            if (!conversions.TryConvert(ref x, sets[i], out hashed[i])) return false;
+        }
+
         result = operation == SetOperator.Union
-            ? SetAlgebra.Union(sets, x.Budget.MemoryLeft)
-            : SetAlgebra.Choose(sets[0], sets.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.Budget.MemoryLeft, limit);
-        return x.Budget.TryAdmit(elements: 0, result.Elements.Bytes);
+            ? SetAlgebra.Union(hashed, x.Budget.MemoryLeft)
+            : SetAlgebra.Choose(
+                hashed[0], hashed.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.Budget.MemoryLeft,
+                limit ?? long.MaxValue);
+        if (!x.Budget.TryAdmit(elements: 0, result.Elements.Bytes)) return false;
+        return limit is not null || x.TryOrder(ref result, operation == SetOperator.Union ? sets : sets.AsSpan(0, 1));
+    }
+
+    /// <summary>Gives a small result the order that its members have in their source sets. Returns false after a refusal.</summary>
+    private static bool TryOrder(this ref Execution x, ref SetValue result, ReadOnlySpan<SetValue> sources)
+    {
+        if (!x.Rules.OrdersSmallCollections || result.IsEmpty || result.Count > NameMap.SequencedMembersMax) return true;
+        if (result.SortIntegers() is not null) return true;
+        var (ordered, count) = (default(SetValue), result.Count);
+        for (var i = 0; i < sources.Length && ordered.Count < count; i++)
+        {
+            var source = sources[i].Count > SetValue.SortedIntegersMax ? result : x.InListingOrder(sources[i]);
+            if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * source.Count)) return false;
+            for (var member = source.Elements.First; member.IsFound; member.MoveNext())
+            {
+                if (result.Has(NameTree.At(member))) ordered = ordered.Add(NameTree.At(member), keepsOrder: true);
+            }
+        }
+
+        result = ordered;
+        return true;
     }
 }

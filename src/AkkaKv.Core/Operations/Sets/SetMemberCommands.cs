@@ -11,7 +11,7 @@ internal sealed class SAdd() : Operation(
     {
         if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
         var before = set.Count;
-        set = set.Add(x.Arguments.From(2), writer);
+        set = set.Add(x.Arguments.From(2), x.Rules.OrdersSmallCollections, writer);
         x.Write(target, set, set.Count - before);
         x.Reply.Integer(set.Count - before);
     }
@@ -51,7 +51,7 @@ internal sealed class SMove() : Operation(
             x.Event = "srem";
             x.Write(source, new SetValue(member.Remove()), 1);
             x.Event = "sadd";
-            if (!to.Has(x[3])) x.Write(target, to.Add(x[3]), 1);
+            if (!to.Has(x[3])) x.Write(target, to.Add(x[3], x.Rules.OrdersSmallCollections), 1);
         }
 
         x.Reply.Integer(member.IsFound ? 1 : 0);
@@ -104,15 +104,32 @@ internal sealed class SScan() : ElementScan<SetValue>(
     187, "set", "SSCAN key cursor [MATCH pattern] [COUNT count]", "Iterates over the members of a set with a cursor.")
 {
     protected override bool HasValues => false;
+
+    protected override Tree? FindOrdered(ref Execution x, SetValue collection, long cursor)
+    {
+        var set = cursor == 0 ? x.InListingOrder(collection) : collection;
+        return set.Members.IsSequenced ? set.Elements : null;
+    }
 }
 
 /// <summary>Writes sets to replies.</summary>
 internal static class SetReplies
 {
+    /// <summary>The cost of sorting one integer, in elements.</summary>
+    private const int WorkOfSorting = 4;
+
+    /// <summary>Returns a set whose elements are in the order in which Redis lists them, if it has such an order.</summary>
+    public static SetValue InListingOrder(this ref Execution x, SetValue set)
+    {
+        if (!x.Rules.OrdersSmallCollections || set.SortIntegers() is not { } sorted) return set;
+        x.Budget.ChargeElements(WorkOfSorting * sorted.Count);
+        return sorted;
+    }
+
     public static void WriteMembers(this ref Execution x, SetValue set)
     {
         x.Budget.ChargeElements(set.Count);
         x.Reply.Set((int)set.Count);
-        x.Bulks(set.Elements.First, set.Count, NameTree.HashBytes);
+        x.Bulks(x.InListingOrder(set).Elements.First, set.Count, NameTree.HashBytes);
     }
 }

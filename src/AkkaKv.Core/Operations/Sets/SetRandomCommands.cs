@@ -15,7 +15,9 @@ internal sealed class SRandMember() : Operation(
 
     internal override void Run(ref Execution x)
     {
-        if (x.TryFind<SetValue>(x[1], out var set)) x.RandomElements(set.Elements, liveIndexes: null);
+        if (!x.TryFind<SetValue>(x[1], out var set)) return;
+        if (x.Count == 3 && x.Integer(2) >= set.Count) set = x.InListingOrder(set);
+        x.RandomElements(set.Elements, liveIndexes: null);
     }
 }
 

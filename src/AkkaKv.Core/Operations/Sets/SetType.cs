@@ -10,6 +10,8 @@ namespace AkkaKv.Core.Operations.Sets;
 /// <summary>The set type, see <see cref="SetValue"/>.</summary>
 internal sealed class SetType() : NameTreeType(ItemType.Set, "set", KeyEvents.Set, ("set", Categories.Set))
 {
+    public override int SequencedMax => NameMap.SequencedMembersMax;
+
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => base.IsElement(key, value) && value.IsEmpty;
 
     public override ReadOnlySpan<byte> EncodingOf(Item item, ClusterSettings settings)

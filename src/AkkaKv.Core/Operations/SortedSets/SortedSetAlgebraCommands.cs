@@ -1,4 +1,5 @@
 using System.Numerics;
+using AkkaKv.Core.Operations.Sets;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -97,7 +98,7 @@ file static class SortedSetCombiner
     {
         result = default;
         if (!x.Budget.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
-        var (sets, inputs) = (new WeightedSet[options.Count], default(CopiedItems));
+        var (sets, inputs, conversions) = (new WeightedSet[options.Count], default(CopiedItems), default(HashedSets));
         for (var i = 0; i < sets.Length; i++)
         {
             if (!inputs.TryFind(ref x, x[options.First + i], out var item)) return false;
@@ -107,7 +108,9 @@ file static class SortedSetCombiner
                 return false;
             }
 
-            sets[i] = new WeightedSet((item as CollectionItem)?.Elements ?? default, options.WeightOf(x.Arguments, i))
+            var members = new SetValue((item as CollectionItem)?.Elements ?? default);
+            if (item?.Type == ItemType.Set && !conversions.TryConvert(ref x, members, out members)) return false;
+            sets[i] = new WeightedSet(members.Elements, options.WeightOf(x.Arguments, i))
             {
                 IgnoresScores = options.Aggregate == Aggregate.Count,
             };

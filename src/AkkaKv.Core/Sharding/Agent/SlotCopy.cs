@@ -44,12 +44,13 @@ internal sealed class SlotCopy
 
     /// <summary>Begins the round of the scanned keys.</summary>
     /// <param name="index">An index whose scan is complete.</param>
-    /// <param name="patchedBytesMin">See <see cref="MoveLimits.PatchedBytesMin"/>; null if the target cannot apply patches.</param>
-    public SlotCopy(SlotKeyIndex index, SlotSet slots, long? patchedBytesMin)
+    /// <param name="target">The rules of a feature level that the target has reached.</param>
+    /// <param name="patchedBytesMin">See <see cref="MoveLimits.PatchedBytesMin"/>.</param>
+    public SlotCopy(SlotKeyIndex index, SlotSet slots, Rules target, long patchedBytesMin)
     {
-        (_slots, _patchedBytesMin, _tracker) = (slots, patchedBytesMin, index.Tracker);
+        (_slots, _patchedBytesMin, _tracker) = (slots, target.HasPatches ? patchedBytesMin : null, index.Tracker);
         _names = index.Claim(slots).GetEnumerator();
-        _records = new RecordWriter((record, _) => _buffer.Write(record));
+        _records = new RecordWriter((record, _) => _buffer.Write(record)) { Rules = target };
     }
 
     /// <summary>

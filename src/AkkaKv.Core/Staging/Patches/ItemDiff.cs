@@ -23,10 +23,13 @@ internal static class ItemDiff
     public static long BytesOf(Item item) =>
         item is CollectionItem collection ? collection.Elements.Bytes + AuxiliaryOf(collection).Bytes : item.Value.Length;
 
-    /// <summary>Returns at least one edit, and the length of all; null if no patch is smaller than the current value.</summary>
+    /// <summary>Returns at least one edit, and the length of all; null if the current value should be sent whole.</summary>
     public static (IEnumerable<PatchEdit> Edits, long Bytes)? Between(Item old, Item current)
     {
         if (old.Type != current.Type || old.Value.Length > current.Value.Length) return null;
+
+        // A name that has moved would occur twice on the way, or lose its expiry. Sequenced values are small, so little is lost.
+        if (IsSequenced(old) || IsSequenced(current)) return null;
         var edits = current is CollectionItem collection
             ? OfCollection((CollectionItem)old, collection)
             : OfString(old.ValueMemory, current.ValueMemory);
@@ -47,6 +50,9 @@ internal static class ItemDiff
     public static IEnumerable<PatchEdit> OfTree(Tree old, Tree current, EditKind put, EditKind remove) =>
         TreeDiff.FindChanges(old, current)
             .Select(change => new PatchEdit(change.IsRemoved ? remove : put, Key: change.Key, Value: change.Value));
+
+    private static bool IsSequenced(Item item) =>
+        item is CollectionItem collection && DataTypeTable.Of(collection).SequencedMax > 0 && new NameMap(collection.Elements).IsSequenced;
 
     private static Tree AuxiliaryOf(CollectionItem item) => item.Index?.AuxiliaryElements ?? default;
 

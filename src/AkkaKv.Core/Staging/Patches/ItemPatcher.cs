@@ -89,7 +89,7 @@ internal static class ItemPatcher
             if (!isValid) return false;
         }
 
-        if (elements.IsEmpty && !type.MayBeEmpty) return false;
+        if ((elements.IsEmpty && !type.MayBeEmpty) || !type.AreConsistent(elements, allowsSequenced: true)) return false;
         keyspace.Write(target, type.Code, elements, index, version, header.ExpireAt, isChange: true);
         return true;
     }

@@ -3,12 +3,15 @@ using System.Buffers.Binary;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Iterates over the unexpired fields of a hash in tree order. The expiries are stored in the same order, so the two trees are merged,
-/// which is ten times faster than a lookup per field.
+/// Iterates over the unexpired fields of a hash in tree order. The expiries have the order of the hashed form, so there the two trees
+/// are merged, which is ten times faster than a lookup per field.
 /// </summary>
 internal struct FieldCursor
 {
     private readonly long _timestamp;
+
+    /// <summary>The expiries of a sequenced hash, which cannot be merged with its fields; otherwise empty.</summary>
+    private readonly ScoreIndex _lookedUp;
     private TreeCursor _field;
     private TreeCursor _time;
 
@@ -16,7 +19,8 @@ internal struct FieldCursor
     {
         _timestamp = hash.Timestamp;
         _field = hash.Elements.First;
-        _time = hash.Times.Members.First;
+        if (!hash.Times.IsEmpty && hash.Fields.IsSequenced) _lookedUp = hash.Times;
+        else _time = hash.Times.Members.First;
         SkipExpired();
     }
 
@@ -42,6 +46,9 @@ internal struct FieldCursor
 
     private void SkipExpired()
     {
+        while (!_lookedUp.IsEmpty && _field.IsFound && _lookedUp.TryGet(NameTree.At(_field), out var time) && (long)time <= _timestamp)
+            Step();
+
         for (; _time.IsFound && _field.IsFound && _time.Key.SequenceEqual(_field.Key); Step())
         {
             var isLive = (long)BinaryPrimitives.ReadUInt64BigEndian(_time.Value) > _timestamp;

@@ -13,7 +13,7 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
 {
     public static ItemType Type => ItemType.Hash;
 
-    public NameTree Fields => new(Elements);
+    public NameMap Fields => new(Elements);
 
     public long Count => Elements.Count - ExpiredCount;
 
@@ -56,22 +56,32 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
     public long ExpiryOf(ReadOnlySpan<byte> field) => Times.TryGet(field, out var time) ? (long)time : Item.NoExpiry;
 
     /// <summary>Returns the hash with a field set, and its expiry replaced by <paramref name="expireAt"/>.</summary>
-    public HashValue Put(ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry, TreeWriter? writer = null) =>
-        (this with { Elements = Fields.Put(field, value, writer).Tree }).Expire(field, expireAt);
+    /// <param name="keepsOrder">True if a small hash keeps its fields in insertion order. An expired field is then inserted anew.</param>
+    public HashValue Put(
+        ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry, TreeWriter? writer = null,
+        bool keepsOrder = false)
+    {
+        var hash = ExpiryOf(field) <= Timestamp ? Remove(field) : this;
+        var elements = hash.Fields.Put(field, value, keepsOrder ? NameMap.SequencedFieldsMax : 0, writer);
+        return (hash with { Elements = elements }).Expire(field, expireAt);
+    }
 
     /// <summary>Returns the hash with several fields set, given as field-value pairs. Unexpired fields keep their expiries.</summary>
-    public HashValue Put(RequestArguments pairs)
+    /// <param name="keepsOrder">As for one field.</param>
+    public HashValue Put(RequestArguments pairs, bool keepsOrder, TreeWriter? writer = null)
     {
-        using var edit = new TreeEdit(pairs.Count / 2);
-        var areExpired = new bool[ExpiredCount == 0 ? 0 : pairs.Count];
-        for (var i = 0; i < pairs.Count; i += 2)
+        var hash = WithoutExpired(pairs);
+        var elements = hash.Elements;
+        if (keepsOrder && hash.Fields.MayAppend(pairs.Count / 2, NameMap.SequencedFieldsMax))
         {
-            NameTree.Put(edit, pairs[i], pairs[i + 1]);
-            if (areExpired.Length > 0) areExpired[i] = ExpiryOf(pairs[i]) <= Timestamp;
+            for (var i = 0; i < pairs.Count; i += 2)
+                elements = new NameMap(elements).Put(pairs[i], pairs[i + 1], NameMap.SequencedFieldsMax, writer);
+            return hash with { Elements = elements };
         }
 
-        var times = areExpired.Length > 0 ? Times.Remove(pairs.Where(areExpired), step: 1) : Times;
-        return this with { Elements = edit.ApplyTo(Elements), Times = times };
+        using var edit = new TreeEdit(pairs.Count / 2);
+        for (var i = 0; i < pairs.Count; i += 2) NameTree.Put(edit, pairs[i], pairs[i + 1]);
+        return hash with { Elements = edit.ApplyTo(hash.Fields.ToHashed()) };
     }
 
     /// <summary>
@@ -97,7 +107,7 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
 
     /// <summary>Returns the hash without the given fields. Absent fields are ignored.</summary>
     public HashValue Remove(RequestArguments fields, int step = 1, TreeWriter? writer = null) =>
-        this with { Elements = Fields.Remove(fields, step, writer).Tree, Times = Times.Remove(fields, step) };
+        this with { Elements = Fields.Remove(fields, step, writer), Times = Times.Remove(fields, step) };
 
     /// <summary>Returns the hash with up to <paramref name="max"/> expired fields removed.</summary>
     public HashValue Sweep(int max, out int removed)
@@ -111,5 +121,14 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
         }
 
         return hash;
+    }
+
+    /// <summary>Returns the hash without those fields of some field-value pairs that have expired.</summary>
+    private HashValue WithoutExpired(RequestArguments pairs)
+    {
+        if (ExpiredCount == 0) return this;
+        var areExpired = new bool[pairs.Count];
+        for (var i = 0; i < pairs.Count; i += 2) areExpired[i] = ExpiryOf(pairs[i]) <= Timestamp;
+        return Remove(pairs.Where(areExpired));
     }
 }

@@ -4,9 +4,9 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// A tree of unique names with values: the fields of a hash or the members of a set. Names are ordered by a hash that is the same on all
-/// servers. An HSCAN cursor is a position in that order, so it stays valid across servers and modifications. The hash is not secret:
-/// crafting collisions takes minutes each, and only makes a scan return those names in one step.
+/// A tree of unique names with values: a sorted set, or the hashed form of a <see cref="NameMap"/>. Names are ordered by a hash that is
+/// the same on all servers. An HSCAN cursor is a position in that order, so it stays valid across servers and modifications. The hash is
+/// not secret: crafting collisions takes minutes each, and only makes a scan return those names in one step.
 /// </summary>
 internal readonly struct NameTree(Tree tree)
 {
@@ -82,12 +82,19 @@ internal readonly struct NameTree(Tree tree)
     /// <summary>Returns the approximate position of a name in the order, for prefetching. See <see cref="Child.OrderOf"/>.</summary>
     public static ulong OrderOf(ReadOnlySpan<byte> name) => (Hash.Compute(name) << 32) | uint.MaxValue;
 
+    /// <summary>Returns true for a name that is preceded by its hash.</summary>
+    public static bool IsKey(ReadOnlySpan<byte> key) =>
+        key.Length >= HashBytes && BinaryPrimitives.ReadUInt32BigEndian(key) == (uint)Hash.Compute(In(key));
+
     /// <summary>Returns the tree key of a name.</summary>
     /// <param name="buffer">Holds the key if it fits; otherwise an array is allocated.</param>
-    public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, Span<byte> buffer)
+    public static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> name, Span<byte> buffer) => KeyOf((uint)Hash.Compute(name), name, buffer);
+
+    /// <summary>Like the other overload, with any number in place of the hash.</summary>
+    public static ReadOnlySpan<byte> KeyOf(uint number, ReadOnlySpan<byte> name, Span<byte> buffer)
     {
         var key = HashBytes + name.Length <= buffer.Length ? buffer[..(HashBytes + name.Length)] : new byte[HashBytes + name.Length];
-        BinaryPrimitives.WriteUInt32BigEndian(key, (uint)Hash.Compute(name));
+        BinaryPrimitives.WriteUInt32BigEndian(key, number);
         name.CopyTo(key[HashBytes..]);
         return key;
     }

@@ -23,7 +23,7 @@ internal sealed class NameTreeBuilder
         _length += length;
     }
 
-    /// <summary>Builds the tree. Returns false if a name was added twice. The builder cannot be used afterwards.</summary>
+    /// <summary>Builds the tree. Returns false if a name was added twice. No name can be added afterwards.</summary>
     public bool TryComplete(out Tree tree)
     {
         var sortKeys = CollectionsMarshal.AsSpan(_sortKeys);
@@ -46,6 +46,23 @@ internal sealed class NameTreeBuilder
 
         tree = builder.Complete();
         return isValid;
+    }
+
+    /// <summary>
+    /// Returns the sequenced form of a <see cref="NameMap"/>, with the names in the order in which they were added; null if they are too
+    /// many or too long. The names must differ.
+    /// </summary>
+    public Tree? ToSequenced(int sequencedMax)
+    {
+        if (_sortKeys.Count > sequencedMax) return null;
+        var builder = new TreeBuilder();
+        for (var rest = (ReadOnlySpan<byte>)_elements.AsSpan(0, _length); Page.TryTake(ref rest, out var key, out var value);)
+        {
+            if (!NameMap.IsShort(NameTree.In(key), value)) return null;
+            NameMap.Append(builder, NameTree.In(key), value);
+        }
+
+        return builder.Complete();
     }
 
     private ReadOnlySpan<byte> KeyAt(ulong sortKey) => Page.KeyAt(_elements, (int)(uint)sortKey);

@@ -3,9 +3,9 @@ using System.Diagnostics.CodeAnalysis;
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>
-/// Computes unions, intersections and differences of sets. All sets have the same order, so they are merged, or probed by lookups if that
-/// is cheaper. The result is produced in order too. A computation stops as soon as its result exceeds <c>bytesMax</c>; the caller must
-/// then discard that result.
+/// Computes unions, intersections and differences of sets. The sets must have the hashed form, and thus the same order. They are merged,
+/// or probed by lookups if that is cheaper. The result is produced in order too. A computation stops as soon as its result exceeds
+/// <c>bytesMax</c>; the caller must then discard that result.
 /// </summary>
 internal static class SetAlgebra
 {

@@ -1,13 +1,17 @@
+using System.Globalization;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State.Collections;
 
-/// <summary>A Redis set.</summary>
+/// <summary>A Redis set. A small set of integers is stored like any other, and sorted when it is listed.</summary>
 internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetValue>
 {
+    /// <summary>The most members of a set that is listed in numerical order: Redis's <c>set-max-intset-entries</c>.</summary>
+    public const int SortedIntegersMax = 512;
+
     public static ItemType Type => ItemType.Set;
 
-    public NameTree Members => new(Elements);
+    public NameMap Members => new(Elements);
 
     public long Count => Elements.Count;
 
@@ -17,26 +21,72 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
 
     public static SetValue Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements);
 
-    public bool Has(ReadOnlySpan<byte> member) =>
-        Elements.TryGet(NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]), out _);
+    public bool Has(ReadOnlySpan<byte> member) => Members.Has(member);
 
     /// <summary>Returns the set with a member added, or the same set if the member exists.</summary>
-    public SetValue Add(ReadOnlySpan<byte> member, TreeWriter? writer = null)
+    /// <param name="keepsOrder">
+    /// True if a small set keeps its members in insertion order. The first member that is no integer follows the sorted integers.
+    /// </param>
+    public SetValue Add(ReadOnlySpan<byte> member, bool keepsOrder, TreeWriter? writer = null)
     {
+        var set = keepsOrder && !RespNumber.TryParse(member, out _) ? SortIntegers(NameMap.SequencedMembersMax) ?? this : this;
+        if (set.IsEmpty || set.Members.MayBeSequenced)
+            return set.Has(member) ? this : new SetValue(set.Members.Put(member, [], keepsOrder ? NameMap.SequencedMembersMax : 0, writer));
+
         var key = NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]);
         var cursor = Elements.Find(key);
         return cursor.IsFound ? this : new SetValue(writer?.Put(ref cursor, key, []) ?? cursor.Put(key, []));
     }
 
     /// <summary>Returns the set with several members added. Existing members are ignored.</summary>
-    public SetValue Add(RequestArguments members, TreeWriter? writer = null)
+    /// <param name="keepsOrder">As for one member.</param>
+    public SetValue Add(RequestArguments members, bool keepsOrder, TreeWriter? writer = null)
     {
-        if (members.Count == 1) return Add(members[0], writer);
+        if (members.Count == 1 || (keepsOrder && members.Count <= NameMap.SequencedMembersMax && Count <= NameMap.SequencedMembersMax))
+        {
+            var set = this;
+            for (var i = 0; i < members.Count; i++) set = set.Add(members[i], keepsOrder, writer);
+            return set;
+        }
+
         using var edit = new TreeEdit(members.Count);
         for (var i = 0; i < members.Count; i++) NameTree.Put(edit, members[i], []);
-        return new SetValue(edit.ApplyTo(Elements));
+        return new SetValue(edit.ApplyTo(Members.ToHashed()));
     }
 
     /// <summary>Returns the set without the given members.</summary>
-    public SetValue Remove(RequestArguments members, TreeWriter? writer = null) => new(Members.Remove(members, step: 1, writer).Tree);
+    public SetValue Remove(RequestArguments members, TreeWriter? writer = null) => new(Members.Remove(members, step: 1, writer));
+
+    /// <summary>
+    /// Returns the set in the sequenced form and in numerical order; null unless it has from one to <paramref name="countMax"/> members,
+    /// which are all integers.
+    /// </summary>
+    public SetValue? SortIntegers(int countMax = SortedIntegersMax)
+    {
+        // The first two tests are the cheapest ones that rule out large sets and sets of strings.
+        const int ElementBytesMax = 2 + NameTree.HashBytes + RespNumber.DigitsMax;
+        if (IsEmpty || Elements.Bytes > countMax * ElementBytesMax) return null;
+        var member = Elements.First;
+        return RespNumber.TryParse(NameTree.At(member), out _) && Count <= countMax ? SortIntegersFrom(ref member) : null;
+    }
+
+    private SetValue? SortIntegersFrom(ref TreeCursor member)
+    {
+        Span<long> numbers = stackalloc long[(int)Count];
+        for (var i = 0; member.IsFound; i++, member.MoveNext())
+        {
+            if (!RespNumber.TryParse(NameTree.At(member), out numbers[i])) return null;
+        }
+
+        numbers.Sort();
+        Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
+        var sorted = new TreeBuilder();
+        foreach (var number in numbers)
+        {
+            _ = number.TryFormat(text, out var length, provider: CultureInfo.InvariantCulture);
+            NameMap.Append(sorted, text[..length], []);
+        }
+
+        return new SetValue(sorted.Complete());
+    }
 }

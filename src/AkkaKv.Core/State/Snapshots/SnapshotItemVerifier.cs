@@ -13,6 +13,9 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     private const int RetainedBytesMax = 256 * 1024;
 
     private readonly ArrayBufferWriter<byte> _previousKey = new();
+
+    /// <summary>The first elements of a <see cref="NameMap"/> as a page, as far as they decide whether it is valid.</summary>
+    private readonly ArrayBufferWriter<byte> _leading = new();
     private int _database;
     private CollectionHeader _header;
     private ulong _hash;
@@ -35,6 +38,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         _hash = StateDigest.HashOf(header.Type.Code, header.Key, header.Version, header.ExpireAt);
         _retained = header.AuxiliaryCount > 0 && header.Type.Auxiliary!.RefersToElements ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
+        _leading.ResetWrittenCount();
     }
 
     public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
@@ -47,6 +51,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         if (!isValid || (!_header.Type.IsPositional && !TreeBuilder.IsInOrder(_previousKey.WrittenSpan, key)))
             return Describe(ItemValidator.IsMalformed);
 
+        if (!isAuxiliary && _header.Type.SequencedMax > 0) RetainIfLeading(key, value);
         _previousKey.ResetWrittenCount();
         _previousKey.Write(key);
         Retain(key, isAuxiliary ? value : default);
@@ -61,6 +66,8 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         // The last collection of a staging area may still lack elements.
         var isValid = _retained is null
             || _header.Type.Auxiliary!.AreConsistent(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
+        isValid &= _leading.WrittenCount == 0 || _header.Type.AreConsistent(
+            new Tree(_leading.WrittenSpan.ToArray(), _leading.WrittenCount), allowsSequenced: _database != Databases.ScriptDatabase);
         (_retained, _elementKeys) = (null, null);
         return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);
     }
@@ -71,6 +78,17 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         _retainedBytes += key.Length + value.Length;
         if (_retainedBytes > RetainedBytesMax) _retained = null;
         else _retained.TryAdd(key, value, isOrdered: false);
+    }
+
+    /// <summary>Retains the elements with sequence numbers and the next one, until they exceed the size of the sequenced form.</summary>
+    private void RetainIfLeading(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (_leading.WrittenCount > NameMap.SequencedBytesMax) return;
+        if (!NameMap.HasSequenceNumber(_leading.WrittenCount == 0 ? key : _previousKey.WrittenSpan)) return;
+        value = value[..Math.Min(value.Length, NameMap.SequencedBytesMax)];
+        var length = Page.LengthOf(key, value);
+        Page.Write(_leading.GetSpan(length), key, value);
+        _leading.Advance(length);
     }
 
     private void BeginAuxiliary()

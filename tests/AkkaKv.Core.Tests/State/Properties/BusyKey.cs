@@ -51,6 +51,11 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
         };
         var batch = type == ItemType.Stream ? 1 : 100;
         while (_nextId < size) Assert.NotEqual('-', run(Expand(command + string.Concat(Enumerable.Repeat(element, batch))))[0]);
+
+        // Only the hashed form is patched, and one long name converts a value to it for good.
+        var name = new string('n', 100);
+        if (type == ItemType.Set) Assert.Equal(("1", "1"), (run($"SADD {Name} {name}"), run($"SREM {Name} {name}")));
+        if (type == ItemType.Hash) Assert.Equal(("1", "1"), (run($"HSET {Name} {name} 1"), run($"HDEL {Name} {name}")));
     }
 
     /// <summary>Returns a command that usually changes the key. It may fail, for example for a group that does not exist.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Resp;
 
@@ -161,7 +162,11 @@ public sealed class DataTypeTests
         Assert.Equal(TestLog.Text(Export(source)), TestLog.Text(Export(target)));
     }
 
-    private static string ElementsOf(Item item) => item is CollectionItem collection
-        ? SnapshotTests.Describe(new CollectionItem([], 0, item.Type, collection.Elements, null, default, Item.NoExpiry))
-        : SnapshotTests.Describe(item);
+    /// <summary>Sequence numbers are not kept either. The order that they stand for shows in the export.</summary>
+    private static string ElementsOf(Item item)
+    {
+        if (item is not CollectionItem collection) return SnapshotTests.Describe(item);
+        var elements = DataTypeTable.Of(collection).SequencedMax > 0 ? new NameMap(collection.Elements).ToHashed() : collection.Elements;
+        return SnapshotTests.Describe(new CollectionItem([], 0, item.Type, elements, null, default, Item.NoExpiry));
+    }
 }
