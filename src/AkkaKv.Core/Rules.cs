@@ -65,6 +65,7 @@ internal sealed record Rules
         TellsScriptsOfFullDisks = true,
         EstimatesRecords = true,
         OrdersSmallCollections = true,
+        IncrementsExpiredFields = true,
         UsesLegacyErrors = false,
     };
 
@@ -186,6 +187,9 @@ internal sealed record Rules
     /// numerical order.
     /// </summary>
     public bool OrdersSmallCollections { get; private init; }
+
+    /// <summary>An increment of a field that has expired, but has not been removed yet, is stored instead of only being replied.</summary>
+    public bool IncrementsExpiredFields { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }

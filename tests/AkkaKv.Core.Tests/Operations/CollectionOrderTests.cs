@@ -199,6 +199,22 @@ public sealed class CollectionOrderTests
         Assert.Null(ItemDiff.Between(sent, _log.State.Find("k"u8)!.Pin()));
     }
 
+    [Theory]
+    [InlineData(FeatureLevel.V5, "[c, 5]")]
+    [InlineData(FeatureLevel.V6, "[c, 5, b, 1, a, 1.5]")]
+    public void An_increment_creates_an_expired_field_anew_from_level_6(int level, string fields)
+    {
+        var log = TestLog.AtLevel(level);
+        Transcript.Verify(log, "HSET k a 5 b 5 c 5 = 3\nHPEXPIRE k 10 FIELDS 2 a b = [1, 1]");
+        log.Timestamp += 10;
+
+        Transcript.Verify(log, $"""
+            HINCRBY k b 1 = 1
+            HINCRBYFLOAT k a 1.5 = "1.5"
+            HGETALL k = {fields}
+            """);
+    }
+
     private static NameMap MapIn(TestLog log) => new(((CollectionItem)log.State.Find("k"u8)!).Elements);
 
     private static string[] Listed(TestLog log, string command) => log.Do(command, "k")[1..^1].Split(", ");

@@ -101,7 +101,7 @@ internal sealed class HIncrBy() : Operation(
         }
 
         Span<byte> text = stackalloc byte[RespNumber.DigitsMax];
-        x.Write(target, hash.Put(x[2], IntegerText.Format(sum, text), hash.ExpiryOf(x[2]), writer, x.Rules.OrdersSmallCollections), 1);
+        x.Write(target, hash.WithSum(x[2], IntegerText.Format(sum, text), writer, x.Rules), 1);
         x.Reply.Integer(sum);
     }
 }
@@ -133,7 +133,18 @@ internal sealed class HIncrByFloat() : Operation(
         }
 
         var text = DecimalText.Format(sum);
-        x.Write(target, hash.Put(x[2], text, hash.ExpiryOf(x[2]), writer, x.Rules.OrdersSmallCollections), 1);
+        x.Write(target, hash.WithSum(x[2], text, writer, x.Rules), 1);
         x.Reply.Bulk(text);
+    }
+}
+
+file static class FieldIncrements
+{
+    /// <summary>Returns the hash with the result of an increment. A field that existed keeps its expiry.</summary>
+    public static HashValue WithSum(this HashValue hash, ReadOnlySpan<byte> field, ReadOnlySpan<byte> sum, TreeWriter writer, Rules rules)
+    {
+        var expireAt = hash.ExpiryOf(field);
+        if (expireAt <= hash.Timestamp && rules.IncrementsExpiredFields) expireAt = Item.NoExpiry;
+        return hash.Put(field, sum, expireAt, writer, rules.OrdersSmallCollections);
     }
 }
