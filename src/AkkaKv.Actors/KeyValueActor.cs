@@ -248,7 +248,7 @@ internal sealed class KeyValueActor : ReplicationShell
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _storage = storage;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
-        _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes);
+        _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
         _snapshots = new SnapshotFiles(_storage);
         _replica = recovered.Replica;
         if (_earlyClaim is not null)

@@ -161,6 +161,9 @@ internal static class Limits
     /// <summary>The bytes of recent entries kept in memory for lagging followers. Older entries are read from disk.</summary>
     public const int LogTailBytes = 32 * 1024 * 1024;
 
+    /// <summary>The default of <see cref="Replication.ReplicationSettings.ReplicaTailBytes"/>.</summary>
+    internal const int ReplicaTailBytes = LogTailBytes / 8;
+
     /// <summary>
     /// The amount by which <c>recover</c> raises the log index. The lost servers may have continued, and clients may have seen their
     /// indexes as versions and change-stream ids. At 10,000 entries a second they would need three years to get this far.

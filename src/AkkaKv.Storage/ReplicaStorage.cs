@@ -27,6 +27,7 @@ internal sealed class ReplicaStorage : IDisposable
     private readonly int _segmentBytes;
     private readonly long _lateGrowthBytesMin;
     private readonly int _retainedSegments;
+    private readonly NotableEntries _notable;
     private KeyValueState? _state;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private long _cleanupDueAt;
@@ -48,6 +49,7 @@ internal sealed class ReplicaStorage : IDisposable
         var newest = Snapshots.Newest();
         var preloader = load is null || newest == LogIndex.Zero ? null : new SnapshotPreloader(Snapshots, newest, load);
         var recovered = LogRecovery.Run(files, identity.StoreId);
+        _notable = recovered.Notable;
         try
         {
             var content = recovered.Content;
@@ -156,7 +158,9 @@ internal sealed class ReplicaStorage : IDisposable
     /// <paramref name="load"/> reads it from the snapshot, or creates an empty state if there is no snapshot.
     /// </summary>
     /// <exception cref="DamagedDataException">The snapshot is corrupt.</exception>
-    public RecoveredReplica Load(Func<SnapshotFileReader?, KeyValueState> load)
+    /// <param name="load">Reads the state.</param>
+    /// <param name="tailBytes">How much of the end of the log to supply without omissions.</param>
+    public RecoveredReplica Load(Func<SnapshotFileReader?, KeyValueState> load, int tailBytes = Limits.ReplicaTailBytes)
     {
         var state = _state;
         if (state is null)
@@ -167,6 +171,7 @@ internal sealed class ReplicaStorage : IDisposable
 
         // Drop the reference. Otherwise the storage would keep this state alive after the replica has replaced it.
         _state = null;
+        var entries = new StartupEntries(Log, _notable, tailBytes);
         return new RecoveredReplica
         {
             Mode = Log.Mode,
@@ -176,7 +181,8 @@ internal sealed class ReplicaStorage : IDisposable
             Promised = Log.Promised,
             State = state,
             Snapshot = Log.Base,
-            Entries = Entries,
+            Entries = entries.Read(),
+            OmittedBytes = entries.OmittedBytes,
         };
     }
 

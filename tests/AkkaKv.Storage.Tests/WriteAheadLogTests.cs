@@ -149,6 +149,27 @@ public sealed class WriteAheadLogTests
         Assert.Equal(3, again.Entries.Count());
     }
 
+    /// <summary>An empty payload is ordinary. Any other in these tests is malformed, and therefore notable.</summary>
+    [Fact]
+    public void Startup_reads_only_the_first_entry_the_notable_ones_and_the_end_of_the_log_again()
+    {
+        using (var storage = Records.Open(_disk))
+        {
+            storage.WriteAll([.. Records.Appends(1, 1, 499, 0), Records.Append(1, 500), .. Records.Appends(1, 501, 999, 0)]);
+            storage.WriteAll([Records.Append(1, 1_000), Records.Truncate(900), .. Records.Appends(2, 900, 2_000, 0)]);
+            storage.WriteSnapshot(Records.At(1, 100));
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, 100)));
+        }
+
+        using var again = Records.Open(_disk);
+        var recovered = again.Load(_ => new(Records.Cluster), tailBytes: 1);
+        Assert.Equal([101, 500, 900, 2_000], recovered.Entries.Select(entry => entry.Index.Value));
+        Assert.InRange(recovered.OmittedBytes, 1_500 * 50, 2_100 * 60);
+
+        var end = again.Load(_ => new(Records.Cluster), tailBytes: 30_000).Entries.Select(entry => entry.Index.Value).TakeLast(200);
+        Assert.Equal(Enumerable.Sequence(1_801L, 2_000, 1), end);
+    }
+
     [Fact]
     public void Corrupt_entry_is_never_returned()
     {

@@ -11,6 +11,10 @@ internal sealed record LogRead(long Ticket, LogPosition Previous, ImmutableArray
     /// <summary>Reads the requested entries. The preceding entry is read too, because the result needs its epoch.</summary>
     public static LogRead From(ReplicaStorage storage, Effect.ReadLog effect)
     {
+        // The reloader knows the positions, and releases the entries.
+        if (effect.Ticket == LogReloader.Ticket)
+            return new LogRead(effect.Ticket, LogPosition.Start, [.. storage.Log.ReadPooled(effect.After.Next, effect.BytesMax)]);
+
         if (effect.After == storage.Log.Base.Index)
             return new LogRead(effect.Ticket, storage.Log.Base, [.. storage.Log.Read(effect.After.Next, effect.BytesMax)]);
 

@@ -51,6 +51,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     private LogIndex _applied;
     private LogIndex _appliedAtStart;
     private LogIndex _covered;
+    private LogIndex _recovered;
     private DiskRoom _diskSpace = DiskRoom.Enough;
     private int _failures;
     private Instant _startedAt;
@@ -68,7 +69,8 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
 
     private bool IsChanged => _applied > _covered;
 
-    private bool IsIntervalReached => _bytes >= IntervalBytes;
+    /// <summary>A snapshot during the replay would slow down the start, and leave the rest of the recovered log on disk.</summary>
+    private bool IsIntervalReached => _bytes >= IntervalBytes && _applied >= _recovered;
 
     private long IntervalBytes => Math.Max(bytesMin, _lastLength) / (_diskSpace == DiskRoom.Enough ? 1 : LowSpaceDivisor);
 
@@ -78,9 +80,10 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
     /// <param name="covered">The last entry in the snapshot.</param>
     /// <param name="snapshotLength">The snapshot's size; null if there is none.</param>
     /// <param name="entryBytes">The size of the entries after the snapshot.</param>
-    public void OnRecovered(LogIndex covered, long? snapshotLength, long entryBytes)
+    /// <param name="last">The last of these entries.</param>
+    public void OnRecovered(LogIndex covered, long? snapshotLength, long entryBytes, LogIndex last = default)
     {
-        _covered = covered;
+        (_covered, _recovered) = (covered, last);
         if (snapshotLength is { } length)
             (_lastLength, _bytes) = (length, 0);
         _bytes += entryBytes;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Core;
 
@@ -13,6 +14,8 @@ internal static class Crc32C
     public static uint Compute(ReadOnlySpan<byte> data) => Append(0, data);
 
     /// <summary>Extends a checksum with more data. The checksum of no data is 0.</summary>
+    /// <remarks>A starting server verifies its whole log and snapshot before the runtime would optimize this method.</remarks>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public static uint Append(uint checksum, ReadOnlySpan<byte> data)
     {
         var state = ~checksum;

@@ -84,19 +84,6 @@ internal static class EntryCodec
         return OperationStatus.Done;
     }
 
-    /// <summary>Reads only the position of an entry, with the same validation as a full read.</summary>
-    public static OperationStatus TryReadPosition(
-        ReadOnlySpan<byte> input, int payloadBytesMax, out LogPosition position, out int consumed)
-    {
-        consumed = 0;
-        var status = TryReadHeader(input, payloadBytesMax, out position, out _, out _, out var length);
-        if (status != OperationStatus.Done) return status;
-        if (input.Length - HeaderBytes < length) return OperationStatus.NeedMoreData;
-
-        consumed = HeaderBytes + length;
-        return OperationStatus.Done;
-    }
-
     /// <summary>Reads the position from a header that has been validated.</summary>
     internal static LogPosition ReadPosition(ReadOnlySpan<byte> header)
     {

@@ -43,6 +43,12 @@ internal sealed record RecoveredReplica
     /// <summary>The last position that <see cref="State"/> covers; <see cref="LogPosition.Start"/> without a snapshot.</summary>
     public required LogPosition Snapshot { get; init; }
 
-    /// <summary>The entries after the snapshot, without gaps. They may exceed the memory, so the replica enumerates them once.</summary>
+    /// <summary>
+    /// The entries after the snapshot. They may exceed the memory, so the replica enumerates them once. Those that are not
+    /// <see cref="NotableEntries"/> may be omitted, except the first and the last.
+    /// </summary>
     public required IEnumerable<Entry> Entries { get; init; }
+
+    /// <summary>The approximate size of the entries that <see cref="Entries"/> omits.</summary>
+    public long OmittedBytes { get; init; }
 }

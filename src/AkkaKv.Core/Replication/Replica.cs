@@ -107,8 +107,15 @@ internal sealed class Replica : IReplicaView
             _memory, _clients);
         _onEntryApplied = OnEntryApplied;
 
+        RecoveredBytes = recovered.OmittedBytes;
         foreach (var entry in recovered.Entries)
         {
+            if (_log.Last.Index < entry.Index.Previous)
+            {
+                State.MarkAllPending(entry.Index.Previous);
+                _log.AppendUnloaded(entry.Index.Previous, entry.Timestamp);
+            }
+
             State.MarkPending(entry);
             RecoveredBytes += entry.EncodedLength;
             _log.Append(entry);

@@ -120,6 +120,14 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _lastLog, entry.Index.Value);
     }
 
+    /// <summary>Marks all keys as pending up to an index, in place of entries that recovery has omitted (rule R11).</summary>
+    internal void MarkAllPending(LogIndex last)
+    {
+        Invariant.Holds(last.Value > _lastLog);
+        _pending.MarkAll(last);
+        Volatile.Write(ref _lastLog, last.Value);
+    }
+
     /// <summary>Records that the entries after <paramref name="last"/>, none of them applied, were removed from the log.</summary>
     /// <param name="last">The new last entry.</param>
     /// <param name="timestamp">The timestamp of that entry.</param>
@@ -386,7 +394,7 @@ public sealed partial class KeyValueState
     internal static ReadOnlyMemory<byte> RequestsOf(Entry entry) =>
         entry.Kind == EntryKind.UnboundedRequests ? LegacyRequestFormat.Translate(entry.Payload.Span) : entry.Payload;
 
-    /// <summary>Marks what a command may write.</summary>
+    /// <summary>Marks what a command may write. <see cref="Replication.NotableEntries"/> must find all that is more than keys.</summary>
     private void Mark(in OperationFrame command, LogIndex index)
     {
         if (command.Operation is LargeCommand or UploadCommit) _lastLarge = index;

@@ -51,13 +51,12 @@ internal sealed class FileWindow(IFile file, byte[] buffer, long length)
         return Length;
     }
 
-    /// <summary>Returns a copy of a range, which is shorter at the end of the file. A long one does not pass through the buffer.</summary>
-    public byte[] ToArray(long offset, int bytes)
+    /// <summary>Copies the bytes at <paramref name="offset"/>. A long range does not pass through the buffer.</summary>
+    /// <returns>False if the file ends before the range does.</returns>
+    public bool TryCopy(long offset, Span<byte> target)
     {
-        if (bytes <= _buffer.Length / 2) return GetSpan(offset, bytes).ToArray();
-        var copy = GC.AllocateUninitializedArray<byte>(bytes);
-        var count = Copy(offset, copy);
-        return count == bytes ? copy : copy[..count];
+        if (target.Length <= _buffer.Length / 2) _ = GetSpan(offset, target.Length);
+        return Copy(offset, target) == target.Length;
     }
 
     private void Fill(long offset, int bytes)

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Replication;
 using AkkaKv.Storage.FileSystem;
 using AkkaKv.Storage.Wal;
 
@@ -6,7 +7,8 @@ namespace AkkaKv.Storage.Recovery;
 
 /// <summary>The result of recovery: the log's state and the point at which writing continues.</summary>
 /// <param name="HasNext">An unused preallocated segment exists.</param>
-internal sealed record RecoveredLog(LogState Content, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasNext);
+internal sealed record RecoveredLog(
+    LogState Content, NotableEntries Notable, IReadOnlyList<LogSegment> Segments, LogTail Tail, bool HasNext);
 
 /// <summary>
 /// Recovers the log at startup (rule R11). Everything it returns is durable. The last batches are rewritten and synced, because a crash
@@ -68,7 +70,7 @@ internal sealed class LogRecovery
         }
 
         var tail = new LogTail(scanner.Offset, _sequence + 1, _chain);
-        return new RecoveredLog(_replay.Content, _segments, tail, found.Next == NextSegmentState.Unused);
+        return new RecoveredLog(_replay.Content, _replay.Notable, _segments, tail, found.Next == NextSegmentState.Unused);
     }
 
     private SegmentScanner ReadSegment(FoundSegment found, SegmentScanner? previous)

@@ -15,6 +15,8 @@ internal sealed class LogReplay(SegmentHeader header)
 
     public LogState Content { get; } = new(header);
 
+    public NotableEntries Notable { get; } = new();
+
     /// <summary>True if every entry after the snapshot was replayed.</summary>
     public bool IsComplete => Content.Last == Content.Base.Index || _positions.Contains(Content.Base.Index.Next);
 
@@ -89,12 +91,12 @@ internal sealed class LogReplay(SegmentHeader header)
 
     private bool Append(in LogRecord record, LogAddress batch)
     {
-        var content = record.Content.Span;
-        if (EntryCodec.TryReadPosition(content, int.MaxValue, out var position, out var consumed) != OperationStatus.Done) return false;
-        if (consumed != content.Length) return false;
+        if (EntryCodec.TryRead(record.Content, int.MaxValue, out var entry, out var consumed) != OperationStatus.Done) return false;
+        if (consumed != record.Content.Length) return false;
 
-        Content.Append(position.Index, batch.Segment, batch.Offset, record.Offset);
-        _positions.Add(position);
+        Content.Append(entry!.Index, batch.Segment, batch.Offset, record.Offset);
+        _positions.Add(entry.Position);
+        Notable.Add(entry);
         return true;
     }
 
@@ -102,12 +104,14 @@ internal sealed class LogReplay(SegmentHeader header)
     {
         Content.Truncate(from);
         _positions.TruncateFrom(from);
+        Notable.TruncateFrom(from);
     }
 
     private void Restart(LogPosition position)
     {
         Content.Restart(position);
         _positions.Clear();
+        Notable.TruncateFrom(LogIndex.Zero);
     }
 
     private bool Checkpoint(LogPosition position)

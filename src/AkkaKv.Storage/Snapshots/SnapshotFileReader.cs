@@ -9,6 +9,9 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotFileReader : IDisposable
 {
+    /// <summary>The number of frames that <see cref="ReadState"/> reads and verifies in parallel.</summary>
+    private const int FramesPerRead = 16;
+
     private readonly IFile _file;
     private readonly string _path;
     private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
@@ -63,14 +66,21 @@ internal sealed class SnapshotFileReader : IDisposable
         return total;
     }
 
-    /// <summary>Decodes the content.</summary>
+    /// <summary>Decodes the content, on all cores.</summary>
     /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
     public KeyValueState ReadState(bool includeItems = true)
     {
-        var reader = new SnapshotReader(includeItems);
-        var buffer = new byte[1024 * 1024];
-        for (var offset = 0L; Read(offset, buffer) is var read and > 0; offset += read) reader.Append(buffer.AsSpan(0, read));
+        var reader = new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run };
+        var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
+        Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
+        for (var first = 0L; first < _frames; first += FramesPerRead)
+        {
+            var count = (int)Math.Min(FramesPerRead, _frames - first);
+            ParallelPieces.Run(count, piece => ReadFrame(first + piece, FrameAt(first + piece)));
+            for (var i = 0; i < count; i++) reader.Append(FrameAt(first + i)[SnapshotFileFormat.FrameHeaderBytes..]);
+        }
+
         return reader.Complete();
     }
 
@@ -104,17 +114,26 @@ internal sealed class SnapshotFileReader : IDisposable
 
     private ReadOnlySpan<byte> Load(long number)
     {
-        var offset = SnapshotFileFormat.FrameOffset(number);
-        var frame = _frame.AsSpan(0, (int)Math.Min(_frame.Length, _file.Length - offset));
+        var frame = _frame.AsSpan(0, LengthOf(number));
         if (_loaded != number)
         {
             _loaded = -1;
-            if (ReadFile(offset, frame) < frame.Length || !SnapshotFileFormat.IsValidFrame(_seed, number, number == _frames - 1, frame))
-                throw new DamagedDataException(_path, offset, "a snapshot frame is corrupt");
+            ReadFrame(number, frame);
             _loaded = number;
         }
 
         return frame[SnapshotFileFormat.FrameHeaderBytes..];
+    }
+
+    private int LengthOf(long frame) => SnapshotFileFormat.FrameHeaderBytes
+        + (int)Math.Min(SnapshotFileFormat.FrameBytes, Length - (frame * SnapshotFileFormat.FrameBytes));
+
+    /// <summary>Reads and verifies a frame. Callable from any thread.</summary>
+    private void ReadFrame(long number, Span<byte> frame)
+    {
+        var offset = SnapshotFileFormat.FrameOffset(number);
+        if (ReadFile(offset, frame) < frame.Length || !SnapshotFileFormat.IsValidFrame(_seed, number, number == _frames - 1, frame))
+            throw new DamagedDataException(_path, offset, "a snapshot frame is corrupt");
     }
 
     private int ReadFile(long offset, Span<byte> destination)

@@ -21,6 +21,9 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
     private (LogAddress Address, long PayloadEnd, long End) _batch;
     private long _bytes;
 
+    /// <summary>Whether each payload is in a <see cref="PooledBuffer"/>, which the caller releases.</summary>
+    public bool IsPooled { get; init; }
+
     /// <summary>Enumerates all entries after an index, and holds only the result of one read in memory.</summary>
     /// <param name="index">The entry before the first one.</param>
     /// <param name="read">Calls <see cref="Read"/> on a new reader.</param>
@@ -67,7 +70,8 @@ internal sealed class LogReader(IFileSystem files, EntryIndex index, Func<long, 
             if (offset == _batch.PayloadEnd) offset = OpenBatch(segment, _batch.End);
             var length = LengthOfRecord(segment, offset);
             if (_entries.Count > 0 && _bytes + length - LogFormat.RecordHeaderBytes > bytesMax) return false;
-            if (!new RecordCursor(_window.ToArray(offset, length), segment.Seed, offset).TryNext(out var record))
+            var bytes = IsPooled && next >= from ? PooledBuffer.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+            if (!_window.TryCopy(offset, bytes.Span) || !new RecordCursor(bytes, segment.Seed, offset).TryNext(out var record))
                 throw Damage(segment, offset);
 
             offset += length;

@@ -227,6 +227,10 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) =>
         new LogReader(_files, _content.Index, FindSegment).Read(from, bytesMax);
 
+    /// <summary>Like <see cref="Read"/>, but each payload is in a <see cref="PooledBuffer"/>, which the caller releases.</summary>
+    public IReadOnlyList<Entry> ReadPooled(LogIndex from, int bytesMax) =>
+        new LogReader(_files, _content.Index, FindSegment) { IsPooled = true }.Read(from, bytesMax);
+
     public void Dispose()
     {
         _source.Dispose();

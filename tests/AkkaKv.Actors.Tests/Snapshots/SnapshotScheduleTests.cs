@@ -295,6 +295,18 @@ public sealed class SnapshotScheduleTests
     }
 
     [Fact]
+    public void Snapshot_waits_for_the_replay_of_the_recovered_log()
+    {
+        var schedule = ForSingleServer(EntryBytes);
+        schedule.OnRecovered(new LogIndex(10), snapshotLength: EntryBytes, 8 * EntryBytes, last: new LogIndex(18));
+        schedule.OnApplied(new LogIndex(17));
+        Assert.False(schedule.IsDue);
+
+        schedule.OnApplied(new LogIndex(18));
+        Assert.True(schedule.IsDue);
+    }
+
+    [Fact]
     public void Restart_before_the_first_snapshot_preserves_the_schedule()
     {
         var schedule = new SnapshotSchedule(9 * EntryBytes, new ReplicaId(1), Roster.Configured(3).Ordinals, new SettableClock());

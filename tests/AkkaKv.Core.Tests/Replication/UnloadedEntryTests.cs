@@ -32,6 +32,27 @@ public sealed class UnloadedEntryTests
     }
 
     [Fact]
+    public void Replica_that_sees_only_notable_entries_knows_its_log_and_marks_all_keys()
+    {
+        _cluster.Servers[1].Lead();
+        _cluster.Run(2_000);
+        for (var i = 0; i < 5; i++) Write("k", ValueOf(i));
+        var (server, notable) = (_cluster.Servers[2], new NotableEntries());
+        var recovered = server.Storage.Recover();
+        var all = recovered.Entries.ToList();
+        foreach (var entry in all) notable.Add(entry);
+        var seen = all.FindAll(entry => notable.FirstFrom(entry.Index) == entry.Index || entry == all[^1]);
+
+        var replica = new Replica(_cluster.Settings(server.Id), recovered with { Entries = seen }, nonce: 1, server.Clock);
+
+        Assert.InRange(seen.Count, 3, 10);
+        Assert.All(all.Where(static entry => entry.Kind == EntryKind.Barrier), barrier => Assert.Contains(barrier, seen));
+        Assert.Equal((all[^1].Position, all[^1].Index), (replica.Status.Last, replica.State.LastLogIndex));
+        Assert.Equal(all[^2].Index, replica.State.LastWriteTo("first"u8));
+        Assert.False(replica.State.AreUsersChanging);
+    }
+
+    [Fact]
     public void Unloaded_entries_are_read_again_and_applied()
     {
         foreach (var server in _cluster.Servers) server.Kill();

@@ -43,6 +43,63 @@ public sealed class SnapshotTests
         }
     }
 
+    /// <summary>The sizes lie on both sides of what a record holds, and the items fill many batches in two databases.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Pieces_of_a_snapshot_load_in_any_order_and_in_parallel(bool isParallel)
+    {
+        var log = Small();
+        for (var i = 0; i < 12_000; i++)
+        {
+            if (i == 3_000) log.Do("SWAPDB", "0", "3");
+            var value = new string('v', i % 1_000 == 0 ? 84_000 + i : i % 100 < 4 ? 4_020 + (i / 100) : i % 300);
+            log.Do((i % 4) switch
+            {
+                0 => ["SET", $"k{i}", value],
+                1 => ["HSET", $"k{i}", "a", value, "b", $"{i}"],
+                2 => ["SADD", $"k{i}", value, $"{i}"],
+                _ => ["RPUSH", $"k{i}", value, $"{i}"],
+            });
+            if (i % 3 == 0) log.Do("PEXPIRE", $"k{i}", $"{1_000_000 + (i % 97)}");
+        }
+
+        var (bytes, piecesMax) = (Write(log.State), 0);
+        var reader = new SnapshotReader { RunPieces = RunPieces };
+        reader.Append(bytes);
+        var restored = new TestLog(reader.Complete()) { Timestamp = log.Timestamp };
+
+        Assert.True(piecesMax > 16, $"only {piecesMax} pieces were independent");
+        Assert.Equal((log.State.MemoryBytes, log.State.SoonestExpiry), (restored.State.MemoryBytes, restored.State.SoonestExpiry));
+        Assert.Equal(Lines(log.State), Lines(restored.State));
+        restored.Session = restored.OpenSession(ordinal: 2, incarnation: 1);
+        Assert.Equal(("OK", "OK"), (log.Do("SWAPDB", "0", "3"), restored.Do("SWAPDB", "0", "3")));
+        Assert.Equal(Lines(log.State), Lines(restored.State));
+
+        void RunPieces(int count, Action<int> run)
+        {
+            piecesMax = Math.Max(piecesMax, count);
+            if (isParallel) Parallel.For(0, count, run);
+            else foreach (var piece in Enumerable.Range(0, count).Reverse()) run(piece);
+        }
+    }
+
+    /// <summary>The long value is an object, which is stored at once, and not in a batch.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(100_000)]
+    public void Key_that_occurs_twice_is_refused(int valueBytes)
+    {
+        var log = new TestLog();
+        log.Do("SET", "twin-1", "1");
+        log.Run(writer => writer.Set(Bytes("twin-2"), new byte[valueBytes]));
+        var bytes = Write(log.State);
+        "twin-1"u8.CopyTo(bytes.AsSpan(bytes.AsSpan().IndexOf("twin-2"u8)));
+        FixChecksums(bytes);
+
+        Assert.Contains("a key occurs twice", Assert.Throws<SnapshotDamagedException>(() => Read(bytes, 64)).Message);
+    }
+
     [Fact]
     public void An_empty_state_survives_the_round_trip()
     {

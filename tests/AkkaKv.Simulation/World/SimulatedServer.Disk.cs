@@ -152,7 +152,9 @@ internal sealed partial class SimulatedServer
             recovered = recovered with { Origin = origin, Proven = ProofFile.Read(Disk) };
         }
 
-        Replica = new Replica(_cluster.SettingsOf(Id), recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
+        var settings = _cluster.SettingsOf(Id);
+        recovered = recovered with { Entries = storage.Load(_ => recovered.State, settings.ReplicaTailBytes).Entries };
+        Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");
         _cluster.Trace.Add(1, Id.Ordinal, recovered.Incarnation, Memory.Last.Index.Value);

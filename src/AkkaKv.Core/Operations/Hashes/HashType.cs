@@ -10,6 +10,8 @@ namespace AkkaKv.Core.Operations.Hashes;
 /// <summary>The hash type, see <see cref="HashValue"/>.</summary>
 internal sealed class HashType() : NameTreeType(ItemType.Hash, "hash", KeyEvents.Hash, ("hash", Categories.Hash))
 {
+    public override bool HasOnlyElements => true;
+
     public override AuxiliaryFormat Auxiliary { get; } = new FieldExpiryFormat();
 
     public override int SequencedMax => NameMap.SequencedFieldsMax;

@@ -12,6 +12,8 @@ internal sealed class ListType() : CollectionType(ItemType.List, "list", KeyEven
     /// <summary>The largest listpack of a list whose threshold is a number of elements.</summary>
     private const int CountedListPackBytesMax = 8192;
 
+    public override bool HasOnlyElements => true;
+
     public override bool IsPositional => true;
 
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => key.IsEmpty;

@@ -12,6 +12,8 @@ internal sealed class SetType() : NameTreeType(ItemType.Set, "set", KeyEvents.Se
 {
     public override int SequencedMax => NameMap.SequencedMembersMax;
 
+    public override bool HasOnlyElements => true;
+
     public override bool IsElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => base.IsElement(key, value) && value.IsEmpty;
 
     public override ReadOnlySpan<byte> EncodingOf(Item item, ClusterSettings settings)

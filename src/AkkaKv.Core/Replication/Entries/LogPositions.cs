@@ -30,6 +30,13 @@ internal sealed class LogPositions
         _last = position.Index;
     }
 
+    /// <summary>Continues the last epoch up to an index.</summary>
+    public void ExtendTo(LogIndex last)
+    {
+        Invariant.Holds(_starts.Count > 0 && last > _last);
+        _last = last;
+    }
+
     /// <summary>Removes an index and all later ones.</summary>
     public void TruncateFrom(LogIndex index)
     {

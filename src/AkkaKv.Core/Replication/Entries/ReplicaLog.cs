@@ -122,6 +122,18 @@ internal sealed class ReplicaLog
         while (Base.Index < index) DropFirst();
     }
 
+    /// <summary>Unloads all entries, and appends unloaded ones that continue the last epoch and are not barriers.</summary>
+    /// <param name="last">The index of the last new entry.</param>
+    /// <param name="timestamp">The timestamp of that entry, or a later one.</param>
+    public void AppendUnloaded(LogIndex last, long timestamp)
+    {
+        Unload(bytesMax: 0);
+        Invariant.Holds(_unloaded.Contains(Base.Index));
+        _unloaded.ExtendTo(last);
+        ClearMemory(_unloaded[last]);
+        _lastSettledTimestamp = timestamp;
+    }
+
     /// <summary>
     /// Drops the oldest committed entries until the log fits in <paramref name="bytesMax"/>, and settles the other committed ones.
     /// </summary>

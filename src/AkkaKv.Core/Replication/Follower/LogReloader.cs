@@ -31,7 +31,13 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     public void ReadAhead(LogIndex applied)
     {
         var isNeeded = log.IsUnloaded(applied.Next);
-        while (_entries.Count > 0 && (!isNeeded || _entries.First <= applied.Value)) _bytes -= _entries.TakeFirst().EncodedLength;
+        while (_entries.Count > 0 && (!isNeeded || _entries.First <= applied.Value))
+        {
+            var entry = _entries.TakeFirst();
+            _bytes -= entry.EncodedLength;
+            PooledBuffer.Release(entry.Payload);
+        }
+
         if (!isNeeded || _isReading) return;
         if (_entries.Count == 0) _entries.Restart(applied.Next.Value);
         if (_bytes >= settings.MessageBytes || !log.IsUnloaded(Next)) return;
@@ -40,6 +46,7 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     }
 
     /// <summary>See <see cref="Replica.OnLogRead"/>. A read that races with a snapshot may be empty, and is then repeated.</summary>
+    /// <param name="entries">This object takes over the references to their pooled payloads.</param>
     public void OnLogRead(ImmutableArray<Entry> entries)
     {
         _isReading = false;

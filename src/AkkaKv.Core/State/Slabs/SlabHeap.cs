@@ -72,19 +72,31 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// <summary>Creates a record with a key, and returns its view. The caller fills the value.</summary>
     public RecordItem Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash)
     {
-        var number = header.Class;
-        if (_classes[number] is not { } sizeClass) Volatile.Write(ref _classes[number], sizeClass = new SizeClass(number));
-        var item = Write(new BlockAddress(number, sizeClass.Allocate()), header, hash);
+        var item = Write(Reserve(header), header, hash);
         key.CopyTo(item.Record.Key);
         return item;
+    }
+
+    /// <summary>Takes a block for a record, without touching its memory.</summary>
+    public BlockAddress Reserve(in RecordHeader header)
+    {
+        var number = header.Class;
+        if (_classes[number] is not { } sizeClass) Volatile.Write(ref _classes[number], sizeClass = new SizeClass(number));
+        return new BlockAddress(number, sizeClass.Allocate());
+    }
+
+    /// <summary>Writes the header of a block. Different blocks may be written on different threads while none is taken or freed.</summary>
+    public KeyRecord WriteHeader(BlockAddress address, in RecordHeader header)
+    {
+        Invariant.Holds(TryLocate(address, out var slab, out var offset, out _));
+        return KeyRecord.Write(slab, offset, header);
     }
 
     /// <summary>Writes the header of the record at an address, and returns its view. The header must have the record's class.</summary>
     public RecordItem Write(BlockAddress address, in RecordHeader header, ulong hash)
     {
-        Invariant.Holds(TryLocate(address, out var slab, out var offset, out _));
         var item = new RecordItem();
-        item.Bind(KeyRecord.Write(slab, offset, header), hash, new ItemLocation(_identity, address), usage: default);
+        item.Bind(WriteHeader(address, header), hash, new ItemLocation(_identity, address), usage: default);
         return item;
     }
 

@@ -32,6 +32,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     /// <summary>The commands that this build supports.</summary>
     public OperationSet SupportedOperations { get; set; } = OperationSet.Supported;
 
+    /// <inheritdoc cref="SnapshotReader.RunPieces"/>
+    public PieceRunner? RunPieces { get; set; }
+
     /// <summary>The format version of the snapshot.</summary>
     public uint Version { get; set; }
 
@@ -84,7 +87,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (!StoreRegistry.TryDecode(payload, out _registry)) throw Damaged("the store registry is malformed");
         _state = new KeyValueState(cluster) { IsMetadataOnly = !loadsItems, Operations = SupportedOperations };
         _items = new SnapshotItemReader(
-            Version, index, digest is null ? new SnapshotItemLoader(_state, onItem) : new SnapshotItemVerifier(digest));
+            Version, index, digest is null ? new SnapshotItemLoader(_state, onItem, RunPieces) : new SnapshotItemVerifier(digest));
     }
 
     private void ReadLevel(ReadOnlySpan<byte> payload)
@@ -197,6 +200,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         var items = payload.TakeInt64();
         var blocks = payload.TakeInt64();
         if (_items!.IsInCollection) throw Damaged("elements are missing");
+        if (_items.Complete() is { } problem) throw Damaged(problem);
         if (items != _itemsExpected || items != _items.Count) throw Damaged("the number of items does not match");
         if (blocks != _blocks) throw Damaged("the number of blocks does not match");
         digest?.AddMetadata(State.OpenViewWithoutItems());

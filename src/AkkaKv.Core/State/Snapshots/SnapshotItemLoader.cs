@@ -8,10 +8,15 @@ namespace AkkaKv.Core.State;
 /// </summary>
 /// <param name="state">Receives the items, unless it is <see cref="KeyValueState.IsMetadataOnly"/>.</param>
 /// <param name="onItem">Receives each item, except staged ones and those of slots that have moved to another shard.</param>
-internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) : ISnapshotItems
+/// <param name="runPieces">Runs the independent parts of the work; null to run them one after another.</param>
+internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, PieceRunner? runPieces) : ISnapshotItems
 {
     private const string KeyOccursTwice = "a key occurs twice";
 
+    /// <summary>The batch that is being collected, and the previous one, which is filled and not yet linked.</summary>
+    private (RecordBatch Next, RecordBatch Filled) _batches = (new(), new());
+
+    private bool _hasDuplicate;
     private int _database;
     private CollectionHeader _header;
     private TreeBuilder? _elements;
@@ -19,9 +24,18 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) 
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
+        if (TryAddRecord(database, RecordHeader.OfString(key.Length, value, version, expireAt), key, value)) return null;
         if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt)) return KeyOccursTwice;
         SinkFor(database, key)?.Invoke(database, new StringItem(key, value, version, expireAt));
         return null;
+    }
+
+    public int TryAddCollection(int database, ReadOnlySpan<byte> key, in CollectionHeader header, ReadOnlySpan<byte> rest)
+    {
+        if (!header.Type.HasOnlyElements || header.AuxiliaryCount > 0) return 0;
+        var length = MeasurePage(rest[..Math.Min(rest.Length, Page.OnlyPageBytesMax)], header.Elements, !header.Type.IsPositional);
+        var record = new RecordHeader(header.Type.Code, header.Version, header.ExpireAt, key.Length, length);
+        return length > 0 && TryAddRecord(database, record, key, rest[..length]) ? length : 0;
     }
 
     public void BeginCollection(int database, in CollectionHeader header) => (_database, _header) = (database, header);
@@ -42,6 +56,54 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem) 
         if (!state.IsMetadataOnly && !state.OpenForRestore(_database).TryRestore(_header, elements, index)) return KeyOccursTwice;
         sink?.Invoke(_database, new CollectionItem(_header.Key, 0, _header.Type.Code, elements, index, _header.Version, _header.ExpireAt));
         return null;
+    }
+
+    public string? Complete()
+    {
+        Advance();
+        Advance();
+        return _hasDuplicate ? KeyOccursTwice : null;
+    }
+
+    /// <summary>Returns the length of the first elements; 0 if they are incomplete or out of order.</summary>
+    private static int MeasurePage(ReadOnlySpan<byte> bytes, int count, bool isOrdered)
+    {
+        var available = bytes.Length;
+        scoped ReadOnlySpan<byte> previous = [];
+        for (var i = 0; i < count; i++)
+        {
+            if (!Page.TryTake(ref bytes, out var key, out var value) || (isOrdered && !TreeBuilder.IsInOrder(previous, key))) return 0;
+            previous = key;
+        }
+
+        return available - bytes.Length;
+    }
+
+    private bool TryAddRecord(int database, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (state.IsMetadataOnly || onItem is not null || !header.Fits) return false;
+        var keyspace = state.OpenForRestore(database);
+        if (keyspace.Number == Databases.ScriptDatabase) return false;
+        _batches.Next.Add(keyspace, header, key, value);
+        if (_batches.Next.IsFull) Advance();
+        return true;
+    }
+
+    /// <summary>Links the filled batch, which is one piece of work, while the other pieces fill the next one.</summary>
+    private void Advance()
+    {
+        var (next, filled) = _batches;
+        (runPieces ?? RunInTurn)(1 + next.PieceCount, piece =>
+        {
+            if (piece > 0) next.Fill(piece - 1);
+            else _hasDuplicate |= !filled.TryLink();
+        });
+        _batches = (filled, next);
+    }
+
+    private static void RunInTurn(int count, Action<int> run)
+    {
+        for (var piece = 0; piece < count; piece++) run(piece);
     }
 
     private ItemSink? SinkFor(int database, ReadOnlySpan<byte> key) =>

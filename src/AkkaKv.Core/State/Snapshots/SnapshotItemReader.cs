@@ -28,6 +28,9 @@ internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotI
         return problem;
     }
 
+    /// <inheritdoc cref="ISnapshotItems.Complete"/>
+    public string? Complete() => target.Complete();
+
     private string? ReadItem(int database, ref ReadOnlySpan<byte> payload)
     {
         if (payload.Length < SnapshotFormat.ItemHeaderBytes - (version == 1 ? 1 : 0)) return ItemIsTruncated;
@@ -47,7 +50,15 @@ internal sealed class SnapshotItemReader(uint version, LogIndex last, ISnapshotI
         {
             if (DataTypeTable.Find(type, Rules.Current) is not CollectionType collection || !collection.IsShape(length, auxiliaryCount))
                 return "a collection is invalid";
-            _collection = new CollectionHeader(key.ToArray(), collection, itemVersion, expireAt, length, auxiliaryCount);
+            var header = new CollectionHeader(Key: [], collection, itemVersion, expireAt, length, auxiliaryCount);
+            if (target.TryAddCollection(database, key, header, payload) is > 0 and var taken)
+            {
+                payload = payload[taken..];
+                Count++;
+                return null;
+            }
+
+            _collection = header with { Key = key.ToArray() };
             _missing = (long)length + auxiliaryCount;
             target.BeginCollection(database, _collection);
             return null;
@@ -77,11 +88,20 @@ internal interface ISnapshotItems
 {
     string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt);
 
+    /// <summary>Offers a collection as a whole. If the target does not take it, it receives the parts.</summary>
+    /// <param name="header">The header, without the key.</param>
+    /// <param name="rest">The rest of the block, which begins with the elements, and may not hold all of them.</param>
+    /// <returns>The length of the elements; 0 if the target has not taken them.</returns>
+    int TryAddCollection(int database, ReadOnlySpan<byte> key, in CollectionHeader header, ReadOnlySpan<byte> rest) => 0;
+
     void BeginCollection(int database, in CollectionHeader header);
 
     string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary);
 
     string? EndCollection();
+
+    /// <summary>Finishes what has been deferred, after the last item.</summary>
+    string? Complete() => null;
 }
 
 /// <summary>The fields that precede the elements of a collection in a snapshot.</summary>

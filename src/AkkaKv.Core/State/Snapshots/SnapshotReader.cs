@@ -47,6 +47,12 @@ internal sealed class SnapshotReader
         init => _assembler.SupportedOperations = value;
     }
 
+    /// <summary>Lets the host load items on several threads; null to do all work on the caller's.</summary>
+    internal PieceRunner? RunPieces
+    {
+        init => _assembler.RunPieces = value;
+    }
+
     /// <summary>The time of the snapshot in Unix milliseconds. It is known from the first item on.</summary>
     internal long Timestamp => _assembler.State.Timestamp;
 
