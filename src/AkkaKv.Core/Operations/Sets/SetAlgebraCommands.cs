@@ -42,7 +42,7 @@ internal abstract class SetAlgebraStoreOperation(int code, string name, string s
 {
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryCombine(2, x.Count, operation, out var result)) return;
+        if (!x.TryCombine(2, x.Count, operation, out var result, isStored: true)) return;
         x.Replace(x.LookupForWrite(x[1]), result);
         x.Reply.Integer(result.Count);
     }
@@ -79,9 +79,9 @@ file static class SetCombiner
     /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after an error
     /// reply or a refusal.
     /// </summary>
-    /// <param name="limit">The most members to find, if the result is only counted.</param>
     public static bool TryCombine(
-        this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long? limit = null)
+        this ref Execution x, int start, int end, SetOperator operation, out SetValue result, long limit = long.MaxValue,
+        bool isStored = false)
     {
         result = default;
         var (sets, inputs) = (new SetValue[end - start], default(CopiedItems));
@@ -92,6 +92,14 @@ file static class SetCombiner
 
         // An intersection only needs to iterate over the smallest set.
         if (operation == SetOperator.Intersection) Array.Sort(sets, static (left, right) => left.Count.CompareTo(right.Count));
+        var areInOthers = operation == SetOperator.Intersection;
+        if (operation != SetOperator.Union && x.Rules.OrdersSmallCollections && sets[0].Members.IsSequenced)
+        {
+            if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * sets[0].Count * sets.Length)) return false;
+            result = SetAlgebra.ChooseInOrder(x.InListingOrder(sets[0]), sets.AsSpan(1), areInOthers, limit);
+            return true;
+        }
+
         var work = operation == SetOperator.Union ? 0 : SetAlgebra.WorkOf(sets[0], sets.AsSpan(1));
         for (var i = 0; i < sets.Length && operation == SetOperator.Union; i++) work += SetAlgebra.MergeCost * sets[i].Count;
         if (operation == SetOperator.Union) work *= BitOperations.Log2((uint)Math.Max(1, sets.Length - 1)) + 1; // Sets merge in pairs.
@@ -104,11 +112,9 @@ file static class SetCombiner
 
         result = operation == SetOperator.Union
             ? SetAlgebra.Union(hashed, x.Budget.MemoryLeft)
-            : SetAlgebra.Choose(
-                hashed[0], hashed.AsSpan(1), areInOthers: operation == SetOperator.Intersection, x.Budget.MemoryLeft,
-                limit ?? long.MaxValue);
+            : SetAlgebra.Choose(hashed[0], hashed.AsSpan(1), areInOthers, x.Budget.MemoryLeft, limit);
         if (!x.Budget.TryAdmit(elements: 0, result.Elements.Bytes)) return false;
-        return limit is not null || x.TryOrder(ref result, operation == SetOperator.Union ? sets : sets.AsSpan(0, 1));
+        return !isStored || x.TryOrder(ref result, operation == SetOperator.Union ? sets : sets.AsSpan(0, 1));
     }
 
     /// <summary>Gives a small result the order that its members have in their source sets. Returns false after a refusal.</summary>

@@ -29,11 +29,7 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
             : new HashValue(elements, default, timestamp);
 
     /// <summary>Returns the cursor of a field. It has no element if the field is absent or expired.</summary>
-    public TreeCursor Find(ReadOnlySpan<byte> field)
-    {
-        var cursor = Fields.Find(field);
-        return IsLive(cursor) ? cursor : default;
-    }
+    public TreeCursor Find(ReadOnlySpan<byte> field) => IsExpired(field) ? default : Fields.Find(field);
 
     /// <summary>Returns the indexes in <see cref="Elements"/> of the unexpired fields; null if no field has expired.</summary>
     public long[]? FindLiveIndexes()
@@ -48,7 +44,7 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
     public FieldCursor EnumerateFields() => new(this);
 
     /// <summary>Returns true if the cursor is at an unexpired field.</summary>
-    public bool IsLive(in TreeCursor cursor) => cursor.IsFound && (Times.IsEmpty || ExpiryOf(NameTree.At(cursor)) > Timestamp);
+    public bool IsLive(in TreeCursor cursor) => cursor.IsFound && !IsExpired(NameTree.At(cursor));
 
     /// <summary>
     /// Returns the expiry of a field in Unix milliseconds; <see cref="Item.NoExpiry"/> if the field has none or is absent.
@@ -61,9 +57,9 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
         ReadOnlySpan<byte> field, ReadOnlySpan<byte> value, long expireAt = Item.NoExpiry, TreeWriter? writer = null,
         bool keepsOrder = false)
     {
-        var hash = ExpiryOf(field) <= Timestamp ? Remove(field) : this;
-        var elements = hash.Fields.Put(field, value, keepsOrder ? NameMap.SequencedFieldsMax : 0, writer);
-        return (hash with { Elements = elements }).Expire(field, expireAt);
+        if (IsExpired(field)) return Remove(field).Put(field, value, expireAt, writer, keepsOrder);
+        var hash = this with { Elements = Fields.Put(field, value, keepsOrder ? NameMap.SequencedFieldsMax : 0, writer) };
+        return Times.IsEmpty && expireAt == Item.NoExpiry ? hash : hash.Expire(field, expireAt);
     }
 
     /// <summary>Returns the hash with several fields set, given as field-value pairs. Unexpired fields keep their expiries.</summary>
@@ -123,12 +119,14 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
         return hash;
     }
 
+    private bool IsExpired(ReadOnlySpan<byte> field) => !Times.IsEmpty && ExpiryOf(field) <= Timestamp;
+
     /// <summary>Returns the hash without those fields of some field-value pairs that have expired.</summary>
     private HashValue WithoutExpired(RequestArguments pairs)
     {
         if (ExpiredCount == 0) return this;
         var areExpired = new bool[pairs.Count];
-        for (var i = 0; i < pairs.Count; i += 2) areExpired[i] = ExpiryOf(pairs[i]) <= Timestamp;
+        for (var i = 0; i < pairs.Count; i += 2) areExpired[i] = IsExpired(pairs[i]);
         return Remove(pairs.Where(areExpired));
     }
 }

@@ -30,7 +30,7 @@ internal readonly struct NameMap(Tree tree)
     private const uint SequenceNumberMax = ushort.MaxValue;
 
     /// <summary>True for the sequenced form, and false for an empty tree.</summary>
-    public bool IsSequenced => MayBeSequenced && HasSequenceNumber(Page.LastKeyOf(tree.End.CurrentPage));
+    public bool IsSequenced => MayBeSequenced && HasSequenceNumber(Page.LastKeyOf(tree.LastPage));
 
     /// <summary>
     /// A test that reads only the root, and is false for nearly every hashed tree. It depends on the page layout, so it may only choose
@@ -64,19 +64,11 @@ internal readonly struct NameMap(Tree tree)
     public bool MayAppend(int names, int sequencedMax) => names <= sequencedMax && (tree.IsEmpty || IsSequenced);
 
     /// <summary>Returns the tree with a name added, or its value replaced.</summary>
-    /// <param name="sequencedMax">The most names in the sequenced form; 0 if the result must be hashed.</param>
-    public Tree Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, int sequencedMax, TreeWriter? writer)
-    {
-        if (sequencedMax == 0 || !(tree.IsEmpty || MayBeSequenced) || !IsShort(name, value)) return PutHashed(name, value, writer);
-        var cursor = Search(name);
-        var number = cursor.IsFound ? NumberIn(cursor.Key) : tree.IsEmpty ? 0 : NumberIn(Page.LastKeyOf(cursor.CurrentPage)) + 1;
-        if (!cursor.IsFound && (number > SequenceNumberMax + 1 || tree.Count >= sequencedMax)) return PutHashed(name, value, writer);
-        if (!cursor.IsFound && number > SequenceNumberMax) return new NameMap(Renumbered()).Put(name, value, sequencedMax, writer);
-
-        var key = NameTree.KeyOf((uint)number, name, stackalloc byte[NameTree.HashBytes + SequencedLengthMax]);
-        if (tree.Bytes + Page.LengthOf(key, value) > SequencedBytesMax) return PutHashed(name, value, writer);
-        return writer?.Put(ref cursor, key, value) ?? cursor.Put(key, value);
-    }
+    /// <param name="sequencedMax">The most names in the sequenced form; 0 for a tree that is and stays hashed.</param>
+    public Tree Put(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, int sequencedMax, TreeWriter? writer) =>
+        sequencedMax == 0 || !(tree.IsEmpty || MayBeSequenced) ? new NameTree(tree).Put(name, value, writer).Tree
+        : IsShort(name, value) ? PutShort(name, value, sequencedMax, writer)
+        : PutHashed(name, value, writer);
 
     /// <inheritdoc cref="NameTree.Remove(RequestArguments, int, TreeWriter)"/>
     public Tree Remove(RequestArguments names, int step, TreeWriter? writer)
@@ -120,7 +112,7 @@ internal readonly struct NameMap(Tree tree)
 
     private static long NumberIn(ReadOnlySpan<byte> key) => BinaryPrimitives.ReadUInt32BigEndian(key);
 
-    /// <summary>Returns the offset of the element with a name; -1 if the page has none.</summary>
+    /// <summary>Returns the offset of the element with a name; the length of the page if it has none.</summary>
     private static int OffsetOf(ReadOnlySpan<byte> page, ReadOnlySpan<byte> name)
     {
         for (var at = 0; at < page.Length;)
@@ -137,17 +129,36 @@ internal readonly struct NameMap(Tree tree)
             at = end;
         }
 
-        return -1;
+        return page.Length;
     }
 
     /// <summary>Returns the cursor of a name, or the end of the tree, by a linear search. That works in both forms.</summary>
     private TreeCursor Search(ReadOnlySpan<byte> name)
     {
+        if (Child.ChildrenOf(tree.Root) is not null) return SearchPages(name);
+        var page = (byte[]?)tree.Root ?? [];
+        return TreeCursor.InOnlyPage(tree, page, OffsetOf(page, name));
+    }
+
+    private TreeCursor SearchPages(ReadOnlySpan<byte> name)
+    {
         var cursor = tree.First;
         var at = OffsetOf(cursor.CurrentPage, name);
-        while (at < 0 && cursor.MoveToNextPage()) at = OffsetOf(cursor.CurrentPage, name);
-        if (at > 0) cursor.SkipBytes(at);
+        while (at == cursor.CurrentPage.Length && cursor.MoveToNextPage()) at = OffsetOf(cursor.CurrentPage, name);
+        if (cursor.IsFound) cursor.SkipBytes(at);
         return cursor;
+    }
+
+    private Tree PutShort(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, int sequencedMax, TreeWriter? writer)
+    {
+        var cursor = Search(name);
+        var number = cursor.IsFound ? NumberIn(cursor.Key) : tree.IsEmpty ? 0 : NumberIn(Page.LastKeyOf(cursor.CurrentPage)) + 1;
+        if (!cursor.IsFound && (number > SequenceNumberMax + 1 || tree.Count >= sequencedMax)) return PutHashed(name, value, writer);
+        if (!cursor.IsFound && number > SequenceNumberMax) return new NameMap(Renumbered()).Put(name, value, sequencedMax, writer);
+
+        var key = NameTree.KeyOf((uint)number, name, stackalloc byte[NameTree.HashBytes + SequencedLengthMax]);
+        if (tree.Bytes + Page.LengthOf(key, value) > SequencedBytesMax) return PutHashed(name, value, writer);
+        return writer?.Put(ref cursor, key, value) ?? cursor.Put(key, value);
     }
 
     private Tree PutHashed(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value, TreeWriter? writer) =>

@@ -54,6 +54,20 @@ internal static class SetAlgebra
         return new SetValue(chosen.Complete());
     }
 
+    /// <summary>Like <see cref="Choose"/> for a small first set, whose order the result keeps. The sets may have either form.</summary>
+    public static SetValue ChooseInOrder(SetValue first, ReadOnlySpan<SetValue> others, bool areInOthers, long limit)
+    {
+        var chosen = new TreeBuilder();
+        for (var cursor = first.Elements.First; cursor.IsFound && chosen.Count < limit; cursor.MoveNext())
+        {
+            var isChosen = true;
+            for (var i = 0; i < others.Length && isChosen; i++) isChosen = others[i].Has(NameTree.At(cursor)) == areInOthers;
+            if (isChosen) NameMap.Append(chosen, NameTree.At(cursor), []);
+        }
+
+        return new SetValue(chosen.Complete());
+    }
+
     private static Tree Merge(Tree one, Tree other, long bytesMax)
     {
         if (one.IsEmpty || other.IsEmpty) return one.IsEmpty ? other : one;

@@ -29,9 +29,8 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
     /// </param>
     public SetValue Add(ReadOnlySpan<byte> member, bool keepsOrder, TreeWriter? writer = null)
     {
-        var set = keepsOrder && !RespNumber.TryParse(member, out _) ? SortIntegers(NameMap.SequencedMembersMax) ?? this : this;
-        if (set.IsEmpty || set.Members.MayBeSequenced)
-            return set.Has(member) ? this : new SetValue(set.Members.Put(member, [], keepsOrder ? NameMap.SequencedMembersMax : 0, writer));
+        if (keepsOrder && (IsEmpty || Members.MayBeSequenced || MayBeIntegers(NameMap.SequencedMembersMax)))
+            return AddInOrder(member, writer);
 
         var key = NameTree.KeyOf(member, stackalloc byte[NameTree.StackBufferBytes]);
         var cursor = Elements.Find(key);
@@ -61,17 +60,23 @@ internal readonly record struct SetValue(Tree Elements) : ICollectionValue<SetVa
     /// Returns the set in the sequenced form and in numerical order; null unless it has from one to <paramref name="countMax"/> members,
     /// which are all integers.
     /// </summary>
-    public SetValue? SortIntegers(int countMax = SortedIntegersMax)
+    public SetValue? SortIntegers(int countMax = SortedIntegersMax) => MayBeIntegers(countMax) ? Sort() : null;
+
+    /// <summary>Cheaply rules out large sets and most sets of strings.</summary>
+    private bool MayBeIntegers(int countMax) =>
+        !IsEmpty && Elements.Bytes <= countMax * (2 + NameTree.HashBytes + RespNumber.DigitsMax)
+        && RespNumber.TryParse(NameTree.In(Page.KeyAt(Elements.FirstPage, 0)), out _) && Count <= countMax;
+
+    private SetValue AddInOrder(ReadOnlySpan<byte> member, TreeWriter? writer)
     {
-        // The first two tests are the cheapest ones that rule out large sets and sets of strings.
-        const int ElementBytesMax = 2 + NameTree.HashBytes + RespNumber.DigitsMax;
-        if (IsEmpty || Elements.Bytes > countMax * ElementBytesMax) return null;
-        var member = Elements.First;
-        return RespNumber.TryParse(NameTree.At(member), out _) && Count <= countMax ? SortIntegersFrom(ref member) : null;
+        if (Has(member)) return this;
+        var set = RespNumber.TryParse(member, out _) ? this : SortIntegers(NameMap.SequencedMembersMax) ?? this;
+        return new SetValue(set.Members.Put(member, [], NameMap.SequencedMembersMax, writer));
     }
 
-    private SetValue? SortIntegersFrom(ref TreeCursor member)
+    private SetValue? Sort()
     {
+        var member = Elements.First;
         Span<long> numbers = stackalloc long[(int)Count];
         for (var i = 0; member.IsFound; i++, member.MoveNext())
         {

@@ -66,6 +66,12 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
     /// <summary>The cursor after the last element.</summary>
     public TreeCursor End => TreeCursor.Of(this, long.MaxValue);
 
+    /// <summary>The first page of a tree that is not empty. Unlike <see cref="First"/>, it builds no cursor.</summary>
+    public byte[] FirstPage => OuterPage(Root, 0);
+
+    /// <summary>The last page of a tree that is not empty.</summary>
+    public byte[] LastPage => OuterPage(Root, ^1);
+
     /// <summary>Returns the cursor at which a key is or would be.</summary>
     public TreeCursor Find(ReadOnlySpan<byte> key) => TreeCursor.Of(this, key);
 
@@ -99,6 +105,9 @@ internal readonly record struct Tree(object? Root, long Bytes, long Generation =
 
         return count + Page.Find((byte[]?)node, key, out _).Before;
     }
+
+    private static byte[] OuterPage(object? node, Index side) =>
+        Child.ChildrenOf(node) is { } children ? OuterPage(children[side].Node, side) : (byte[])node!;
 
     /// <returns>The number of bytes copied.</returns>
     private static int Copy(object? node, Span<byte> target)

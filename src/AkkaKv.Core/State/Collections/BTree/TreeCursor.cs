@@ -51,6 +51,10 @@ internal struct TreeCursor
         return cursor;
     }
 
+    /// <summary>Returns the cursor at an offset in a tree that has only one page.</summary>
+    public static TreeCursor InOnlyPage(Tree tree, byte[] page, int offset) =>
+        new() { _tree = tree, _page = page, Start = offset, _element = offset < page.Length ? Page.Read(page, offset) : default };
+
     /// <summary>True if the cursor is at an element.</summary>
     public readonly bool IsFound => _element.End > 0;
 
