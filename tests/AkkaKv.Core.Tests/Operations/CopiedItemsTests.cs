@@ -23,14 +23,26 @@ public sealed class CopiedItemsTests
     }
 
     [Fact]
-    public void Copies_of_the_hashes_that_order_a_sort_count_as_memory_once_for_each_key()
+    public void Sort_keeps_only_the_fields_that_order_it()
     {
-        var names = Fill(static name => ["HSET", name, "weight", "1", "other", new string('v', 4_000)]);
-        _log.Do(["RPUSH", "distinct", .. names]);
-        _log.Do(["RPUSH", "same", .. names.Select(_ => names[0])]);
+        var names = Fill(static name => ["HSET", name, "weight", name[3..], "other", new string('v', 4_000)]);
+        _log.Do(["LPUSH", "list", .. names]);
+
+        Assert.Equal($"{Keys}", _log.Do("SORT", "list", "BY", "*->weight", "STORE", "result"));
+        Assert.Equal("\"key1\"", _log.Do("LINDEX", "result", "1"));
+    }
+
+    /// <summary>The last weight is no number. That ends a sort which has had enough memory, before it is charged for comparing.</summary>
+    [Fact]
+    public void Copies_of_the_fields_that_order_a_sort_count_as_memory_once_for_each_key()
+    {
+        var names = Fill(static name => ["HSET", name, "weight", new string('0', 4_000)]);
+        _log.Do("HSET", "last", "weight", "text");
+        _log.Do(["RPUSH", "distinct", .. names, "last"]);
+        _log.Do(["RPUSH", "same", .. names.Select(_ => names[0]), "last"]);
 
         Assert.Equal(TestLog.TooLarge, _log.Do("SORT", "distinct", "BY", "*->weight", "STORE", "result"));
-        Assert.Equal($"{Keys}", _log.Do("SORT", "same", "BY", "*->weight", "STORE", "result"));
+        Assert.Contains("converted into double", _log.Do("SORT", "same", "BY", "*->weight", "STORE", "result"), StringComparison.Ordinal);
     }
 
     /// <summary>The charge is replicated, and releases up to 0.2.0 had no views.</summary>

@@ -12,7 +12,11 @@ internal struct CopiedItems
     /// <summary>Copies of up to this many bytes are not worth sharing.</summary>
     private const int UnsharedBytesMax = 256 * 1024;
 
+    /// <summary>The memory of an entry of <see cref="_elements"/>. A shorter element is cheaper to copy again.</summary>
+    private const int SharedElementBytes = 48;
+
     private Dictionary<ItemLocation, Item>? _copies;
+    private Dictionary<ItemLocation, byte[]>? _elements;
     private long _bytes;
 
     /// <summary>Gets the item of a key, or null. Returns false if the command has been refused, and must return without a reply.</summary>
@@ -29,7 +33,33 @@ internal struct CopiedItems
             return true;
         }
 
-        _bytes += item.Memory.ObjectBytes;
+        return TryCharge(ref x, item.Memory.ObjectBytes);
+    }
+
+    /// <summary>
+    /// Detaches an element from the copy of a small collection, so that the rest is not kept. Returns false after a refusal.
+    /// </summary>
+    /// <param name="item">The result of <see cref="Execution.Find"/>.</param>
+    /// <param name="element">Bytes of the item. All calls for one key must pass the same element.</param>
+    public bool TryKeepElement(ref Execution x, CollectionItem item, ref ReadOnlyMemory<byte> element)
+    {
+        if (item.Header is not { Fits: true }) return true;
+        if (_elements?.GetValueOrDefault(item.Location) is { } shared)
+        {
+            element = shared;
+            return true;
+        }
+
+        var copy = element.ToArray();
+        var isShared = _bytes > UnsharedBytesMax && copy.Length > SharedElementBytes;
+        if (isShared) (_elements ??= []).Add(item.Location, copy);
+        element = copy;
+        return TryCharge(ref x, HeapSize.OfBytes(copy.Length) + (isShared ? SharedElementBytes : 0));
+    }
+
+    private bool TryCharge(ref Execution x, long bytes)
+    {
+        _bytes += bytes;
         return !x.Rules.EstimatesRecords || x.Budget.TryAdmit(elements: 0, _bytes);
     }
 }

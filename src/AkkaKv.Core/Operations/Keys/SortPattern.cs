@@ -32,17 +32,18 @@ internal static class SortPattern
         var arrow = suffix.IndexOf("->"u8);
         var field = arrow < 0 ? default : suffix[(arrow + 2)..];
         if (!field.IsEmpty) suffix = suffix[..arrow];
-        if (!inputs.TryFind(ref x, [.. pattern[..star], .. element.Span, .. suffix], out var item)) return false;
+        ReadOnlySpan<byte> key = [.. pattern[..star], .. element.Span, .. suffix];
         if (field.IsEmpty)
         {
-            if (item?.Type != ItemType.String) return false;
+            if (!inputs.TryFind(ref x, key, out var item) || item?.Type != ItemType.String) return false;
             value = item.ValueMemory;
             return true;
         }
 
-        if (item is not CollectionItem { Type: ItemType.Hash } hash) return false;
+        if (x.Find(key) is not CollectionItem { Type: ItemType.Hash } hash) return false;
         var cursor = HashValue.Of(hash.Elements, hash.Index, x.ExpiryTime).Find(field);
-        if (cursor.IsFound) value = cursor.ValueMemory;
-        return cursor.IsFound;
+        if (!cursor.IsFound) return false;
+        value = cursor.ValueMemory;
+        return inputs.TryKeepElement(ref x, hash, ref value);
     }
 }
