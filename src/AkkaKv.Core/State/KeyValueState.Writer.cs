@@ -241,11 +241,11 @@ public sealed partial class KeyValueState
     {
         var reclaimer = _databases.Reclaimer;
         reclaimer.Reclaim();
-        if (reclaimer.HasHolds || !_databases.IsSparse) return false;
+        if (!_databases.IsSparse) return false;
         if (reclaimer.Rules.AnnouncesMoves) BeginWrite();
-        CompactSlabs();
+        var budget = CompactSlabs();
         if (reclaimer.Rules.AnnouncesMoves) Volatile.Write(ref _sequence, _sequence + 1);
-        return !reclaimer.HasHolds && _databases.IsSparse;
+        return budget <= 0 && _databases.IsSparse;
     }
 
     /// <summary>
@@ -377,12 +377,12 @@ public sealed partial class KeyValueState
     private void BeginWrite() => Interlocked.Increment(ref _sequence);
 
     /// <summary>Frees the blocks that nothing needs any more, and fills some of the holes.</summary>
-    private void CompactSlabs()
+    /// <returns>The rest of the step's budget.</returns>
+    private long CompactSlabs()
     {
         _databases.Reclaimer.Reclaim();
-        if (_databases.Reclaimer.HasHolds) return;
         var budget = _databases.Compact(CompactedBytesPerStep);
-        Staging.Area?.Databases.Compact(budget);
+        return Staging.Area?.Databases.Compact(budget) ?? budget;
     }
 
     private void RequireLevel(int level)

@@ -74,7 +74,9 @@ internal sealed class Databases
     public MemoryEstimate LockMemory => Sum(static keyspace => keyspace.Expiries.LockMemory);
 
     /// <summary>True if <see cref="Compact"/> may have work.</summary>
-    public bool IsSparse => Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse == true);
+    public bool IsSparse => Reclaimer.HasHolds
+        ? Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: true) == true)
+        : Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: false) == true);
 
     /// <summary>The most bytes that the items of all databases take in a snapshot.</summary>
     public long SnapshotBytes => Sum(static keyspace => keyspace.Table.SnapshotBytes);
@@ -129,12 +131,12 @@ internal sealed class Databases
     /// <summary>Creates an empty table for one of these databases.</summary>
     public KeyTable CreateTable() => new(_hash, Reclaimer.Rules);
 
-    /// <inheritdoc cref="KeyTable.Compact"/>
+    /// <summary>Moves about this many bytes of records into holes, and returns the rest of the budget.</summary>
     public long Compact(long budget)
     {
         foreach (var keyspace in _keyspaces)
         {
-            if (keyspace?.Table is { Heap.IsSparse: true } table) budget = table.Compact(budget);
+            if (keyspace?.Table is { } table) budget = table.Heap.Compact(table, budget, Reclaimer.HasHolds);
         }
 
         return budget;

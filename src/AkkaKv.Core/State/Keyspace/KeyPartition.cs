@@ -115,6 +115,9 @@ internal sealed class KeyPartition(SlabHeap heap, uint highHashBits)
         }
     }
 
+    /// <summary>Returns true if a key with this hash has this address.</summary>
+    public bool Contains(ulong hash, BlockAddress address) => _cells.AsSpan().Contains(CellOf(hash, address));
+
     /// <summary>Gives a key another address, or the same one after a change in place.</summary>
     public void Replace(ulong hash, BlockAddress old, BlockAddress address)
     {

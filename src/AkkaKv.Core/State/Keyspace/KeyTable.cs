@@ -40,9 +40,6 @@ internal sealed class KeyTable
 
     private const int PartitionShift = 32 - PartitionCountLog2;
 
-    /// <summary>Moving a record costs as much as copying this many further bytes, because of its cache misses.</summary>
-    private const int MoveOverheadBytes = 512;
-
     private readonly KeyHash _hash;
     private readonly KeyPartition?[] _partitions = new KeyPartition?[PartitionCount];
     private readonly List<TableView> _views = [];
@@ -180,24 +177,12 @@ internal sealed class KeyTable
         return Heap.Write(old.Location.Address, header, old.Hash);
     }
 
-    /// <summary>Moves records into the holes of sparse slabs. Every block must be either free or in the table.</summary>
-    /// <param name="budget">About the most bytes to move.</param>
-    /// <returns>The rest of the budget.</returns>
-    public long Compact(long budget)
+    /// <summary>Follows a record that has been copied to another address. The caller then frees the original.</summary>
+    public void OnMoved(ulong hash, BlockAddress original, BlockAddress copy, bool hasExpiry)
     {
-        RecordItem? view = null;
-        while (budget > 0 && Heap.TryCopyBlockToMove(out var original, out var copy))
-        {
-            view ??= new RecordItem();
-            var hash = Hash(Heap.Read(original, hash: 0, view)!.Key);
-            Preserve(hash, original, copy);
-            PartitionOf(hash)!.Replace(hash, original, copy);
-            if (view.DueAt != Item.NoExpiry) Expiries.OnMoved(copy);
-            Heap.Free(original);
-            budget -= SizeClass.BytesOf(copy.Class) + MoveOverheadBytes;
-        }
-
-        return budget;
+        Preserve(hash, original, copy);
+        PartitionOf(hash)!.Replace(hash, original, copy);
+        if (hasExpiry) Expiries.OnMoved(copy);
     }
 
     /// <summary>Opens a view of the current items.</summary>

@@ -23,7 +23,7 @@ internal sealed class BlockReclaimer(ReuseRules rules)
 
     public ReuseRules Rules => rules;
 
-    /// <summary>True if a hold may be open, so that no record may move.</summary>
+    /// <summary>True if a hold may be open.</summary>
     public bool HasHolds => _hasHolds;
 
     /// <summary>

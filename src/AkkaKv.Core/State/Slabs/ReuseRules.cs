@@ -14,8 +14,11 @@ internal sealed record ReuseRules
     /// <summary>A block stays while a rollback may restore it.</summary>
     public bool KeepsBlocksForRollback { get; init; } = true;
 
-    /// <summary>No record changes, moves or is freed under a <see cref="BlockHold"/>.</summary>
+    /// <summary>No record changes or is freed under a <see cref="BlockHold"/>.</summary>
     public bool RespectsHolds { get; init; } = true;
+
+    /// <summary>A slab is replaced by a copy before records move out of it under a <see cref="BlockHold"/>.</summary>
+    public bool DetachesHeldSlabs { get; init; } = true;
 
     /// <summary>A view gets a copy of a record before it changes, moves or is freed.</summary>
     public bool CopiesForViews { get; init; } = true;

@@ -25,6 +25,9 @@ internal sealed class SizeClass(int number)
     /// <summary>The further bytes of holes that stay, so that a small class does not move its blocks after every write.</summary>
     private const int HoleBytesMin = 8 * 1024;
 
+    /// <summary>The further bytes of holes that are worth the copy of a slab, which moving costs under a <see cref="BlockHold"/>.</summary>
+    private const int HeldHoleBytesMin = 256 * 1024;
+
     private const int RetainedHoleCapacity = 1024;
 
     private readonly SlabArray<byte> _blocks = new(BytesOf(number));
@@ -46,7 +49,12 @@ internal sealed class SizeClass(int number)
     public long CapacityBytes => _blocks.CapacityBytes;
 
     /// <summary>True if there are so many holes that blocks should move.</summary>
-    public bool IsSparse => _holeCount > _holesMin + (_blocks.Count / HolesDivisor);
+    public bool IsSparse => ExcessHoles > 0;
+
+    /// <summary>True if blocks should move even under a <see cref="BlockHold"/>.</summary>
+    public bool IsVerySparse => (long)ExcessHoles * BlockBytes > HeldHoleBytesMin;
+
+    private int ExcessHoles => _holeCount - _holesMin - (_blocks.Count / HolesDivisor);
 
     /// <inheritdoc cref="SlabArray{T}.this[int]"/>
     public Span<byte> this[int index] => _blocks[index];
@@ -67,6 +75,9 @@ internal sealed class SizeClass(int number)
 
     /// <inheritdoc cref="SlabArray{T}.TryLocate"/>
     public bool TryLocate(int index, out byte[] slab, out int offset) => _blocks.TryLocate(index, out slab, out offset);
+
+    /// <inheritdoc cref="SlabArray{T}.Detach"/>
+    public int Detach(int index) => _blocks.Detach(index);
 
     /// <summary>Returns the index of an unused block, to which the caller must write a record.</summary>
     public int Allocate()

@@ -66,6 +66,14 @@ internal sealed class SlabArray<T>(int blockLength)
         }
     }
 
+    /// <summary>Replaces the slab of a block with a copy, so that whoever holds the old one sees no further change.</summary>
+    /// <returns>The index of the slab's first block.</returns>
+    public int Detach(int index)
+    {
+        Volatile.Write(ref _slabs[index >> _shift], [.. _slabs[index >> _shift]!]);
+        return index & -BlocksPerSlab;
+    }
+
     private int OffsetOf(int index) => (index & (BlocksPerSlab - 1)) * blockLength;
 
     private void AddSlab()

@@ -13,6 +13,12 @@ namespace AkkaKv.Core.State;
 /// </remarks>
 internal sealed class SlabHeap(ReuseRules rules)
 {
+    /// <summary>Moving a record costs as much as copying this many further bytes, because of its cache misses.</summary>
+    private const int MoveOverheadBytes = 512;
+
+    /// <summary>The cost of copying a slab, in the bytes of the budget for moves.</summary>
+    private const int DetachBytes = 256 * 1024;
+
     private readonly object _identity = new();
     private readonly SizeClass?[] _classes = new SizeClass?[SizeClass.Count];
     private readonly SlabArray<Item?> _objects = new(blockLength: 1);
@@ -22,9 +28,6 @@ internal sealed class SlabHeap(ReuseRules rules)
     private readonly List<SizeClass> _sparse = [];
 
     public ReuseRules Rules => rules;
-
-    /// <summary>True if <see cref="TryCopyBlockToMove"/> may have work.</summary>
-    public bool IsSparse => _sparse.Count > 0;
 
     /// <summary>The size of the slabs of all records, in bytes.</summary>
     public long SlabBytes => _classes.Sum(static sizeClass => sizeClass?.CapacityBytes ?? 0);
@@ -133,24 +136,23 @@ internal sealed class SlabHeap(ReuseRules rules)
         if (!wasSparse && sizeClass.IsSparse && !_sparse.Contains(sizeClass)) _sparse.Add(sizeClass);
     }
 
-    /// <summary>
-    /// Copies the last record of a sparse class into a hole. The caller must refer to the copy from now on, and free the original. Every
-    /// block must be either free or in the table.
-    /// </summary>
-    /// <returns>False if no class is sparse.</returns>
-    public bool TryCopyBlockToMove(out BlockAddress original, out BlockAddress copy)
+    /// <summary>Returns true if compaction may have work.</summary>
+    public bool IsSparse(bool hasHolds) => hasHolds ? _sparse.Exists(static sizeClass => sizeClass.IsVerySparse) : _sparse.Count > 0;
+
+    /// <summary>Moves the last records of sparse classes into holes. No command or rollback may still need a block.</summary>
+    /// <param name="table">The table that owns the heap.</param>
+    /// <param name="budget">About the most bytes to move.</param>
+    /// <param name="hasHolds">True if a <see cref="BlockHold"/> may be open.</param>
+    /// <returns>The rest of the budget.</returns>
+    public long Compact(KeyTable table, long budget, bool hasHolds)
     {
-        for (; _sparse.Count > 0; _sparse.RemoveAt(_sparse.Count - 1))
+        for (var i = _sparse.Count - 1; i >= 0 && budget > 0; i--)
         {
-            var sizeClass = _sparse[^1];
-            if (!sizeClass.TryFindBlockToMove(out var index)) continue;
-            (original, copy) = (new BlockAddress(sizeClass.Number, index), new BlockAddress(sizeClass.Number, sizeClass.Allocate()));
-            sizeClass[index].CopyTo(sizeClass[copy.Index]);
-            return true;
+            if (!hasHolds || _sparse[i].IsVerySparse) budget = Compact(_sparse[i], table, budget, hasHolds);
+            if (!_sparse[i].IsSparse) _sparse.RemoveAt(i);
         }
 
-        original = copy = default;
-        return false;
+        return budget;
     }
 
     /// <summary>Returns an item without the value of a record, and without its hash.</summary>
@@ -164,6 +166,33 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// <summary>Returns the position in the expiry index of an item that has a <see cref="Item.DueAt"/>.</summary>
     public ref int ExpiryPositionOf(BlockAddress address) =>
         ref address.IsObject ? ref ObjectAt(address)!.ExpiryPosition : ref KeyRecord.ExpiryPositionIn(BlockAt(address));
+
+    /// <summary>
+    /// Overlapping reads can keep some hold open forever, so records move under holds too. A held read refers to slabs, not to addresses:
+    /// it keeps the old slab, and the blocks are freed in a copy.
+    /// </summary>
+    private long Compact(SizeClass sizeClass, KeyTable table, long budget, bool hasHolds)
+    {
+        var detachedFrom = hasHolds && rules.DetachesHeldSlabs ? int.MaxValue : 0;
+        RecordItem? view = null;
+        while (budget > 0 && sizeClass.TryFindBlockToMove(out var index))
+        {
+            var original = new BlockAddress(sizeClass.Number, index);
+            var item = Read(original, hash: 0, view ??= new RecordItem())!;
+            var hash = table.Hash(item.Key);
+
+            // A block that has left the table and is not free waits for a hold to close.
+            if (hasHolds && table.PartitionOf(hash)?.Contains(hash, original) != true) break;
+            if (index < detachedFrom) (detachedFrom, budget) = (sizeClass.Detach(index), budget - DetachBytes);
+            var copy = new BlockAddress(sizeClass.Number, sizeClass.Allocate());
+            sizeClass[index].CopyTo(sizeClass[copy.Index]);
+            table.OnMoved(hash, original, copy, hasExpiry: item.DueAt != Item.NoExpiry);
+            sizeClass.Free(index);
+            budget -= sizeClass.BlockBytes + MoveOverheadBytes;
+        }
+
+        return budget;
+    }
 
     private Span<byte> BlockAt(BlockAddress address) => _classes[address.Class]![address.Index];
 

@@ -16,6 +16,7 @@ public sealed class ReuseRuleTests
         [nameof(ReuseRules.KeepsBlocksForCommand)] = (new() { KeepsBlocksForCommand = false }, CommandReadsWhatItHasRemoved),
         [nameof(ReuseRules.KeepsBlocksForRollback)] = (new() { KeepsBlocksForRollback = false }, ScriptIsRolledBack),
         [nameof(ReuseRules.RespectsHolds)] = (new() { RespectsHolds = false }, LongReadContinuesAfterWrites),
+        [nameof(ReuseRules.DetachesHeldSlabs)] = (new() { DetachesHeldSlabs = false }, LongReadContinuesAfterMoves),
         [nameof(ReuseRules.CopiesForViews)] = (new() { CopiesForViews = false }, ViewIsReadAfterWrites),
         [nameof(ReuseRules.CountsChanges)] = (new() { CountsChanges = false }, EntryMovesRecordUnderReader),
         [nameof(ReuseRules.AnnouncesMoves)] = (new() { AnnouncesMoves = false }, IdleServerMovesRecordsUnderReader),
@@ -78,6 +79,17 @@ public sealed class ReuseRuleTests
         log.Do(["DEL", .. Names(Keys / 2)]);
         log.State.Compact();
         return Names(Keys).All(key => IsRight(key, read.Find(request.Arguments, Bytes(key), needsElements: false)));
+    }
+
+    /// <summary>The deletion leaves more holes than its own entry fills.</summary>
+    private static bool LongReadContinuesAfterMoves(TestLog log)
+    {
+        log.Do(["DEL", .. Names(Keys / 2)]);
+        var names = Names(Keys)[(Keys / 2)..];
+        var request = new OwnedRequest("mget", [.. names.Select(static name => (ReadOnlyMemory<byte>)Bytes(name))]);
+        using var read = ReadSet.Of(TestCommands.FindFor(["MGET", "0"])!, request.Arguments, log.State);
+        log.State.Compact();
+        return names.All(key => log.Get(key) == ValueOf(key) && IsRight(key, read.Find(request.Arguments, Bytes(key), false)));
     }
 
     private static bool ViewIsReadAfterWrites(TestLog log)

@@ -65,6 +65,30 @@ public sealed class SlabHeapTests
     }
 
     [Fact]
+    public void Memory_follows_a_change_of_sizes_while_some_read_always_holds_records()
+    {
+        var hold = _log.State.HoldRecords();
+        foreach (var length in (int[])[500, 700, 1_000])
+        {
+            for (var part = 0; part < 10; part++)
+            {
+                SetAll(i => i % 10 == part, length);
+                using var previous = hold;
+                hold = _log.State.HoldRecords();
+            }
+        }
+
+        using (hold)
+        {
+            while (_log.State.Compact()) Assert.True(_log.State.TryBeginRead(out _));
+
+            Assert.InRange(SlabBytes, Keys * 1_000, Keys * 1_150);
+        }
+
+        for (var i = 0; i < Keys; i++) Assert.Equal($"{i}".PadRight(1_000), _log.Get($"{i}"));
+    }
+
+    [Fact]
     public void Read_that_holds_records_costs_a_busy_key_one_copy()
     {
         SetAll(static i => i == 0, 50_000);

@@ -45,7 +45,7 @@ public sealed class SlabStressTests
     }
 
     private static string ValueOf(string key, TestRandom random) =>
-        $"{key}:".PadRight(random.Pick(20, 1_000, 1_000, 3_000) + random.Below(3), (char)('a' + random.Below(26)));
+        $"{key}:".PadRight(random.Pick(20, 1_000, 1_000, 3_000, 30_000) + random.Below(3), (char)('a' + random.Below(26)));
 
     private static string KeyOf(TestRandom random) =>
         random.OneIn(3) ? $"stable{random.Below(StableKeys)}" : $"{random.Pick("s", "h")}{random.Below(Keys)}";
