@@ -20,7 +20,7 @@ data:
       join = ["akkakv-1.akkakv-servers:6379", "akkakv-2.akkakv-servers:6379", "akkakv-3.akkakv-servers:6379"]
       # Safe only if the network plugin enforces the NetworkPolicy below.
       insecure-cluster = on
-      # max-memory defaults to a quarter of the pod's memory limit: .NET gives 75% of that to its heap, and the data gets a third of it.
+      # max-memory defaults to 60% of the pod's memory limit, or less with large collections (docs/memory.md).
     }
 ---
 # Only the servers may reach the cluster and stream ports.

@@ -18,6 +18,7 @@ namespace AkkaKv.Actors;
 internal sealed class KeyValueActor : ReplicationShell
 {
     private readonly SnapshotSchedule _schedule;
+    private readonly ViewGuard _views;
     private readonly RosterFollower _rosters;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
@@ -38,6 +39,7 @@ internal sealed class KeyValueActor : ReplicationShell
         : base(options, Part.Replica)
     {
         _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Peers.Roster.Ordinals, options.Clock);
+        _views = new ViewGuard(options.Clock, HeapFigures.OfProcess);
         _rosters = new RosterFollower(options, Peers, Log);
     }
 
@@ -311,7 +313,11 @@ internal sealed class KeyValueActor : ReplicationShell
         }
 
         if (!replica.IsExecutingLargeEntry)
+        {
+            _views.Check(replica.State);
             Options.BetweenEntries?.Invoke(replica.State);
+        }
+
         if (replica.MustFlushAgain)
             RequestFlushAfterOthers();
         TickAt(replica.NextWake);
@@ -340,7 +346,7 @@ internal sealed class KeyValueActor : ReplicationShell
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure switch
             {
-                StorageFailureException { IsDiskFull: true } => new SnapshotFailed(failure.Message),
+                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => new SnapshotFailed(failure.Message),
                 SnapshotDamagedException => new SnapshotUnreadable(failure.Message),
                 _ => new Failed(failure),
             });

@@ -40,7 +40,7 @@ internal sealed class GatewayContext
         Clients = new ClientRegistry(Time);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
-        RequestBudget = new RequestBudget(settings.RequestBufferBytesMax, Time);
+        RequestBudget = new RequestBudget(() => settings.HeapRoom.Limit(settings.RequestBufferBytesMax, View.State.MemoryBytes), Time);
         ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);

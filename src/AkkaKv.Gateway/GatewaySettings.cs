@@ -75,6 +75,9 @@ internal sealed record GatewaySettings
     /// <summary>The bytes of the <see cref="RequestBudget"/>.</summary>
     public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
 
+    /// <summary>Lowers <see cref="RequestBufferBytesMax"/> as the data grows.</summary>
+    public HeapRoom HeapRoom { get; init; }
+
     /// <summary>
     /// The maximum size of one reply in bytes; a larger one (MGET, KEYS) is replaced by an error. The default fits the largest storable
     /// value and its framing.
@@ -94,8 +97,11 @@ internal sealed record GatewaySettings
     public LargeCommandLimits LargeReadLimits { get; init; } =
         new(LargeCommandLimits.WorkOf(TimeSpan.FromSeconds(5)), Limits.CommandMemoryBytesMax);
 
+    /// <summary>The memory for the output of all clients beside that of one large command, unless the process has too little.</summary>
+    public const long OutputBytesDefault = 256 * 1024 * 1024;
+
     /// <summary>The limit of the <see cref="ClientMemory"/> in bytes, above which clients are evicted.</summary>
-    public long OutputBytesMax { get; init; } = 256 * 1024 * 1024;
+    public long OutputBytesMax { get; init; } = OutputBytesDefault;
 
     /// <summary>The initial value of client-output-buffer-limit. CONFIG SET overrides it.</summary>
     public OutputBufferLimits OutputLimits { get; init; } = OutputBufferLimits.Default;

@@ -118,6 +118,8 @@ internal sealed class ServerActors
             KeyBytesMax = options.MaxKeySize,
             ValueBytesMax = options.MaxValueSize,
             LargeReadLimits = new LargeCommandLimits(LargeCommandLimits.WorkOf(options.MaxCommandTime), options.CommandMemoryBytesMax),
+            HeapRoom = options.HeapRoom,
+            OutputBytesMax = options.OutputBytes,
             RequestTimeout = options.RequestTimeout,
             IdleTimeout = options.ClientIdleTimeout,
             Users = store.Users,

@@ -307,7 +307,7 @@ internal sealed class Replica : IReplicaView
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
-        if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log.BytesAfter(Applied), now);
+        if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
@@ -588,13 +588,14 @@ internal sealed class Replica : IReplicaView
             heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
         {
             Checksum = _divergence.Report(heartbeat.Checksums),
-            CommandMemoryBytesMax = _settings.CommandMemoryBytesMax,
+            CommandMemoryBytesMax = _settings.HeapRoom.Limit(_settings.CommandMemoryBytesMax, State.MemoryBytes),
             Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
             Primary = _leader.LastPrimary,
             IsDraining = IsDraining,
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
-        if (_memory.ConfiguredAt(now).Max > 0) ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
+        if (_memory.ConfiguredAt(State, now).Max > 0)
+            ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
         ShareReads(now);
         if (_status.IsDue(now)) _status.Publish(now);
     }

@@ -93,6 +93,12 @@ internal sealed record ReplicationSettings
     /// <summary>This server's limit on the size of the data, in bytes; 0 for none (rule R23).</summary>
     public long MemoryBytesMax { get; init; }
 
+    /// <summary>
+    /// If not 0, <see cref="MemoryBytesMax"/> falls by the size of the large collections, down to this value. Their pages are objects, and
+    /// the garbage collector would pause for seconds if they filled most of the heap.
+    /// </summary>
+    public long LowestMemoryBytesMax { get; init; }
+
     /// <summary>The eviction policy. The setting of the leader's server applies to the cluster.</summary>
     public EvictionPolicy EvictionPolicy { get; init; }
 
@@ -104,6 +110,9 @@ internal sealed record ReplicationSettings
 
     /// <summary>The memory that one command may use, in bytes. The smallest value of all servers applies (rule R27).</summary>
     public long CommandMemoryBytesMax { get; init; } = 256 * 1024 * 1024;
+
+    /// <summary>Lowers the <see cref="CommandMemoryBytesMax"/> that this server reports to the leader.</summary>
+    public HeapRoom HeapRoom { get; init; }
 
     /// <summary>The bytes of long requests that may be queued. It covers what the gateway buffers.</summary>
     public long LongRequestBytesMax => CommandMemoryBytesMax + Limits.PendingRequestBytesMax;

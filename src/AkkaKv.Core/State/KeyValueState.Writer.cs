@@ -260,6 +260,12 @@ public sealed partial class KeyValueState
         return view;
     }
 
+    internal OpenViews Views => _databases.Views;
+
+    /// <summary>Returns the memory that a view keeps beyond this state's. The view may be of a state that this one has replaced.</summary>
+    internal long RetainedBy(PointInTimeView view) =>
+        view.RetainedBytes(table => _databases.Contains(table) || Staging.Area?.Databases.Contains(table) == true);
+
     /// <summary>Opens a view of everything except the items. It need not be disposed.</summary>
     /// <param name="isWhole">False to leave out what only a snapshot needs.</param>
     internal PointInTimeView OpenViewWithoutItems(bool isWhole = true)
@@ -268,6 +274,7 @@ public sealed partial class KeyValueState
         {
             Cluster = Cluster,
             Position = Applied,
+            IsWhole = isWhole,
             Timestamp = Timestamp,
             ExpiryTime = ExpiryTime,
             Registry = Stores,

@@ -193,6 +193,9 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
     internal long DataBytes => _databases.Memory.At(Rules);
 
+    /// <summary>The memory of the collections that are no records, including staged ones.</summary>
+    internal long LargeCollectionBytes => _databases.LargeCollectionBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
+
     /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
     internal long LockBytes => _databases.LockMemory.At(Rules);
 

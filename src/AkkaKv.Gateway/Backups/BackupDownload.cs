@@ -26,7 +26,9 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
     private PointInTimeView? _view;
     private SnapshotWriter? _writer;
     private ReplyStatus? _rejection;
-    private bool _isDisposed;
+
+    /// <summary>Why the backup has ended early; null while it may be read.</summary>
+    private string? _error;
 
     public long Number => number;
 
@@ -37,7 +39,7 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
     {
         lock (_lock)
         {
-            if (_isDisposed)
+            if (_error is not null)
                 return;
             _view = state.OpenView();
             _writer = new SnapshotWriter(_view);
@@ -62,30 +64,49 @@ internal sealed class BackupDownload(long number, TimeProvider time) : IClientRe
                 return;
             }
 
-            if (_isDisposed)
-            {
-                reply.Error(ExpiredError);
-                return;
-            }
-
             _chunk.ResetWrittenCount();
-            while (_writer is not null && _chunk.WrittenCount < ChunkBytes && _writer.WriteNext(_chunk))
-            {
-            }
-
-            if (_writer is not null && _chunk.WrittenCount == 0)
+            FillChunk();
+            if (_error is not null)
+                reply.Error(_error);
+            else if (_writer is not null && _chunk.WrittenCount == 0)
                 reply.Null();
             else
                 reply.Bulk(_chunk.WrittenSpan);
         }
     }
 
+    /// <summary>Lets go of the items that the writer holds, if the view has been abandoned while the client does not read.</summary>
+    public void ReleaseIfAbandoned()
+    {
+        if (Volatile.Read(ref _view)?.IsAbandoned != true)
+            return;
+        lock (_lock)
+            FillChunk();
+    }
+
     public void Dispose()
     {
         lock (_lock)
+            End(ExpiredError);
+    }
+
+    private void FillChunk()
+    {
+        try
         {
-            _isDisposed = true;
-            _view?.Dispose();
+            while (_writer is not null && _writer.WriteNext(_chunk) && _chunk.WrittenCount < ChunkBytes)
+            {
+            }
         }
+        catch (InsufficientMemoryException failure)
+        {
+            End($"OOM the backup was cancelled: {failure.Message}. Take it over a faster connection, or when fewer keys are written");
+        }
+    }
+
+    private void End(string error)
+    {
+        _view?.Dispose();
+        (_view, _writer, _error) = (null, null, error);
     }
 }

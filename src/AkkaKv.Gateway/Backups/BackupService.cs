@@ -35,6 +35,7 @@ internal sealed class BackupService(IActorRef keyValue, TimeProvider time)
     {
         lock (_lock)
         {
+            Current?.ReleaseIfAbandoned();
             if (Current?.IsExpired(now) != true)
                 return;
             Current.Dispose();

@@ -7,7 +7,8 @@ namespace AkkaKv.Gateway.Sessions;
 /// the largest first. A request that still does not fit is discarded as it arrives and gets an error, so it never reaches the log. Clients
 /// use the budget through a <see cref="RequestClaim"/>. Thread-safe.
 /// </summary>
-internal sealed class RequestBudget(long bytesMax, TimeProvider time)
+/// <param name="bytesMax">Returns the current size of the budget.</param>
+internal sealed class RequestBudget(Func<long> bytesMax, TimeProvider time)
 {
     /// <summary>Requests and transactions up to this size need no claim, so long ones can never cause them to be refused.</summary>
     public const int FreeBytesMax = 1024 * 1024;
@@ -16,10 +17,10 @@ internal sealed class RequestBudget(long bytesMax, TimeProvider time)
     private readonly HashSet<RequestClaim> _claims = [];
     private long _bytes;
 
-    public string Error { get; } =
-        $"OOM long requests need more than the {bytesMax} bytes that this server buffers (see max-command-memory); nothing was executed";
+    public string Error =>
+        $"OOM long requests need more than the {bytesMax()} bytes that this server buffers (see max-command-memory); nothing was executed";
 
-    public long FreeBytes => bytesMax - Volatile.Read(ref _bytes);
+    public long FreeBytes => bytesMax() - Volatile.Read(ref _bytes);
 
     /// <summary>Sets a claim to the memory that is already in use, whether it fits or not.</summary>
     public void Set(RequestClaim claim, long bytes)
@@ -70,7 +71,7 @@ internal sealed class RequestBudget(long bytesMax, TimeProvider time)
 
     private List<RequestClaim> FindEvictable(long now) => EvictionOrder.OfStalled(
         _claims.Select(claim => new MemoryHolder<RequestClaim>(claim, claim.Bytes, claim.Client.IsStalled(now), claim.Client.NoEvict, [])),
-        bytesMax);
+        bytesMax());
 }
 
 /// <summary>One client's share of the <see cref="RequestBudget"/>. Used by the thread that owns the client's processor.</summary>

@@ -332,14 +332,28 @@ public sealed record KeyValueStoreOptions
         RequestTimeout = RequestTimeout,
         CommandTimeMax = MaxCommandTime,
         CommandMemoryBytesMax = CommandMemoryBytesMax,
+        HeapRoom = HeapRoom,
         MemoryBytesMax = MaxMemory,
+        LowestMemoryBytesMax = LowestMaxMemory,
         EvictionPolicy = MaxMemoryPolicy,
     };
 
+    /// <inheritdoc cref="ReplicationSettings.LowestMemoryBytesMax"/>
+    internal long LowestMaxMemory { get; init; }
+
+    /// <summary>The value of <see cref="MaxCommandMemory"/> if that is 0, before the maximum applies.</summary>
+    internal long DefaultCommandMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6;
+
+    /// <summary>An explicit <see cref="MaxCommandMemory"/> is never lowered.</summary>
+    internal HeapRoom HeapRoom => new(MaxCommandMemory > 0 ? 0 : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+
+    /// <summary>The memory for the output of clients, beside that of one large command: a third of what the data leaves.</summary>
+    internal long OutputBytes =>
+        Math.Clamp((GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - MaxMemory) / 3, 64L << 20, GatewaySettings.OutputBytesDefault);
+
     /// <summary><see cref="MaxCommandMemory"/>, with its default resolved.</summary>
-    internal long CommandMemoryBytesMax => MaxCommandMemory > 0
-        ? MaxCommandMemory
-        : Math.Min(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6, Limits.CommandMemoryBytesMax);
+    internal long CommandMemoryBytesMax =>
+        MaxCommandMemory > 0 ? MaxCommandMemory : Math.Min(DefaultCommandMemory, Limits.CommandMemoryBytesMax);
 
     private static (int, string) Describe(ServerEndpoint server) => (server.Id, RosterAddress.Format(server));
 

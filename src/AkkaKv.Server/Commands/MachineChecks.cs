@@ -107,8 +107,8 @@ internal static partial class MachineChecks
     {
         var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         var text = $"{TextFormat.Bytes(total)} of memory, and {(max == 0 ? "no limit" : TextFormat.Bytes(max))} for the data";
-        return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most half of the memory, or clients can exhaust it.")
-            : max > total / 2 ? new(Severity.Warning, text, "The process needs two to three times the data size. Lower max-memory.")
+        return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most 60% of the memory, or clients can exhaust it.")
+            : max > total * 0.7 ? new(Severity.Warning, text, "The process needs half as much again as its data. Lower max-memory.")
             : new(Severity.Good, text);
     }
 

@@ -6,22 +6,45 @@ using Microsoft.Extensions.Logging;
 namespace AkkaKv.Server.Hosting;
 
 /// <summary>What the limits of a container or a service leave to the runtime, and what follows from that for a server.</summary>
-/// <param name="HeapBytes">The limit of the managed heap: <c>GCHeapHardLimit</c>, or 75% of a cgroup's limit; 0 if there is none.</param>
+/// <param name="HeapBytes">The limit of the managed heap; 0 if there is none.</param>
+/// <param name="ContainerBytes">The cgroup's limit, if the heap's follows from it; otherwise 0.</param>
 /// <param name="HasServerGc">Whether the server GC runs. With one CPU, the runtime falls back to the workstation GC.</param>
-internal sealed record ProcessLimits(long HeapBytes, bool HasServerGc)
+internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool HasServerGc)
 {
+    private const string HeapLimitKey = "GCHeapHardLimit";
+
+    /// <summary>The runtime, compiled code and thread stacks, which are outside the heap.</summary>
+    private const long ProcessBytes = 96L << 20;
+
+    /// <summary>The least heap beside the data, for garbage, buffers, a large command and the old versions that a snapshot keeps.</summary>
+    private const long HeadroomBytesMin = 96L << 20;
+
+    public static ProcessLimits Current { get; } = Measure();
+
     /// <summary>
-    /// The heap's size in multiples of the data's. The rest holds garbage, the old versions that a snapshot retains, a large command and
-    /// replies. All servers hold the same data, so without a limit they would all run out of memory at once.
+    /// The default of <c>max-memory</c>: 60% of a container, or two thirds of a heap that the operator has limited. All servers hold the
+    /// same data, so without a limit they would all run out of memory at once.
     /// </summary>
-    private const int HeapPerData = 3;
+    private long DataBytes =>
+        Math.Clamp(HeapBytes - HeadroomBytesMin, LowestDataBytes, ContainerBytes > 0 ? ContainerBytes * 3 / 5 : HeapBytes * 2 / 3);
 
-    public static ProcessLimits Current { get; } =
-        new(GC.GetConfigurationVariables().GetValueOrDefault("GCHeapHardLimit") as long? ?? 0, GCSettings.IsServerGC);
+    /// <summary>The limit in a very small heap, and for data that consists of large collections.</summary>
+    private long LowestDataBytes => HeapBytes / 3;
 
-    /// <summary>Returns the options with a memory limit that suits the heap, unless they set one or explicitly set none.</summary>
-    public KeyValueStoreOptions ApplyTo(KeyValueStoreOptions options) =>
-        options.Source.SetsMaxMemory ? options : options with { MaxMemory = HeapBytes / HeapPerData };
+    /// <summary>
+    /// Returns the heap limit for a container. The runtime's 75% would leave too little beside the data, and most of the rest unused. A
+    /// 32nd stays for the collector's tables, the kernel's buffers and the page cache.
+    /// </summary>
+    public static long HeapBytesIn(long containerBytes) =>
+        Math.Max(containerBytes * 3 / 4, containerBytes - ProcessBytes - (containerBytes / 32));
+
+    /// <summary>Returns the options with memory limits that suit the heap, unless they set them or explicitly set none.</summary>
+    public KeyValueStoreOptions ApplyTo(KeyValueStoreOptions options) => options with
+    {
+        MaxMemory = options.Source.SetsMaxMemory ? options.MaxMemory : DataBytes,
+        LowestMaxMemory = options.Source.SetsMaxMemory ? 0 : LowestDataBytes,
+        DefaultCommandMemory = ContainerBytes > 0 ? ContainerBytes / 8 : options.DefaultCommandMemory,
+    };
 
     /// <summary>Logs how the limits affect a server whose options come from <see cref="ApplyTo"/>.</summary>
     public void Log(KeyValueStoreOptions options, ILogger log)
@@ -29,11 +52,31 @@ internal sealed record ProcessLimits(long HeapBytes, bool HasServerGc)
         if (!options.Source.SetsMaxMemory && HeapBytes > 0)
         {
             log.LogInformation(
-                "max-memory is not set, so the data is limited to {Limit} for a heap limit of {Heap}",
-                TextFormat.Bytes(options.MaxMemory), TextFormat.Bytes(HeapBytes));
+                "max-memory is not set, so the data is limited to {Limit} for a heap limit of {Heap}. Large collections lower that to as "
+                + "little as {Lowest}",
+                TextFormat.Bytes(options.MaxMemory), TextFormat.Bytes(HeapBytes), TextFormat.Bytes(LowestDataBytes));
         }
 
         if (!HasServerGc)
             log.LogWarning("The workstation GC is in use, whose pauses can outlast a lease. With one CPU, set DOTNET_PROCESSOR_COUNT=2");
     }
+
+    /// <summary>Reads the limits, and raises a heap limit that the runtime has derived from a container's.</summary>
+    private static ProcessLimits Measure()
+    {
+        var heap = HeapLimit();
+        if (heap == 0 || IsHeapLimitConfigured()) return new ProcessLimits(heap, ContainerBytes: 0, GCSettings.IsServerGC);
+
+        var container = heap * 4 / 3;
+        AppContext.SetData(HeapLimitKey, (ulong)HeapBytesIn(container));
+        GC.RefreshMemoryLimit();
+        return new ProcessLimits(HeapLimit(), container, GCSettings.IsServerGC);
+    }
+
+    private static long HeapLimit() => GC.GetConfigurationVariables().GetValueOrDefault(HeapLimitKey) as long? ?? 0;
+
+    /// <summary>The runtime does not tell where its limit comes from. The variables for one kind of heap have the same prefix.</summary>
+    private static bool IsHeapLimitConfigured() =>
+        Environment.GetEnvironmentVariables().Keys.Cast<string>().Any(static name => name.Contains(HeapLimitKey, StringComparison.Ordinal))
+        || (AppContext.GetData("System.GC.HeapHardLimit") ?? AppContext.GetData("System.GC.HeapHardLimitPercent")) is not null;
 }

@@ -109,7 +109,8 @@ internal sealed class ServerRunner
         using var store = new KeyValueStore(options, FailFast);
         _view = store.View;
         store.Open();
-        using var trimmer = new IdleMemoryTrimmer(store);
+        using var idleTrimmer = new IdleMemoryTrimmer(store);
+        using var shrinkTrimmer = new ShrinkTrimmer(store);
         await using var http = await HttpEndpoints.StartAsync(store, _events, _loggers).ConfigureAwait(false);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var found = joining?.WaitForRosterAsync(store, ended.Token) ?? Task.Delay(Timeout.Infinite, ended.Token);

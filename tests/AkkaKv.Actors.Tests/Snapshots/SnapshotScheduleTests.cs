@@ -375,11 +375,4 @@ public sealed class SnapshotScheduleTests
                 .Select(index => new Entry(new LogPosition(epoch, new LogIndex(index)), 0, EntryKind.Requests, payload)),
         ];
     }
-
-    private sealed class SettableClock : IClock
-    {
-        public Instant Now { get; set; }
-
-        public long UnixMilliseconds => 0;
-    }
 }

@@ -13,6 +13,50 @@ public sealed class EvictionTests
 
     public static TheoryData<EvictionPolicy> Policies => [.. Enum.GetValues<EvictionPolicy>().Where(policy => policy != default)];
 
+    [Fact]
+    public void Restart_evicts_nothing_while_the_log_is_replayed()
+    {
+        var cluster = TestCluster.Running(1, static settings => settings with
+        {
+            MemoryBytesMax = Max,
+            EvictionPolicy = EvictionPolicy.AllKeysLru,
+            MessageBytes = 20_000,
+        });
+        for (var i = 0; i < 3 * Fits; i++) Write(cluster, 0, $"k{i}");
+        cluster.Run(200);
+        var keys = KeysOf(cluster, 0);
+
+        cluster.Servers[0].Kill();
+        cluster.Servers[0].Start();
+        cluster.Servers[0].Lead();
+        cluster.Run(3_000);
+
+        Assert.Equal(keys, KeysOf(cluster, 0));
+    }
+
+    [Theory]
+    [InlineData(100, Max * 0.9, Max)]
+    [InlineData(ValueBytes, Max * 0.5, Max * 0.65)]
+    public void Large_collections_lower_a_limit_that_follows_from_the_heap(int valueBytes, double least, double most)
+    {
+        var cluster = TestCluster.Running(1, static settings => settings with
+        {
+            MemoryBytesMax = Max,
+            LowestMemoryBytesMax = Max / 2,
+            EvictionPolicy = EvictionPolicy.AllKeysLru,
+        });
+        var value = new string('v', valueBytes);
+
+        for (var i = 0; i < Max / valueBytes; i++)
+        {
+            cluster.Submit(0, writer => writer.Add("RPUSH", $"k{i}", value, value, value));
+            cluster.Run(1);
+        }
+
+        cluster.Run(200);
+        Assert.InRange(cluster.Servers[0].Replica!.State.MemoryBytes, least, most);
+    }
+
     [Theory]
     [MemberData(nameof(Policies))]
     public void All_servers_evict_the_same_keys(EvictionPolicy policy)

@@ -180,6 +180,28 @@ public sealed class UploadTests
     }
 
     [Fact]
+    public void Memory_limit_falls_as_the_data_fills_the_heap_of_any_server()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with
+        {
+            HeapRoom = new HeapRoom(settings.Self.Ordinal == 2 ? 96 * MiB : 0),
+        });
+        var value = new string('v', 20 * MiB);
+        string Put(string key)
+        {
+            var reply = cluster.Put(0, key, value);
+            cluster.Run(3_000);
+            return TextOf(reply);
+        }
+
+        Assert.Equal("+OK\r\n", Put("a"));
+        Assert.Equal($"-{LargeCommandBudget.MemoryError}\r\n", Put("b"));
+        cluster.Put(0, "a", "short");
+        cluster.Run(200);
+        Assert.Equal("+OK\r\n", Put("b"));
+    }
+
+    [Fact]
     public void An_invalid_uploaded_command_is_not_executed()
     {
         var cluster = TestCluster.Running();

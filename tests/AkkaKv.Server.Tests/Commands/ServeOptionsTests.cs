@@ -36,11 +36,32 @@ public sealed class ServeOptionsTests
 
     [Theory]
     [InlineData("", 0, 0)]
-    [InlineData("", 3000, 1000)]
-    [InlineData("max-memory = 2000", 3000, 2000)]
+    [InlineData("", 3000, 2000)]
+    [InlineData("", 120, 40)]
+    [InlineData("max-memory = 2500MiB", 3000, 2500)]
     [InlineData("max-memory = 0", 3000, 0)]
-    public void Heap_limit_provides_the_default_of_max_memory(string setting, long heapBytes, long maxMemory) => Assert.Equal(
-        maxMemory, new ProcessLimits(heapBytes, HasServerGc: true).ApplyTo(SettingsReader.Parse(Sample.With(setting), "test")).MaxMemory);
+    public void Heap_limit_provides_the_default_of_max_memory(string setting, long heapMiB, long maxMiB)
+    {
+        var limits = new ProcessLimits(heapMiB << 20, ContainerBytes: 0, HasServerGc: true);
+
+        var options = limits.ApplyTo(SettingsReader.Parse(Sample.With(setting), "test"));
+
+        Assert.Equal(maxMiB << 20, options.MaxMemory);
+    }
+
+    [Theory]
+    [InlineData(256, 192, 96)]
+    [InlineData(512, 400, 304)]
+    [InlineData(1024, 896, 614)]
+    [InlineData(8192, 7840, 4915)]
+    public void Data_may_fill_most_of_a_container(long containerMiB, long heapMiB, long maxMiB)
+    {
+        var limits = new ProcessLimits(ProcessLimits.HeapBytesIn(containerMiB << 20), containerMiB << 20, HasServerGc: true);
+
+        var options = limits.ApplyTo(SettingsReader.Parse(Sample.With(""), "test"));
+
+        Assert.Equal((heapMiB, maxMiB), (limits.HeapBytes >> 20, options.MaxMemory >> 20));
+    }
 
     private static KeyValueStoreOptions Resolve(int? server, params string[] variables) => ServeCommand.SelectServer(
         null, server, null, variables.Select(variable => variable.Split('=', 2)).ToDictionary(parts => parts[0], parts => parts[1]));

@@ -32,8 +32,8 @@ public sealed class ContainerTests : ProcessTestBase
         var doctor = Start(["--data", Folder.At("data"), "doctor"], environment);
         await Task.WhenAll(console.ExitCodeAsync(), doctor.ExitCodeAsync(), server.WaitForOutputAsync(warning));
 
-        Assert.Equal($"maxmemory\n{128 << 20}", console.Output);
-        Assert.Contains("the data is limited to 128", server.Output, StringComparison.Ordinal);
+        Assert.Equal($"maxmemory\n{256 << 20}", console.Output);
+        Assert.Contains("the data is limited to 256", server.Output, StringComparison.Ordinal);
         Assert.Contains("DOTNET_PROCESSOR_COUNT=2", server.Output, StringComparison.Ordinal);
         Assert.Contains($"warning {warning}", doctor.Output, StringComparison.Ordinal);
         Assert.Contains($"127.0.0.1:{ports[2]} serves reads and writes", doctor.Output, StringComparison.Ordinal);

@@ -43,11 +43,11 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     }
 
     /// <summary>Returns this server's policy, with the smallest limit of it and of the servers that respond to the leader.</summary>
-    public MemoryLimit ConfiguredAt(Instant now) =>
-        new(MemoryFigures.SmallerMax(settings.MemoryBytesMax, now < _announcedUntil ? _announced.Max : 0), settings.EvictionPolicy);
+    public MemoryLimit ConfiguredAt(KeyValueState state, Instant now) =>
+        new(MemoryFigures.SmallerMax(OwnMax(state), now < _announcedUntil ? _announced.Max : 0), settings.EvictionPolicy);
 
     /// <summary>Returns the limit in effect, which includes what CONFIG SET has changed.</summary>
-    public MemoryLimit LimitAt(KeyValueState state, Instant now) => state.Settings.Override(ConfiguredAt(now));
+    public MemoryLimit LimitAt(KeyValueState state, Instant now) => state.Settings.Override(ConfiguredAt(state, now));
 
     /// <summary>The largest size measured, in bytes.</summary>
     public long Peak { get; private set; }
@@ -57,7 +57,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         var bytes = state.MemoryBytes;
         Peak = Math.Max(Peak, bytes);
-        return new MemoryFigures(bytes, settings.MemoryBytesMax, Evicts(state, now));
+        return new MemoryFigures(bytes, OwnMax(state), Evicts(state, now));
     }
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>
@@ -125,6 +125,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);
     }
+
+    private long OwnMax(KeyValueState state) => settings.LowestMemoryBytesMax == 0
+        ? settings.MemoryBytesMax
+        : Math.Max(settings.LowestMemoryBytesMax, settings.MemoryBytesMax - state.LargeCollectionBytes);
 
     /// <summary>Returns the staged bytes that cause eviction. Those of a move do, but never those of a restore (rule R26).</summary>
     private static long MovedBytes(KeyValueState state, long max) =>

@@ -20,16 +20,18 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
     /// <summary>Proposes the removals that are due, unless a proposal is in flight.</summary>
     /// <param name="epoch">The promised epoch.</param>
     /// <param name="state">The data.</param>
-    /// <param name="logged">The bytes of entries that are not applied yet.</param>
+    /// <param name="log">The replica's log.</param>
     /// <param name="now">The current time.</param>
-    public void Propose(Epoch epoch, KeyValueState state, long logged, Instant now)
+    public void Propose(Epoch epoch, KeyValueState state, ReplicaLog log, Instant now)
     {
         if (!forwarder.MayPropose(now)) return;
         _expired.Clear();
         _evicted.Clear();
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
-        memory.ChooseEvictions(state, logged, now, _evicted);
+        // A log that is being replayed contains the evictions for its own writes.
+        var isReplaying = state.AppliedIndex < LogIndex.Min(state.ReplayedUpTo, log.Last.Index);
+        if (!isReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
         foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         forwarder.Propose(epoch, ready, now);

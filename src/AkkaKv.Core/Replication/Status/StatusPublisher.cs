@@ -78,7 +78,7 @@ internal sealed class StatusPublisher(
             IsOutOfMemory = clients.Admission.IsOutOfMemory,
             MemoryPeak = memory.Peak,
             EvictionPolicy = memory.LimitAt(state, now).Policy,
-            ConfiguredMemoryLimit = memory.ConfiguredAt(now),
+            ConfiguredMemoryLimit = memory.ConfiguredAt(state, now),
             Primary = isLeaderActive ? leader.Primary : null,
             Peers = isLeaderActive ? leader.Peers : ImmutableArray<PeerStatus>.Empty,
         };

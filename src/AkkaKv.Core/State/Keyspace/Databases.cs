@@ -73,6 +73,9 @@ internal sealed class Databases
     /// <summary>The part of <see cref="Memory"/> that locks occupy.</summary>
     public MemoryEstimate LockMemory => Sum(static keyspace => keyspace.Expiries.LockMemory);
 
+    /// <inheritdoc cref="KeyTable.LargeCollectionBytes"/>
+    public long LargeCollectionBytes => Sum(static keyspace => keyspace.Table.LargeCollectionBytes);
+
     /// <summary>True if <see cref="Compact"/> may have work.</summary>
     public bool IsSparse => Reclaimer.HasHolds
         ? Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: true) == true)
@@ -106,6 +109,9 @@ internal sealed class Databases
 
     /// <summary>Returns a database, or null if it has not been created.</summary>
     public Keyspace? Find(int number) => Volatile.Read(ref _keyspaces[number]);
+
+    /// <summary>Returns true if a table holds the current contents of one of these databases.</summary>
+    public bool Contains(KeyTable table) => Array.Exists(_keyspaces, keyspace => keyspace?.Table == table);
 
     /// <summary>Returns the number of keys that all selectable databases have in a hash slot.</summary>
     public long CountIn(int slot)

@@ -72,6 +72,9 @@ internal sealed class KeyTable
     /// <summary>The part of <see cref="Memory"/> that the items occupy.</summary>
     public MemoryEstimate ItemMemory { get; private set; }
 
+    /// <summary>The part of <see cref="ItemMemory"/> that is in collections which are no records, and so in many small objects.</summary>
+    public long LargeCollectionBytes { get; private set; }
+
     /// <summary>The most bytes that the items take in a snapshot.</summary>
     public long SnapshotBytes { get; private set; }
 
@@ -197,7 +200,9 @@ internal sealed class KeyTable
 
     private void Account(Item item, int sign)
     {
-        ItemMemory += sign * item.Memory;
+        var memory = sign * item.Memory;
+        ItemMemory += memory;
+        if (item.Location.Address.IsObject && item.Type != ItemType.String) LargeCollectionBytes += memory.Bytes;
         SnapshotBytes += sign * item.SnapshotBytes;
     }
 

@@ -13,8 +13,11 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     /// <summary>The most preserved items in one batch.</summary>
     private const int BatchMax = 256;
 
+    /// <summary>By how much the objects of a copy and its place in the queue exceed its record.</summary>
+    private const int CopyOverheadBytes = 128;
+
     private readonly Lock _gate = new();
-    private readonly Queue<Item> _preserved = new();
+    private readonly Queue<(Item Item, long Bytes)> _preserved = new();
     private readonly RecordItem _view = new();
 
     /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
@@ -25,8 +28,18 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
 
     private KeyTable? _table = table;
     private int _nextPartition;
+    private long _preservedBytes;
 
     public bool IsClosed => Volatile.Read(ref _table) is null;
+
+    /// <summary>
+    /// Returns the memory that only this view keeps alive, without the old pages of large collections that have changed. For the writer.
+    /// </summary>
+    /// <param name="isInUse">Tells whether the table is still part of the state, which it is not after a flush.</param>
+    public long RetainedBytes(Predicate<KeyTable> isInUse)
+    {
+        lock (_gate) return _table is null ? 0 : _preservedBytes + (isInUse(_table) ? 0 : _table.Memory.Bytes);
+    }
 
     /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
     public bool TryNext(List<Item> items)
@@ -35,7 +48,12 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
         {
             lock (_gate)
             {
-                while (items.Count < BatchMax && _preserved.TryDequeue(out var item)) items.Add(item);
+                while (items.Count < BatchMax && _preserved.TryDequeue(out var next))
+                {
+                    items.Add(next.Item);
+                    _preservedBytes -= next.Bytes;
+                }
+
                 if (items.Count > 0) break;
             }
 
@@ -59,7 +77,10 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
             if (old != default && !IsExcluded(old))
             {
                 var item = _table.Heap.Read(old, hash, _view)!;
-                _preserved.Enqueue(item is RecordItem record ? record.As(access) : item);
+                var sharesPages = item is CollectionItem && replacement.IsObject;
+                var bytes = CopyOverheadBytes + (sharesPages ? 0 : item.Memory.Bytes);
+                _preserved.Enqueue((item is RecordItem record ? record.As(access) : item, bytes));
+                _preservedBytes += bytes;
                 Exclude(old);
             }
 
@@ -75,6 +96,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
         {
             Volatile.Write(ref _table, null);
             _preserved.Clear();
+            _preservedBytes = 0;
             _preserved.TrimExcess();
             _view.Clear();
             Array.Clear(_excluded);

@@ -16,6 +16,7 @@ internal sealed class PointInTimeView : IDisposable
     private readonly List<Item> _batch = [];
     private int _current;
     private volatile bool _isClosed;
+    private volatile string? _abandonedBecause;
 
     public required ClusterId Cluster { get; init; }
 
@@ -55,13 +56,19 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
-    internal bool IsClosed => _isClosed;
+    /// <summary>True for the view of a snapshot or a backup, which has the values of all databases.</summary>
+    public bool IsWhole { get; init; }
+
+    public bool IsClosed => _isClosed;
+
+    public bool IsAbandoned => _abandonedBecause is not null;
 
     /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
     internal int Database { get; private set; }
 
     /// <summary>Returns the next items of one database, in no particular order. At the end, returns false and closes the view.</summary>
     /// <param name="items">At least one item. The caller owns the array.</param>
+    /// <exception cref="InsufficientMemoryException">The view has been abandoned.</exception>
     public bool TryNext(out ReadOnlyMemory<Item> items)
     {
         for (; _current < _tables.Count; _current++)
@@ -72,8 +79,29 @@ internal sealed class PointInTimeView : IDisposable
             return true;
         }
 
+        ThrowIfAbandoned();
         (items, _isClosed) = (default, true);
         return false;
+    }
+
+    /// <inheritdoc cref="TableView.RetainedBytes"/>
+    public long RetainedBytes(Predicate<KeyTable> isInUse) => _tables.Sum(table => table.View.RetainedBytes(isInUse));
+
+    /// <summary>
+    /// Releases the unread items, and makes the reader fail. The view stays open until the reader disposes it, so that the items which it
+    /// has already taken do not change. Thread-safe.
+    /// </summary>
+    /// <param name="reason">The message of the reader's exception.</param>
+    public void Abandon(string reason)
+    {
+        _abandonedBecause = reason;
+        foreach (var (_, view) in _tables) view.Dispose();
+    }
+
+    /// <exception cref="InsufficientMemoryException">The view has been abandoned.</exception>
+    public void ThrowIfAbandoned()
+    {
+        if (_abandonedBecause is { } reason) throw new InsufficientMemoryException(reason);
     }
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>

@@ -58,8 +58,10 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
     /// Appends the next block, usually about 64 KiB, or the next slice of a long one to <paramref name="output"/>. Returns false if the
     /// snapshot was already complete.
     /// </summary>
+    /// <exception cref="InsufficientMemoryException">The view has been abandoned, so the snapshot cannot be completed.</exception>
     public bool WriteNext(IBufferWriter<byte> output)
     {
+        view.ThrowIfAbandoned();
         if (!_last.IsEmpty)
         {
             ContinueBlock(output);

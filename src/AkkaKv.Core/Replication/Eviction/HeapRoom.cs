@@ -1,0 +1,23 @@
+namespace AkkaKv.Core.Replication;
+
+/// <summary>
+/// Lowers the memory of a large command as the data fills the heap. A command that exhausted the heap would do so on every server, and
+/// again when the log is replayed.
+/// </summary>
+/// <param name="HeapBytes">The limit of the process's heap; 0 to lower nothing.</param>
+internal readonly record struct HeapRoom(long HeapBytes)
+{
+    /// <summary>The lowest value of <c>max-command-memory</c>.</summary>
+    public const long BytesMin = 16 * 1024 * 1024;
+
+    /// <summary>A long value exists this many times at its origin: as received, as encoded, as uploaded and as stored.</summary>
+    private const int Copies = 4;
+
+    /// <summary>The heap divided by this number is left to everything else.</summary>
+    private const int ReserveDivisor = 16;
+
+    /// <summary>Returns a limit for one command, or less if the heap has no room for that beside the data.</summary>
+    public long Limit(long bytesMax, long dataBytes) => HeapBytes == 0
+        ? bytesMax
+        : Math.Min(bytesMax, Math.Max(BytesMin, (HeapBytes - (HeapBytes / ReserveDivisor) - dataBytes) / Copies));
+}

@@ -1,0 +1,58 @@
+namespace AkkaKv.Server.Tests.Processes;
+
+/// <summary>A server whose data fills as much of a limited heap as it may by default.</summary>
+public sealed class FullHeapTests : ProcessTestBase
+{
+    private const int HeapBytes = 384 << 20;
+    private const int DataBytes = 256 << 20;
+    private const int ValueBytesMean = 8_000;
+    private const int Keys = DataBytes / ValueBytesMean;
+
+    [Fact]
+    public async Task Server_survives_stalled_backups_and_a_long_value_and_then_returns_the_memory()
+    {
+        var cluster = NewCluster(1, "max-memory-policy = allkeys-lru, max-value-size = 512MiB, log-segment-size = 64MiB");
+        var server = cluster[1];
+        server.Environment["DOTNET_GCHeapHardLimit"] = $"0x{HeapBytes:X}";
+        await cluster.StartAllAsync();
+        using var client = server.Connect();
+        Fill(client);
+
+        var overwritten = BeginBackup(client);
+        Fill(client);
+        Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", overwritten), StringComparison.Ordinal);
+
+        var flushed = BeginBackup(client);
+        client.Require("FLUSHALL");
+        Fill(client);
+        Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", flushed), StringComparison.Ordinal);
+
+        Assert.StartsWith("-OOM long requests", client.Do("SET", "long", new string('v', 60 << 20)), StringComparison.Ordinal);
+        Assert.Equal("OK", client.Do("SET", "long", new string('v', 15 << 20)));
+
+        client.Require(["RPUSH", "list", .. Enumerable.Repeat(new string('v', 1 << 20), 10)]);
+        await server.Process.EventuallyAsync(
+            () => Task.FromResult(client.Info("memory", "maxmemory") <= DataBytes - (10 << 20)), "a large collection lowers the limit");
+
+        var resident = client.Info("memory", "used_memory_rss");
+        client.Require("FLUSHALL");
+        await server.Process.EventuallyAsync(
+            () => Task.FromResult(client.Info("memory", "used_memory_rss") < resident - (DataBytes / 2)), "memory is returned");
+    }
+
+    /// <summary>Writes somewhat more than fits, with values of varied lengths.</summary>
+    private static void Fill(RawClient client)
+    {
+        foreach (var keys in Enumerable.Range(0, Keys).Chunk(100))
+            client.RequireAll([.. keys.Select(static key => new[] { "SET", $"k{key}", new string('v', 4_000 + (key * 37 % 8_000)) })]);
+    }
+
+    /// <summary>Starts a backup, reads its first chunk, and returns its number.</summary>
+    private static string BeginBackup(RawClient client)
+    {
+        var number = client.Do("BACKUP", "BEGIN");
+        while (client.Require("BACKUP", "NEXT", number).Bytes.Length == 0)
+            Thread.Yield();
+        return number;
+    }
+}
