@@ -70,7 +70,17 @@ public sealed class SnapshotVerificationTests
         AssertVerifiesInLittleMemory(log);
     }
 
-    private static void AssertVerifiesInLittleMemory(TestLog log)
+    [Fact]
+    public void Verifying_a_long_value_allocates_about_one_copy_of_it()
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        log.Do("SET", "long", new string('v', 9 << 20));
+
+        AssertVerifiesInLittleMemory(log, share: 1.25);
+    }
+
+    /// <param name="share">The most memory, as a share of the snapshot's length.</param>
+    private static void AssertVerifiesInLittleMemory(TestLog log, double share = 0.1)
     {
         var snapshot = TestStorage.Encode(log.State);
         var verifier = SnapshotReader.Verifying(StateDigest.Of(log.State));
@@ -81,7 +91,7 @@ public sealed class SnapshotVerificationTests
             verifier.Append(snapshot.AsSpan(at, Math.Min(50_000, snapshot.Length - at)));
         verifier.Complete();
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, snapshot.Length / 10);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, snapshot.Length * share);
     }
 
     private static KeyValueState After(string command)

@@ -11,6 +11,12 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class SnapshotReader
 {
+    /// <summary>
+    /// The buffer doubles until a long block is at most this many times as long, and then takes the block's size. Doubling to the end would
+    /// need room for two copies of a long value, and one step would allocate whatever a header claims.
+    /// </summary>
+    private const int LastGrowthFactor = 32;
+
     /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
     private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
     private int _bufferLength;
@@ -74,8 +80,8 @@ internal sealed class SnapshotReader
         {
             // A block with a long value is not rounded up to a power of two, which could double the memory that loading needs.
             var enough = Math.Min(Math.Max(_blockBytes, _bufferLength) + bytes.Length, Array.MaxLength);
-            var doubled = (int)Math.Min(2L * _buffer.Length, enough);
-            Array.Resize(ref _buffer, Math.Max(checked(_bufferLength + bytes.Length), doubled));
+            var grown = (int)(enough <= (long)LastGrowthFactor * _buffer.Length ? enough : 2L * _buffer.Length);
+            Array.Resize(ref _buffer, Math.Max(checked(_bufferLength + bytes.Length), grown));
         }
 
         bytes.CopyTo(_buffer.AsSpan(_bufferLength));
