@@ -64,6 +64,19 @@ public sealed class RestoreTests : ProcessTestBase
     }
 
     [Fact]
+    public async Task Backup_of_a_full_store_fits_into_an_empty_one_with_the_same_limit()
+    {
+        await StartAsync(servers: 1, "max-memory = 16MiB");
+        var keys = 0;
+        while (Send(0, "SET", $"key{keys}", new string('x', 20_000)) == "OK")
+            keys++;
+        var file = Backup();
+        Send(0, "FLUSHALL");
+
+        Assert.Contains($"{keys} keys", Restore(file), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Users_are_restored_only_on_request()
     {
         await StartAsync(servers: 1);

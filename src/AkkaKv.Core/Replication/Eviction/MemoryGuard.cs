@@ -14,6 +14,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// </summary>
     private const long RestoreExcessBytesMax = 64 * 1024 * 1024;
 
+    /// <summary>
+    /// A restore into an empty store may exceed the limit by the limit divided by this number. The data of a full store exceeds it too, so
+    /// its backup would otherwise not fit into an equal store.
+    /// </summary>
+    private const int RestoreAllowanceDivisor = 16;
+
     /// <summary>See <see cref="ReplicationSettings.EvictionLagBytes"/>.</summary>
     private const int EvictionLagDivisor = 32;
 
@@ -112,7 +118,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         var used = now < _announcedUntil ? Math.Max(state.MemoryBytes, _announced.Bytes) : state.MemoryBytes;
 
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
-        var left = max - used - logged;
+        var left = max + RestoreAllowance(state, max) - used - logged;
         return left <= 0 || waiting > left / Servers;
     }
 
@@ -120,7 +126,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     public bool IsFullForStaging(KeyValueState state, Instant now)
     {
         if (state.Staging.Area is null || LimitAt(state, now).Max is not (> 0 and var max)) return false;
-        if (state.Shard?.Incoming is null) return state.MemoryBytes >= max;
+        if (state.Shard?.Incoming is null) return state.MemoryBytes >= max + RestoreAllowance(state, max);
         return LeaderEvicts(state, now) && KeyEvictor.CandidatesIn(state, LimitAt(state, now).Policy) > 0
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);
@@ -129,6 +135,11 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     private long OwnMax(KeyValueState state) => settings.LowestMemoryBytesMax == 0
         ? settings.MemoryBytesMax
         : Math.Max(settings.LowestMemoryBytesMax, settings.MemoryBytesMax - state.LargeCollectionBytes);
+
+    /// <summary>The store's own keys use up the allowance, so its clients gain nothing from it.</summary>
+    private static long RestoreAllowance(KeyValueState state, long max) => state.Staging.Area is not null && state.Shard?.Incoming is null
+        ? Math.Max(0, (max / RestoreAllowanceDivisor) - state.DataBytes)
+        : 0;
 
     /// <summary>Returns the staged bytes that cause eviction. Those of a move do, but never those of a restore (rule R26).</summary>
     private static long MovedBytes(KeyValueState state, long max) =>
