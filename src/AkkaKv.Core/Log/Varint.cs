@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace AkkaKv.Core;
 
@@ -40,7 +41,32 @@ internal static class Varint
     /// <summary>
     /// Takes a number from the front of <paramref name="source"/>. At malformed bytes, it consumes nothing and returns false.
     /// </summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(scoped ref ReadOnlySpan<byte> source, out ulong value)
+    {
+        if (source is not [< 0x80 and var only, ..]) return TryReadLong(ref source, out value);
+        value = only;
+        source = source[1..];
+        return true;
+    }
+
+    /// <summary>Takes a length and that many bytes.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static bool TryReadBytes(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> bytes)
+    {
+        var rest = source;
+        if (!TryRead(ref rest, out var length) || length > (ulong)rest.Length)
+        {
+            bytes = default;
+            return false;
+        }
+
+        bytes = rest[..(int)length];
+        source = rest[(int)length..];
+        return true;
+    }
+
+    private static bool TryReadLong(scoped ref ReadOnlySpan<byte> source, out ulong value)
     {
         value = 0;
         for (var i = 0; i < source.Length && i < BytesMax; i++)
@@ -55,20 +81,5 @@ internal static class Varint
         }
 
         return false;
-    }
-
-    /// <summary>Takes a length and that many bytes.</summary>
-    public static bool TryReadBytes(scoped ref ReadOnlySpan<byte> source, out ReadOnlySpan<byte> bytes)
-    {
-        var rest = source;
-        if (!TryRead(ref rest, out var length) || length > (ulong)rest.Length)
-        {
-            bytes = default;
-            return false;
-        }
-
-        bytes = rest[..(int)length];
-        source = rest[(int)length..];
-        return true;
     }
 }

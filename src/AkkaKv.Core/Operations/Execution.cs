@@ -188,5 +188,7 @@ internal ref struct Execution
         : _read.Find(Arguments, key, Database, _operation, needsElements: false);
 
     /// <summary>Looks up a key that the command will write. The result is valid until that key changes.</summary>
-    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key) => Keyspace.LookupForWrite(key, Log.ExpiryTime);
+    /// <param name="access"><see cref="ItemAccess.View"/> if the command does not need the elements of a collection.</param>
+    public readonly WriteTarget LookupForWrite(ReadOnlySpan<byte> key, ItemAccess access = ItemAccess.Open) =>
+        Keyspace.LookupForWrite(key, Log.ExpiryTime, access);
 }

@@ -31,7 +31,7 @@ internal abstract class ExpireOperation(int code, string syntax, string summary,
         var time = x.Integer(2);
         var milliseconds = isSeconds ? time * 1000 : time;
         var expireAt = (isAbsolute ? Expiry.At(milliseconds) : Expiry.After(milliseconds)).Resolve(x.Now);
-        var target = x.LookupForWrite(x[1]);
+        var target = x.LookupForWrite(x[1], ItemAccess.View);
         var holds = target.Item is not null && conditions.Hold(target.Item.ExpireAt, expireAt);
         if (holds) x.Write(target, target.Item!, expireAt);
         x.Reply.Integer(holds ? 1 : 0);
@@ -43,7 +43,7 @@ internal sealed class Persist() : Operation(
 {
     internal override void Run(ref Execution x)
     {
-        var target = x.LookupForWrite(x[1]);
+        var target = x.LookupForWrite(x[1], ItemAccess.View);
         var persists = target.Item is not null && target.Item.ExpireAt != Item.NoExpiry;
         if (persists) x.Write(target, target.Item!, Item.NoExpiry);
         x.Reply.Integer(persists ? 1 : 0);

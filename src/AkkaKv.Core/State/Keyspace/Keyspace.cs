@@ -86,6 +86,20 @@ internal sealed class Keyspace(int number, Databases owner)
     /// </summary>
     public void Write(in WriteTarget target, Item source, LogIndex version, long expireAt)
     {
+        if (source is RecordItem { Type: not ItemType.String } record)
+        {
+            var header = record.Record.Header with { Version = version, ExpireAt = expireAt, KeyLength = target.Key.Length };
+            if (header.Fits)
+            {
+                var copy = Table.Heap.Allocate(header, target.Key, target.Hash);
+                record.CopyValueTo(copy.Record);
+                Link(target.Item, copy);
+                return;
+            }
+
+            source = record.Pin();
+        }
+
         if (source is CollectionItem collection)
         {
             var isChange = source.IsSameAs(target.Item);
