@@ -19,10 +19,10 @@ public sealed class EvictionTests
         var cluster = TestCluster.Running(1, static settings => settings with
         {
             MemoryBytesMax = Max,
-            EvictionPolicy = EvictionPolicy.AllKeysLru,
+            EvictionPolicy = EvictionPolicy.AllKeysRandom,
             MessageBytes = 20_000,
         });
-        for (var i = 0; i < 3 * Fits; i++) Write(cluster, 0, $"k{i}");
+        for (var i = 0; i < 3 * Fits; i++) Write(cluster, 0, $"k{Math.Min(i, Fits / 2)}");
         cluster.Run(200);
         var keys = KeysOf(cluster, 0);
 

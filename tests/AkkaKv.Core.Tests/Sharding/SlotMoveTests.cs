@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.Tests.State;
@@ -46,6 +47,44 @@ public sealed class SlotMoveTests : IDisposable
         Assert.Equal(contents, _shards.Contents());
         Assert.Equal(contents.Count, _shards[0].State.Count + _shards[2].State.Count);
         Assert.StartsWith("-TRYAGAIN", _shards.Do<ShardImport>(1, 0, long.MaxValue / 8, Slot), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Move_of_long_values_is_limited_by_their_bytes()
+    {
+        Restart(MoveLimits.Default with { Bytes = 200_000 });
+        for (var i = 0; i < 300; i++) _shards[0].Do("SET", $"key:{i}", new string('v', 10_000));
+        var (contents, staged) = (_shards.Contents(), 0L);
+        _shards.Do<ShardRebalance>(0);
+
+        _shards.RunUntil(() =>
+        {
+            staged = Math.Max(staged, _shards[1].State.Staging.Area?.Databases.Count ?? 0);
+            return _shards.IsSettled;
+        });
+
+        Assert.InRange(staged, 1, 20);
+        Assert.Equal(contents, _shards.Contents());
+    }
+
+    [Theory]
+    [InlineData(1.5, true)]
+    [InlineData(2.5, false)]
+    public void Target_is_full_when_its_heap_has_no_room_for_the_staged_records_twice(double heapPerData, bool isFull)
+    {
+        Restart(MoveLimits.Default);
+        for (var i = 0; i < 300; i++) _shards[0].Do("SET", $"key:{i}", new string('v', 10_000));
+        _shards.Do<ShardRebalance>(0);
+        var target = _shards[1].State;
+        _shards.RunUntil(() => target.Staging.Area?.Databases.Count > 50);
+
+        var settings = new Replication.TestCluster(1).Settings(default) with
+        {
+            MemoryBytesMax = 1L << 30,
+            HeapRoom = new HeapRoom((long)(heapPerData * target.MemoryBytes)),
+        };
+
+        Assert.Equal(isFull, new MemoryGuard(settings, seed: 1).IsFullForStaging(target, default));
     }
 
     [Fact]

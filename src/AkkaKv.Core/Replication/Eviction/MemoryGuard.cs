@@ -127,6 +127,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         if (state.Staging.Area is null || LimitAt(state, now).Max is not (> 0 and var max)) return false;
         if (state.Shard?.Incoming is null) return state.MemoryBytes >= max + RestoreAllowance(state, max);
+
+        // The end of a move copies its records, and cannot be refused. One slot may be of any size.
+        if (!settings.HeapRoom.Fits(state.MemoryBytes + state.StagedBytes)) return true;
         return LeaderEvicts(state, now) && KeyEvictor.CandidatesIn(state, LimitAt(state, now).Policy) > 0
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);

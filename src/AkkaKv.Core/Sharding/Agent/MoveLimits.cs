@@ -11,6 +11,9 @@ internal sealed record MoveLimits
     /// </summary>
     public long Keys { get; init; } = 10_000;
 
+    /// <summary>The approximate bytes of one move, by the average size of the shard's keys. Inserting them copies most values.</summary>
+    public long Bytes { get; init; } = 32 * 1024 * 1024;
+
     /// <summary>One scan indexes the shard's keys divided by this number. A larger index needs more memory, and saves scans.</summary>
     public int IndexDivisor { get; init; } = 8;
 

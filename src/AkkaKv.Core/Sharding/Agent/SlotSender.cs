@@ -86,7 +86,9 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             _index = new SlotKeyIndex(First(slots, Math.Max(limits.Keys, context.Inputs.State.Count / limits.IndexDivisor)));
         }
 
-        return new Batch(target, First(slots.Intersect(_index.Unclaimed), _keysMax));
+        var state = context.Inputs.State;
+        var keysByBytes = limits.Bytes / Math.Max(1, state.DataBytes / Math.Max(1, state.Count));
+        return new Batch(target, First(slots.Intersect(_index.Unclaimed), Math.Min(_keysMax, keysByBytes)));
     }
 
     /// <summary>Returns the first slots that together have at most this many keys, but at least one slot.</summary>
