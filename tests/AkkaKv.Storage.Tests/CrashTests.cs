@@ -97,6 +97,37 @@ public sealed class CrashTests
         Assert.Equal(Records.Epoch(1), again.Log.Promised);
     }
 
+    /// <summary>A segment holds two entries, so the new entry 4 starts a segment that supersedes the one with entries 5 and 6.</summary>
+    /// <param name="isRenamedByRecovery">Whether the process dies before it renames the new segment.</param>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Superseded_segment_is_not_deleted_before_the_rename_of_its_successor_is_durable(bool isRenamedByRecovery)
+    {
+        for (var seed = 1UL; seed <= 20; seed++)
+        {
+            var disk = new SimulatedFileSystem(seed);
+            var storage = Records.Open(disk);
+            for (var index = 1; index <= 6; index++) storage.WriteAll(Records.Append(1, index, 6_000));
+            storage.WriteAll(Records.Truncate(4));
+            disk.Inject = operation => isRenamedByRecovery && operation is { Call: FileCall.Rename, Name: FileNames.NextSegment }
+                ? new FileFault(FaultKind.CrashBefore)
+                : operation.Call == FileCall.Delete ? new FileFault(FaultKind.CrashAfter) : default;
+            Assert.Throws<SimulatedCrashException>(() => storage.WriteAll(Records.Append(2, 4)));
+            if (isRenamedByRecovery)
+            {
+                disk.Kill();
+                disk.Inject = operation => operation.Call == FileCall.Delete ? new FileFault(FaultKind.CrashAfter) : default;
+                Assert.Throws<SimulatedCrashException>(() => Records.Open(disk));
+            }
+
+            disk.Inject = null;
+            disk.LosePower(PowerLoss.KeepsSome);
+            using var again = Records.Open(disk);
+            Assert.Equal(3, again.Log.Last.Value);
+        }
+    }
+
     private static void InjectAtEveryCall(int seed, FileFault fault, PowerLoss? loss)
     {
         var calls = CountCalls(seed);

@@ -160,6 +160,7 @@ internal sealed class LogRecovery
             _segments[^1].File.Dispose();
             var name = FileNames.Segment(last.Header.First);
             _files.Rename(last.Name, name);
+            _files.SyncDirectory(); // Under its old name, the segment is accepted only beside the one that it supersedes.
             obsolete.Remove(name);
             _segments[^1] = _segments[^1] with { File = _files.Open(name) };
         }

@@ -358,14 +358,15 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     /// <summary>
     /// Renames a segment whose header is durable, adds it to the log, and deletes the segments it supersedes. Recovery also finds a new
-    /// segment under its old name, so the directory need not be synced until the next one is prepared. It would delete a reused one.
+    /// segment under its old name, so the directory need not be synced until the next one is prepared. But it would delete a reused
+    /// one, and it accepts a new one only beside the segment with the preceding number, which may be superseded.
     /// </summary>
     private void ActivateSegment(LogSegment segment)
     {
         var name = FileNames.Segment(segment.First);
         segment.File.Dispose();
         _files.Rename(segment.File.Name, name);
-        if (segment.IsReused) _files.SyncDirectory();
+        if (segment.IsReused || segment.First < Current.First) _files.SyncDirectory();
         var named = segment with { File = _files.Open(name) };
 
         List<LogSegment> superseded;
