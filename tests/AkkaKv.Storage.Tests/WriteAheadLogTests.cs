@@ -202,6 +202,37 @@ public sealed class WriteAheadLogTests
         Assert.Equal(Enumerable.Range(151, 50), again.Entries.Select(entry => (int)entry.Index.Value));
     }
 
+    /// <summary>A marker is the cheapest write, so the writer looks up its segment often enough to overlap with a removal.</summary>
+    [Fact]
+    public async Task Writer_stays_in_the_last_segment_while_another_thread_drops_older_ones()
+    {
+        const int Entries = 1_000;
+        for (var round = 0; round < 10; round++)
+        {
+            var disk = new SimulatedFileSystem();
+            using var storage = Records.Open(disk);
+            for (var index = 1; index <= Entries; index++) storage.WriteAll(Records.Append(1, index, 6_000));
+            storage.WriteSnapshot(Records.At(1, Entries));
+            Assert.True(storage.Log.TryCheckpoint(Records.At(1, Entries)));
+            var written = new HashSet<string>();
+            disk.Inject = operation =>
+            {
+                if (operation.Call == FileCall.Write) written.Add(operation.Name);
+                return default;
+            };
+
+            // The files are kept, because deleting them would make the threads take turns at the lock of the simulated disk.
+            var dropping = Task.Factory.StartNew(
+                () => storage.Log.DropThrough(new LogIndex(Entries), pause: null, tryKeep: static _ => true),
+                CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            do storage.Log.MarkDurable();
+            while (!dropping.IsCompleted);
+            await dropping;
+
+            Assert.Equal(["log-0000000000000999.wal"], written);
+        }
+    }
+
     [Fact]
     public void A_received_snapshot_replaces_the_log_and_keeps_the_promise()
     {

@@ -54,6 +54,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         _source = source;
         _content = recovered.Content;
         _segments = [.. recovered.Segments];
+        Current = _segments[^1];
         _reserveBytes = options.ReserveBytes;
         _batchBytes = Math.Min(BatchBytesTarget, options.SegmentBytes / 4);
         (_offset, _sequence, _chain) = recovered.Tail;
@@ -97,7 +98,8 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
 
     internal LogState Content => _content;
 
-    private LogSegment Current => _segments[^1];
+    /// <summary>The last segment. The writer reads it without the lock, while another thread may be shifting the list.</summary>
+    private LogSegment Current { get; set; }
 
     /// <summary>
     /// Makes a prefix of <paramref name="records"/> durable as one batch. On a full disk, entries that a later truncation or restart record
@@ -342,7 +344,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
         LogAddress previous = default;
         lock (_segmentsLock)
         {
-            _segments[^1] = Current with { Tail = new LogTail(_offset, _sequence, _chain), IsReusable = _isReusable };
+            _segments[^1] = Current = Current with { Tail = new LogTail(_offset, _sequence, _chain), IsReusable = _isReusable };
             if (_segments.FindLast(other => other.First < segment.First) is { } predecessor)
             {
                 previous = new LogAddress(predecessor.Number, predecessor.Tail.Offset);
@@ -375,6 +377,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
             superseded = _segments.FindAll(other => other.First >= segment.First);
             _segments.RemoveRange(_segments.Count - superseded.Count, superseded.Count);
             _segments.Add(named);
+            Current = named;
         }
 
         foreach (var other in superseded)
