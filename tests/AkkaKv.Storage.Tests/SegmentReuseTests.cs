@@ -63,6 +63,33 @@ public sealed class SegmentReuseTests
     }
 
     [Fact]
+    public void Recovery_reads_the_old_batches_in_large_chunks()
+    {
+        const int SegmentBytes = 4 * FileWindow.ChunkBytes;
+        var options = Records.Options with { SegmentBytes = SegmentBytes };
+        var payload = new byte[SegmentBytes / 5];
+        Array.Fill(payload, (byte)1);
+        using (var storage = ReplicaStorage.Open(_disk, options))
+        {
+            for (var index = 1; _disk.ReusedSegments == 0; index++)
+            {
+                storage.WriteAll(Records.Append(1, index) with { Entry = new Entry(Records.At(1, index), 0, EntryKind.Requests, payload) });
+                if (_disk.ReusedSegments == 0) storage.TakeSnapshot(index);
+            }
+        }
+
+        var reads = 0;
+        _disk.Inject = operation =>
+        {
+            if (operation.Call == FileCall.Read) reads++;
+            return default;
+        };
+        ReplicaStorage.Open(_disk, options).Dispose();
+
+        Assert.InRange(reads, 1, 60);
+    }
+
+    [Fact]
     public void Durable_block_that_has_its_old_content_again_is_refused()
     {
         byte[] old;

@@ -39,12 +39,12 @@ internal sealed class FileWindow(IFile file, byte[] buffer, long length)
     /// </summary>
     public long FirstNonZero(long offset)
     {
-        while (offset < Length)
+        // Search what the buffer holds before refilling it, because recovery calls this for every block of a reused segment's old content.
+        while (offset < Length && !GetSpan(offset, 1).IsEmpty)
         {
-            var chunk = GetSpan(offset, (int)Math.Min(ChunkBytes, Length - offset));
+            var chunk = _buffer.AsSpan((int)(offset - _start).._count);
             var found = chunk.IndexOfAnyExcept((byte)0);
             if (found >= 0) return offset + found;
-            if (chunk.IsEmpty) break;
             offset += chunk.Length;
         }
 
