@@ -413,12 +413,8 @@ internal sealed class ReplicaStorage : IDisposable
     }
 
     /// <summary>A reused segment gets entries at once after its rename, so that must be durable on demand.</summary>
-    private bool TryKeepAsSpare(LogSegment segment)
-    {
-        if (!_files.SyncsDirectory) return false;
-        _reserve.AddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
-        return true;
-    }
+    private bool TryKeepAsSpare(LogSegment segment) =>
+        _files.SyncsDirectory && _reserve.TryAddSpare(FileNames.Segment(segment.First), FileNames.Spare(segment.Number), segment.Length);
 
     /// <summary>
     /// Resizes the disk reserve for the snapshots and one segment. An extra eighth of the next snapshot is reserved so that a snapshot is

@@ -202,6 +202,24 @@ public sealed class SegmentReuseTests
         Assert.DoesNotContain(_disk.Names, FileNames.IsSpare);
     }
 
+    /// <summary>Segment 3, which starts with entry 5, becomes a spare after segment 2 has been reused.</summary>
+    [Theory]
+    [InlineData("spare-0000000000000002.tmp")]
+    [InlineData("log-0000000000000005.wal")]
+    public void Old_segment_is_deleted_if_the_disk_is_too_full_to_rename_it(string name)
+    {
+        using var storage = OpenWithSpare();
+        Assert.Contains(name, _disk.Names);
+        _disk.Inject = operation =>
+            operation.Call == FileCall.Rename && operation.Name == name ? new(FaultKind.Error, SimulatedFileSystem.NoSpace) : default;
+
+        Append(storage, 7, 8);
+        storage.TakeSnapshot(8);
+
+        Assert.Equal(8, storage.Log.Last.Value);
+        Assert.DoesNotContain(name, _disk.Names);
+    }
+
     [Fact]
     public void Spares_of_an_earlier_run_are_not_reused_and_their_space_stays_reserved()
     {

@@ -64,15 +64,18 @@ internal sealed class DiskReserve
     }
 
     /// <summary>Durably removes a closed segment from the log, and keeps it as a spare. The next resize shrinks the file by it.</summary>
-    public void AddSpare(string segment, string spare, long bytes)
+    /// <returns>False if the disk is too full for the new name. The segment is then unchanged.</returns>
+    public bool TryAddSpare(string segment, string spare, long bytes)
     {
-        _files.Rename(segment, spare);
+        if (!_files.TryRename(segment, spare)) return false;
         _files.SyncDirectory();
         lock (_lock)
         {
             _spares.Enqueue((spare, bytes));
             _spareBytes += bytes;
         }
+
+        return true;
     }
 
     /// <summary>Takes a spare out of the reserve, and returns its name. Returns null if there is none.</summary>

@@ -18,4 +18,18 @@ internal static class FileSystemExtensions
         files.Rename(temporary, name);
         files.SyncDirectory();
     }
+
+    /// <summary>Renames a file. Returns false if the disk is too full for the new directory entry.</summary>
+    public static bool TryRename(this IFileSystem files, string name, string newName)
+    {
+        try
+        {
+            files.Rename(name, newName);
+            return true;
+        }
+        catch (StorageFailureException exception) when (exception.IsDiskFull)
+        {
+            return false;
+        }
+    }
 }

@@ -78,7 +78,11 @@ internal sealed class SegmentFactory(
     private IFile? Reuse()
     {
         if (reserve.TakeSpare() is not { } spare) return null;
-        files.Rename(spare, FileNames.ReusedSegment);
+        if (!files.TryRename(spare, FileNames.ReusedSegment))
+        {
+            files.Delete(spare);
+            return null;
+        }
 
         // The previous segment's rename must be durable before that of its successor can be.
         files.SyncDirectory();
