@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
@@ -24,14 +25,15 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     ];
 
     /// <summary>
-    /// Each line changes one key, which stays long enough for its changes to be sent as patches. <c>!</c> stands for a long text.
+    /// Each line changes one key, which stays long enough for its changes to be sent as patches. <c>!</c> stands for a long text, and
+    /// <c>#</c> for one that ends the insertion order of a hash or set, which is never patched.
     /// </summary>
     private static readonly string[] BusyCommands =
     [
         "SETRANGE $K 90 ?; SETBIT $K ? 1; PEXPIRE $K 9000",
         "RPUSH $L ! ! ?; LTRIM $L -7 -1",
-        "HSET $H a ! b ! c ?; HPEXPIRE $H ? FIELDS 1 c",
-        "SADD $S ! ! ?; SPOP $S",
+        "HSET $H a # b ! c ?; HPEXPIRE $H ? FIELDS 1 c",
+        "SADD $S # ! ?; SPOP $S",
         "ZADD $Z 0 ! ? ?; ZREMRANGEBYRANK $Z 3 3",
         "XGROUP CREATE $X g 0 MKSTREAM; XADD $X MAXLEN 4 * a !; XREADGROUP GROUP g c COUNT 1 STREAMS $X >; XAUTOCLAIM $X g d 0 0",
     ];
@@ -105,7 +107,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         var tokens = Array.ConvertAll(templates[0].Split(' '), token => token switch
         {
             "?" => FormattableString.Invariant($"{1 + random.Next(400)}"),
-            "!" => new string((char)('a' + random.Next(3)), 32),
+            "!" or "#" => new string((char)('a' + random.Next(3)), token == "!" ? 32 : NameMap.SequencedLengthMax + 1),
             ['$', var type] when char.IsUpper(type) => $"{ShardedKeys.ScratchKeyOf(index)}.{type}",
             ['$', var type] => FormattableString.Invariant($"{ShardedKeys.ScratchKeyOf(index)}.{type}{random.Next(2)}"),
             _ => token,
