@@ -17,7 +17,7 @@ internal sealed class GcPauseLimiter
     /// The growth of the heap that starts a background collection. The runtime would wait until the heap has almost doubled, although slabs
     /// cost a collection nothing. A quarter of the small objects is added, because their number determines its cost.
     /// </summary>
-    private const long GrowthBytesMax = 16L << 20;
+    private const long GrowthBytesMax = 8L << 20;
 
     private const int Oldest = 2;
 
