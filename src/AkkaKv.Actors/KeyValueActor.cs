@@ -346,7 +346,7 @@ internal sealed class KeyValueActor : ReplicationShell
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure switch
             {
-                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => new SnapshotFailed(failure.Message),
+                StorageFailureException { IsDiskFull: true } or OutOfMemoryException => new SnapshotFailed(failure.Message),
                 SnapshotDamagedException => new SnapshotUnreadable(failure.Message),
                 _ => new Failed(failure),
             });

@@ -41,7 +41,7 @@ internal sealed class GatewayContext
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
         RequestBudget = new RequestBudget(() => settings.HeapRoom.Limit(settings.RequestBufferBytesMax, View.State.MemoryBytes), Time);
-        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time);
+        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time) { Cut = () => LargeReadCut };
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
@@ -75,6 +75,19 @@ internal sealed class GatewayContext
     public ServerTopology Topology { get; }
 
     public BackupService Backups { get; }
+
+    /// <summary>
+    /// By how many bytes a full heap lowers the limits of a large read, and of the unread replies. Both keep room for an ordinary read.
+    /// </summary>
+    public long LargeReadCut
+    {
+        get
+        {
+            var configured = Settings.LargeReadLimits.MemoryBytes;
+            var lowered = Math.Max(Settings.HeapRoom.Limit(configured, View.State.MemoryBytes), Limits.OrdinaryMemoryBytesMax);
+            return Math.Max(0, configured - lowered);
+        }
+    }
 
     public ClientRegistry Clients { get; }
 

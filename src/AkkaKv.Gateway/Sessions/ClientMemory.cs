@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -22,10 +23,17 @@ internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, TimePr
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    private bool IsShort => Bytes - Volatile.Read(ref _evictedBytes) > bytesMax;
+    /// <summary>Returns by how much the limit is lower at the moment. That leaves room for an ordinary reply.</summary>
+    public Func<long> Cut { get; init; } = static () => 0;
+
+    private long Limit => bytesMax - Cut();
+
+    /// <summary>The first comparison spares the usual case the cost of <see cref="Cut"/>.</summary>
+    private bool IsShort =>
+        Bytes - Volatile.Read(ref _evictedBytes) is var kept && kept > Math.Min(bytesMax, Limits.OrdinaryMemoryBytesMax) && kept > Limit;
 
     /// <summary>Returns true if more of a client's input may be buffered. Half of the limit is left for replies.</summary>
-    public bool HasRoomForInput(long inputBytes) => Bytes < bytesMax / 2 || inputBytes < bytesMax / SmallInputDivisor;
+    public bool HasRoomForInput(long inputBytes) => inputBytes < bytesMax / SmallInputDivisor || Bytes < Limit / 2;
 
     /// <summary>Records a change, positive or negative. After growth, call <see cref="EvictIfShort"/>.</summary>
     public void Add(long bytes) => Interlocked.Add(ref _bytes, bytes);
@@ -49,10 +57,10 @@ internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, TimePr
         {
             if (!IsShort)
                 return;
-            foreach (var victim in EvictionOrder.Of(FindHolders(), bytesMax))
+            foreach (var victim in EvictionOrder.Of(FindHolders(), Limit))
             {
                 Interlocked.Add(ref _evictedBytes, victim.Memory.MarkEvicted(victim.Connection.Status.BorrowedBytes));
-                victim.Evict($"all clients together held more than {bytesMax} bytes (see max-command-memory)");
+                victim.Evict($"all clients together held more than {Limit} bytes (see max-command-memory)");
                 if (!IsShort)
                     return;
             }

@@ -121,10 +121,7 @@ internal sealed class ReadExecutor : IDisposable
             return Outcome;
 
         _pinned = null;
-        var settings = _gateway.Settings;
-        var environment = IsLarge
-            ? Environment with { ReplyBytesMax = settings.ReplyBytesMax, LargeLimits = settings.LargeReadLimits }
-            : Environment;
+        var environment = IsLarge ? LargeEnvironment() : Environment;
         using (pinned)
         {
             if (Operation.TryReadPinned(_requests.Arguments, pinned, _context.Replies, environment) || IsLarge)
@@ -170,6 +167,15 @@ internal sealed class ReadExecutor : IDisposable
     {
         _permit.Release();
         _largePermit.Release();
+    }
+
+    /// <summary>Returns the limits of a large read, which are lower in a full heap.</summary>
+    private ReadEnvironment LargeEnvironment()
+    {
+        var (settings, cut) = (_gateway.Settings, _gateway.LargeReadCut);
+        var limits = settings.LargeReadLimits with { MemoryBytes = settings.LargeReadLimits.MemoryBytes - cut };
+        var replyBytesMax = (int)Math.Max(settings.ReplyBytesMax - cut, OrdinaryReplyBytesMax);
+        return Environment with { ReplyBytesMax = replyBytesMax, LargeLimits = limits };
     }
 
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>

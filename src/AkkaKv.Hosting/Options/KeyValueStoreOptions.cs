@@ -347,9 +347,9 @@ public sealed record KeyValueStoreOptions
     /// <summary>An explicit <see cref="MaxCommandMemory"/> is never lowered.</summary>
     internal HeapRoom HeapRoom => new(MaxCommandMemory > 0 ? 0 : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
 
-    /// <summary>The memory for the output of clients, beside that of one large command: a third of what the data leaves.</summary>
+    /// <summary>The memory for the output of clients, beside that of one large command: an eighth of what the data leaves.</summary>
     internal long OutputBytes =>
-        Math.Clamp((GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - MaxMemory) / 3, 64L << 20, GatewaySettings.OutputBytesDefault);
+        Math.Clamp((GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - MaxMemory) / 8, 32L << 20, GatewaySettings.OutputBytesDefault);
 
     /// <summary><see cref="MaxCommandMemory"/>, with its default resolved.</summary>
     internal long CommandMemoryBytesMax =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
@@ -106,7 +107,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         using var connection = new FailoverConnection(shard.Servers);
         var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
-        if (max == 0 || used + needed <= max)
+        if (max == 0 || used + needed <= MemoryGuard.MaxForRestore(max, used))
             return;
         throw new IOException(needed > max
             ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but max-memory is {TextFormat.Bytes(max)}. "

@@ -41,6 +41,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>Returns the size up to which a shard that does not evict accepts moved keys.</summary>
     public static long MaxForMoves(long max) => max - (max / MoveReserveDivisor);
 
+    /// <summary>Returns the size up to which a restore may fill a store that has this much data of its own.</summary>
+    public static long MaxForRestore(long max, long dataBytes) => max + Math.Max(0, (max / RestoreAllowanceDivisor) - dataBytes);
+
     /// <summary>Records the size and the limit that the leader announced.</summary>
     public void OnLimit(MemoryFigures memory, Instant now)
     {
@@ -141,7 +144,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 
     /// <summary>The store's own keys use up the allowance, so its clients gain nothing from it.</summary>
     private static long RestoreAllowance(KeyValueState state, long max) => state.Staging.Area is not null && state.Shard?.Incoming is null
-        ? Math.Max(0, (max / RestoreAllowanceDivisor) - state.DataBytes)
+        ? MaxForRestore(max, state.DataBytes) - max
         : 0;
 
     /// <summary>Returns the staged bytes that cause eviction. Those of a move do, but never those of a restore (rule R26).</summary>
