@@ -30,6 +30,9 @@ internal sealed class IoThrottle
         _chunkStart = _time.GetTimestamp();
     }
 
+    /// <summary>Continues after a completed chunk without a pause.</summary>
+    public void SkipPause() => _chunkStart = _time.GetTimestamp();
+
     /// <summary>Pauses after a completed chunk.</summary>
     public void Pause()
     {

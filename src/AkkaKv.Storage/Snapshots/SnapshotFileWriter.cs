@@ -12,12 +12,16 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
+    /// <summary>A snapshot does not pause while its view holds more copies than this, because more would pile up meanwhile.</summary>
+    private const int UnreadCopyBytesMax = 1024 * 1024;
+
     private readonly SnapshotDirectory _storage;
     private readonly IFile _file;
     private readonly IoThrottle _throttle;
     private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
     private readonly uint _seed;
     private byte[] _scratch = [];
+    private PointInTimeView? _view;
     private int _fill;
     private long _frames;
     private long _unsynced;
@@ -76,6 +80,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     /// <exception cref="SnapshotDamagedException">The content does not read back.</exception>
     public void Complete(PointInTimeView view, OperationSet? operations = null)
     {
+        _view = view;
         var digest = new StateDigest();
         var writer = new SnapshotWriter(view, digest);
         while (writer.WriteNext(this))
@@ -129,6 +134,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
         _file.Sync();
         _unsynced = 0;
-        _throttle.Pause();
+        if (_view?.UnreadCopyBytes > UnreadCopyBytesMax) _throttle.SkipPause();
+        else _throttle.Pause();
     }
 }

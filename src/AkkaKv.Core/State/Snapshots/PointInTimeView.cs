@@ -61,6 +61,9 @@ internal sealed class PointInTimeView : IDisposable
 
     public bool IsClosed => _isClosed;
 
+    /// <summary>The memory of the old items that the writer has handed over, and that have not been read.</summary>
+    public long UnreadCopyBytes => RetainedBytes(isInUse: static _ => true);
+
     public bool IsAbandoned => _abandonedBecause is not null;
 
     /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
