@@ -13,8 +13,8 @@ internal sealed class EntryTail
     /// <summary>The most free blocks that are pooled: enough for a 1 MiB entry.</summary>
     private const int SparesMax = 32;
 
-    /// <summary>Larger payloads are retained without copying, because the garbage collector does not move arrays of that size.</summary>
-    private const int CopiedBytesMax = 80_000;
+    /// <summary>Larger payloads are retained without copying. A smaller one may fill only half of its pooled buffer.</summary>
+    private const int CopiedBytesMax = Limits.EntryBytesTarget;
 
     private readonly NumberedRing<Location> _locations = new();
     private readonly NumberedRing<byte[]> _blocks = new();

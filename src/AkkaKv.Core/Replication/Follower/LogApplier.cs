@@ -80,7 +80,9 @@ internal sealed class LogApplier(
         var now = clock.Now;
         settings.Times.Apply.Add(began, now);
         if (LowPriorityQueue.SlowThreshold <= now - began) forwarder.PauseLowPriority(ServiceClock.At(now), now - began);
-        log.Trim(Applied, settings.ReplicaTailBytes);
+
+        // The tail serves other members after a failover.
+        log.Trim(Applied, State.Stores.Roster?.Members.Length == 1 ? 0 : settings.ReplicaTailBytes);
         if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
         return true;
     }
