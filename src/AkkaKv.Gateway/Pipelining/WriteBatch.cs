@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
@@ -112,8 +113,8 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             return;
         }
 
-        // During a shortage a script may still delete.
-        var valueBytesMax = shortage is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
+        // During a shortage a script may still delete. STAGE BEGIN replies with the limit, as the size of the chunks.
+        var valueBytesMax = shortage is null || operation is StageBegin || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
             ? settings.ValueBytesMax
             : shortage.ScriptLimitAt(rules);
         HasScripts |= operation is ScriptOperation;

@@ -21,6 +21,9 @@ internal sealed class StagingClient : IDisposable
 {
     public const string Unchanged = "The store was not changed.";
 
+    /// <summary>A full server of an earlier release replies with a chunk size of 0 or 1, which no transfer could use.</summary>
+    private const int ChunkBytesAfterShortage = 1024;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(StagingState.TimeoutMilliseconds);
 
     /// <summary>The timeout of the first and the last command, and the interval between renewals.</summary>
@@ -51,7 +54,8 @@ internal sealed class StagingClient : IDisposable
         (_servers, _mode) = (servers, mode);
         _connection = new ServerRotation(servers) { ReplyTimeout = ReplyTimeout };
         object[] option = mode == StagingMode.IntoEmpty ? [] : [mode.ToString().ToUpperInvariant()];
-        _chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
+        var chunkBytes = (int)Require(Send(ShortTimeout, ["STAGE", "BEGIN", _id, .. option])).Integer;
+        _chunkBytes = Shortage.OfScript(chunkBytes) is null ? chunkBytes : ChunkBytesAfterShortage;
 
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = Send(ShortTimeout, "SHARD", "STATE");

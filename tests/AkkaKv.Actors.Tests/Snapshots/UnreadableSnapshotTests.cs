@@ -40,6 +40,6 @@ public sealed class UnreadableSnapshotTests
     private static void Damage(KeyValueState state)
     {
         var page = ((RecordItem)state.Find("damaged"u8, database: 0, ItemAccess.View)!).Record.Value;
-        page[^1] ^= 1; // The member no longer has the hash that precedes it.
+        page[^("member".Length + sizeof(uint))] ^= 1; // The member is preceded by neither its hash nor a sequence number.
     }
 }

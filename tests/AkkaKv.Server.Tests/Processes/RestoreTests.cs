@@ -71,7 +71,11 @@ public sealed class RestoreTests : ProcessTestBase
         while (Send(0, "SET", $"key{keys}", new string('x', 20_000)) == "OK")
             keys++;
         var file = Backup();
+        Assert.Equal($"{240 * 1024}", Send(0, "STAGE", "BEGIN", "1", "REPLACE"));
+        Send(0, "STAGE", "END", "1");
         Send(0, "FLUSHALL");
+        await Wait.UntilAsync(() => Task.FromResult(Send(0, "SET", "probe", "1") == "OK"), "the server has seen that it is empty");
+        Send(0, "DEL", "probe");
 
         Assert.Contains($"{keys} keys", Restore(file), StringComparison.Ordinal);
     }
