@@ -2,7 +2,6 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Server;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Transactions;
 using AkkaKv.Resp;
@@ -113,15 +112,20 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             return;
         }
 
-        // During a shortage a script may still delete. STAGE BEGIN replies with the limit, as the size of the chunks.
-        var valueBytesMax = shortage is null || operation is StageBegin || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
-            ? settings.ValueBytesMax
-            : shortage.ScriptLimitAt(rules);
-        HasScripts |= operation is ScriptOperation;
         if (operation is ScriptOperation)
+        {
+            // During a shortage a script may still delete.
+            var valueBytesMax = shortage is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
+                ? settings.ValueBytesMax
+                : shortage.ScriptLimitAt(rules);
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
+            HasScripts = true;
+        }
         else
-            _commands.Write(operation, arguments, valueBytesMax, database);
+        {
+            _commands.Write(operation, arguments, settings.ValueBytesMax, database);
+        }
+
         var isRead = operation.Is(CommandFlags.ReadOnly) && operation is not ScriptOperation;
         if (isSuppressed || isRead)
             _specials.Add(new SpecialReply(_length, null, null, isSuppressed, isRead));
