@@ -41,7 +41,7 @@ internal sealed class GatewayContext
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
         RequestBudget = new RequestBudget(() => settings.HeapRoom.Limit(settings.RequestBufferBytesMax, View.State.MemoryBytes), Time);
-        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, Time) { Cut = () => LargeReadCut };
+        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, () => OutputBytesMax, Time);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
@@ -76,18 +76,19 @@ internal sealed class GatewayContext
 
     public BackupService Backups { get; }
 
-    /// <summary>
-    /// By how many bytes a full heap lowers the limits of a large read, and of the unread replies. Both keep room for an ordinary read.
-    /// </summary>
-    public long LargeReadCut
+    /// <summary>The current memory limit of one large read. A full heap lowers it, but not below that of an ordinary read.</summary>
+    public long LargeReadBytesMax
     {
         get
         {
             var configured = Settings.LargeReadLimits.MemoryBytes;
             var lowered = Math.Max(Settings.HeapRoom.Limit(configured, View.State.MemoryBytes), Limits.OrdinaryMemoryBytesMax);
-            return Math.Max(0, configured - lowered);
+            return Math.Min(configured, lowered);
         }
     }
+
+    /// <summary>The current limit of <see cref="ClientMemory"/>. It includes the reply of one large read, and falls with it.</summary>
+    public long OutputBytesMax => Settings.OutputBytesMax - Settings.LargeReadLimits.MemoryBytes + LargeReadBytesMax;
 
     public ClientRegistry Clients { get; }
 

@@ -75,7 +75,10 @@ internal sealed record GatewaySettings
     /// <summary>The bytes of the <see cref="RequestBudget"/>.</summary>
     public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
 
-    /// <summary>Lowers <see cref="RequestBufferBytesMax"/> as the data grows.</summary>
+    /// <summary>
+    /// Lowers three limits as the data grows: <see cref="RequestBufferBytesMax"/>, the memory of <see cref="LargeReadLimits"/>, and with it
+    /// <see cref="OutputBytesMax"/>.
+    /// </summary>
     public HeapRoom HeapRoom { get; init; }
 
     /// <summary>
@@ -85,7 +88,7 @@ internal sealed record GatewaySettings
     public int ReplyBytesMax { get; init; } = Limits.ValueBytesMax + 1024;
 
     /// <summary>The size of a reply that any number of clients may build at the same time, with its framing.</summary>
-    public int OrdinaryReplyBytesMax => Math.Min(ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + 1024);
+    public int OrdinaryReplyBytesMax => ReplyBytesMaxFor(Limits.OrdinaryMemoryBytesMax);
 
     /// <summary>The size of the reply of a connection or server command. Those need no permit, so several may be built at once.</summary>
     public int LocalReplyBytesMax => Math.Max(OrdinaryReplyBytesMax, ReplyBytesMax / 8);
@@ -183,6 +186,10 @@ internal sealed record GatewaySettings
     {
         ArgumentsSetting = "max-command-memory",
     };
+
+    /// <summary>Returns the maximum size of the reply of a read with this memory limit, with its framing.</summary>
+    public int ReplyBytesMaxFor(long memoryBytes) =>
+        (int)Math.Min(ReplyBytesMax, Math.Max(memoryBytes, Limits.OrdinaryMemoryBytesMax) + 1024);
 
     /// <summary>Returns these settings with the limits of a feature level. Below level 3 a command must fit into one entry.</summary>
     public GatewaySettings Under(Rules rules) => rules.HasConfigurableLimits ? this : this with

@@ -7,7 +7,11 @@ namespace AkkaKv.Gateway.Sessions;
 /// The memory that a server holds for all clients: unsent replies and messages, unprocessed input, queued transaction commands and
 /// subscriptions. No deadline frees it, so clients are evicted when it exceeds <see cref="GatewaySettings.OutputBytesMax"/>. Thread-safe.
 /// </summary>
-internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, TimeProvider time)
+/// <param name="clients">The clients that may be evicted.</param>
+/// <param name="bytesMax">The configured limit.</param>
+/// <param name="currentLimit">Returns the limit in effect. A full heap lowers it, but never below the size of an ordinary reply.</param>
+/// <param name="time">The clock by which clients count as stalled.</param>
+internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, Func<long> currentLimit, TimeProvider time)
 {
     /// <summary>A client whose input is below this fraction of the limit is always read ahead, whatever the others hold.</summary>
     private const int SmallInputDivisor = 16;
@@ -23,12 +27,9 @@ internal sealed class ClientMemory(ClientRegistry clients, long bytesMax, TimePr
 
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Returns by how much the limit is lower at the moment. That leaves room for an ordinary reply.</summary>
-    public Func<long> Cut { get; init; } = static () => 0;
+    private long Limit => currentLimit();
 
-    private long Limit => bytesMax - Cut();
-
-    /// <summary>The first comparison spares the usual case the cost of <see cref="Cut"/>.</summary>
+    /// <summary>The first comparison spares the usual case the cost of <see cref="Limit"/>.</summary>
     private bool IsShort =>
         Bytes - Volatile.Read(ref _evictedBytes) is var kept && kept > Math.Min(bytesMax, Limits.OrdinaryMemoryBytesMax) && kept > Limit;
 

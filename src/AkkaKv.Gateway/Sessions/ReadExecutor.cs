@@ -172,10 +172,9 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Returns the limits of a large read, which are lower in a full heap.</summary>
     private ReadEnvironment LargeEnvironment()
     {
-        var (settings, cut) = (_gateway.Settings, _gateway.LargeReadCut);
-        var limits = settings.LargeReadLimits with { MemoryBytes = settings.LargeReadLimits.MemoryBytes - cut };
-        var replyBytesMax = (int)Math.Max(settings.ReplyBytesMax - cut, OrdinaryReplyBytesMax);
-        return Environment with { ReplyBytesMax = replyBytesMax, LargeLimits = limits };
+        var settings = _gateway.Settings;
+        var limits = settings.LargeReadLimits with { MemoryBytes = _gateway.LargeReadBytesMax };
+        return Environment with { ReplyBytesMax = settings.ReplyBytesMaxFor(limits.MemoryBytes), LargeLimits = limits };
     }
 
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>

@@ -109,7 +109,8 @@ public sealed class LargeReadTests : GatewayTestBase
         client.Do("SET", "k", new string('v', 2_000_000));
 
         Assert.Contains("max-command-memory", client.Do(["MGET", .. Enumerable.Repeat("k", 40)]), StringComparison.Ordinal);
-        Assert.InRange(fixture.Context.LargeReadCut, 56 << 20, 60 << 20);
+        Assert.InRange(fixture.Context.LargeReadBytesMax, 68 << 20, 72 << 20);
+        Assert.InRange(fixture.Context.OutputBytesMax - GatewaySettings.OutputBytesDefault, 68 << 20, 72 << 20);
     }
 
     [Fact]
