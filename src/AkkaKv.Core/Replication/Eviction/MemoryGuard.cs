@@ -66,7 +66,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         var bytes = state.MemoryBytes;
         Peak = Math.Max(Peak, bytes);
-        return new MemoryFigures(bytes, OwnMax(state), Evicts(state, now));
+        return new MemoryFigures(bytes, OwnMax(state), Evicts(state, LimitAt(state, now)));
     }
 
     /// <summary>Appends the keys to evict so that the data fits again, or some of them. Only the leader's server calls it.</summary>
@@ -92,8 +92,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// </summary>
     public EvictionBacklog? BacklogAt(KeyValueState state, Instant now)
     {
-        var (max, policy) = LimitAt(state, now);
-        if (max == 0 || !LeaderEvicts(state, now)) return null;
+        var limit = LimitAt(state, now);
+        var (max, policy) = limit;
+        if (max == 0 || !LeaderEvicts(state, limit, now)) return null;
 
         // What cannot be evicted may not lag: it would exceed the limit for good.
         var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
@@ -102,8 +103,8 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     }
 
     /// <summary>Returns true if the other servers should learn which keys are read here.</summary>
-    public bool SharesReads(KeyValueState state, Instant now) => LimitAt(state, now) is { Max: > 0, Policy: var policy }
-        && (policy.CountsReads() || (policy == EvictionPolicy.NoEviction && LeaderEvicts(state, now)));
+    public bool SharesReads(KeyValueState state, Instant now) => LimitAt(state, now) is { Max: > 0, Policy: var policy } limit
+        && (policy.CountsReads() || (policy == EvictionPolicy.NoEviction && LeaderEvicts(state, limit, now)));
 
     /// <summary>Returns true if a request that needs memory must be refused.</summary>
     /// <param name="state">The data.</param>
@@ -112,9 +113,8 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <param name="now">The current time.</param>
     public bool IsExhausted(KeyValueState state, long logged, long waiting, Instant now)
     {
-        var max = LimitAt(state, now).Max;
-        if (max == 0) return false;
-        if (LeaderEvicts(state, now))
+        if (LimitAt(state, now) is not { Max: > 0 and var max } limit) return false;
+        if (LeaderEvicts(state, limit, now))
             return state.Staging.IsRestoring && state.MemoryBytes - max >= Math.Max(RestoreExcessBytesMax, max / 8);
 
         // A replica that lags learns the current size from the leader.
@@ -128,12 +128,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>Returns true if an open staging area may not grow.</summary>
     public bool IsFullForStaging(KeyValueState state, Instant now)
     {
-        if (state.Staging.Area is null || LimitAt(state, now).Max is not (> 0 and var max)) return false;
+        if (state.Staging.Area is null || LimitAt(state, now) is not { Max: > 0 and var max } limit) return false;
         if (state.Shard?.Incoming is null) return state.MemoryBytes >= max + RestoreAllowance(state, max);
 
         // The end of a move copies its records, and cannot be refused. One slot may be of any size.
         if (!settings.HeapRoom.Fits(state.MemoryBytes + state.StagedBytes)) return true;
-        return LeaderEvicts(state, now) && KeyEvictor.CandidatesIn(state, LimitAt(state, now).Policy) > 0
+        return LeaderEvicts(state, limit, now) && KeyEvictor.CandidatesIn(state, limit.Policy) > 0
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);
     }
@@ -152,12 +152,12 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         state.Shard?.Incoming is null ? 0 : Math.Min(state.StagedBytes, max / MoveEvictionDivisor);
 
     /// <summary>The leader's own policy counts, unless CONFIG SET has given the cluster one.</summary>
-    private bool LeaderEvicts(KeyValueState state, Instant now) => now < _announcedUntil && !state.Settings.HasPolicy
-        ? _announced.Evicts && CanEvictionHelp(state, LimitAt(state, now))
-        : Evicts(state, now);
+    private bool LeaderEvicts(KeyValueState state, MemoryLimit limit, Instant now) => now < _announcedUntil && !state.Settings.HasPolicy
+        ? _announced.Evicts && CanEvictionHelp(state, limit)
+        : Evicts(state, limit);
 
-    private bool Evicts(KeyValueState state, Instant now) =>
-        LimitAt(state, now) is { Policy: not EvictionPolicy.NoEviction } limit && CanEvictionHelp(state, limit);
+    private static bool Evicts(KeyValueState state, MemoryLimit limit) =>
+        limit.Policy != EvictionPolicy.NoEviction && CanEvictionHelp(state, limit);
 
     /// <summary>This does not require a candidate: an empty cache has none, but the requests that fill it bring some.</summary>
     private static bool CanEvictionHelp(KeyValueState state, MemoryLimit limit) =>

@@ -21,6 +21,9 @@ internal sealed class Databases
     private readonly Keyspace?[] _keyspaces = new Keyspace?[ScriptDatabase + 1];
     private readonly KeyHash _hash;
 
+    /// <summary>The databases that exist, usually one or two. Every write request sums their memory. Replaced, never modified.</summary>
+    private volatile Keyspace[] _created = [];
+
     public Databases(ClusterId cluster, ReuseRules rules)
         : this(new KeyHash(cluster), new OpenViews(), new TreeWriter(), new BlockReclaimer(rules))
     {
@@ -131,6 +134,7 @@ internal sealed class Databases
         if (_keyspaces[number] is { } keyspace) return keyspace;
         keyspace = new Keyspace(number, this);
         Volatile.Write(ref _keyspaces[number], keyspace);
+        _created = [.. _created, keyspace];
         return keyspace;
     }
 
@@ -254,7 +258,7 @@ internal sealed class Databases
         where T : struct, IAdditionOperators<T, T, T>
     {
         var sum = default(T);
-        for (var number = 0; number < _keyspaces.Length; number++) sum += Find(number) is { } keyspace ? metric(keyspace) : default;
+        foreach (var keyspace in _created) sum += metric(keyspace);
         return sum;
     }
 
