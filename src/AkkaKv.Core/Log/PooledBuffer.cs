@@ -43,9 +43,6 @@ internal sealed class PooledBuffer : MemoryManager<byte>
         if (references == 0) ArrayPool<byte>.Shared.Return(Interlocked.Exchange(ref buffer._array, null)!);
     }
 
-    /// <summary>Returns true if the bytes belong to a buffer that has returned to the pool.</summary>
-    public static bool IsReleased(ReadOnlyMemory<byte> bytes) => OwnerOf(bytes) is { _array: null };
-
     public override Span<byte> GetSpan()
     {
         var array = _array;

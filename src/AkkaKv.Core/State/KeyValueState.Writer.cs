@@ -218,9 +218,6 @@ public sealed partial class KeyValueState
         return 0;
     }
 
-    /// <summary>Returns the expiry index of a database for sampling; null if the database has not been created.</summary>
-    internal ExpiryIndex? ExpiriesOf(int database) => _databases.Find(database)?.Expiries;
-
     /// <summary>Advances the clock with which key accesses are recorded for eviction.</summary>
     internal void SetTime(Instant now)
     {

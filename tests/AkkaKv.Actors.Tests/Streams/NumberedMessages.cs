@@ -21,10 +21,18 @@ internal static class NumberedMessages
         return new PeerMessage(from, Part.Replica, new Message.SnapshotChunk(default, 0, default, 0, 0, chunk, default, default));
     }
 
+    /// <summary>Returns a message that forwards these bytes, and writes its number into them.</summary>
+    public static PeerMessage Forward(ReplicaId from, int number, Memory<byte> requests)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(requests.Span, number);
+        return new PeerMessage(from, Part.Replica, new Message.Forward(default, requests, SkipDeduplication: false));
+    }
+
     public static int NumberOf(PeerMessage message) => message.Message switch
     {
         Message.Revoke small => (int)small.Revocation,
         Message.SnapshotChunk bulk => BinaryPrimitives.ReadInt32LittleEndian(bulk.Bytes.Span),
+        Message.Forward forward => BinaryPrimitives.ReadInt32LittleEndian(forward.Requests.Span),
         var other => throw new InvalidOperationException($"{other} has no number."),
     };
 }

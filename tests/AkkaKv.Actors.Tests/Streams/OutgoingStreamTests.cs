@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using AkkaKv.Core;
 
 namespace AkkaKv.Actors.Tests.Streams;
 
@@ -24,6 +25,25 @@ public sealed class OutgoingStreamTests
         }
 
         Assert.Empty(sender.Log.Lines);
+    }
+
+    [Theory]
+    [InlineData(100)]
+    [InlineData(1_000_000)]
+    public void Both_ends_release_the_pooled_buffers_of_a_delivered_message(int bytes)
+    {
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
+        using var listener = new StreamServer(1, endpoints);
+        sender.AwaitConnection(listener);
+        var requests = PooledBuffer.Rent(bytes);
+
+        sender.Send(1, NumberedMessages.Forward(sender.Id, 7, requests));
+
+        Assert.Equal(7, listener.Receive());
+        listener.Do(() => { }); // The listener releases its buffer after the delivery.
+        Assert.Throws<InvariantException>(() => requests.ToArray());
+        Assert.Throws<InvariantException>(() => listener.LastReceived.ToArray());
     }
 
     [Fact]

@@ -40,8 +40,7 @@ internal sealed class StreamServer : IDisposable
         ];
         Incoming = new IncomingStreams(
             _loop, Id, LoopbackPeers.Of(endpoints.Length, streamPort: to => endpoints[to].Port),
-            (from, _, message) => OnReceived(NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!)),
-            certificate, Log)
+            (from, _, message) => OnReceived(from, message), certificate, Log)
         { Links = links, Claims = claims };
         Do(Incoming.Listen);
     }
@@ -55,6 +54,9 @@ internal sealed class StreamServer : IDisposable
 
     /// <summary>The number of messages waiting for <see cref="Receive"/>.</summary>
     public int ReceivedCount => _received.Count;
+
+    /// <summary>The bytes of the last message, excluding pings. They are not retained.</summary>
+    public ReadOnlyMemory<byte> LastReceived { get; private set; }
 
     private IncomingStreams Incoming { get; }
 
@@ -128,12 +130,17 @@ internal sealed class StreamServer : IDisposable
 
     public void Dispose() => Assert.True(_loop.Stop(Timeout));
 
-    private void OnReceived(int number)
+    private void OnReceived(ReplicaId from, ReadOnlyMemory<byte> message)
     {
-        if (number > 0)
-            _received.Add(number);
-        else
+        var number = NumberedMessages.NumberOf(PeerMessageCodec.Decode(message, from)!);
+        if (number <= 0)
+        {
             _lastPing = number;
+            return;
+        }
+
+        LastReceived = message;
+        _received.Add(number);
     }
 
     private sealed class StreamLoop(StreamServer server) : EventLoop("streams")

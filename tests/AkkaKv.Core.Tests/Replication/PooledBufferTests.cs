@@ -16,7 +16,7 @@ public sealed class PooledBufferTests
 
         Assert.Equal(Enumerable.Repeat((byte)7, 10), slice.ToArray());
         PooledBuffer.Release(slice);
-        Assert.True(PooledBuffer.IsReleased(bytes));
+        Assert.True(IsReleased(bytes));
     }
 
     [Fact]
@@ -43,6 +43,23 @@ public sealed class PooledBufferTests
     }
 
     [Theory]
+    [InlineData(Limits.EntryBytesTarget, false)]
+    [InlineData(Limits.EntryBytesTarget + 1, true)]
+    public void Tail_copies_an_entry_or_retains_it_until_it_is_dropped(int payloadBytes, bool isRetained)
+    {
+        var (tail, index, payload) = (new EntryTail(), new LogIndex(1), PooledBuffer.Rent(payloadBytes));
+        payload.Span.Fill(7);
+        tail.Restart(index);
+
+        tail.Add(new Entry(new LogPosition(new Epoch(1, 0, 1), index), 1, EntryKind.Requests, payload));
+        PooledBuffer.Release(payload);
+
+        Assert.Equal((!isRetained, payloadBytes), (IsReleased(payload), tail[index].Payload.Span.Count((byte)7)));
+        tail.DropFirst();
+        Assert.True(IsReleased(payload));
+    }
+
+    [Theory]
     [InlineData(100)]
     [InlineData(100_000)]
     public void Healthy_cluster_releases_the_buffers_of_requests_and_entries(int valueBytes)
@@ -57,16 +74,18 @@ public sealed class PooledBufferTests
 
         Write(cluster, rounds: 5, valueBytes);
 
-        Assert.True(payloads.Count(PooledBuffer.IsReleased) >= 5 * 3);
-        Assert.All(payloads.Where(payload => payload.Length > valueBytes), static payload => Assert.True(PooledBuffer.IsReleased(payload)));
+        Assert.True(payloads.Count(IsReleased) >= 5 * 3);
+        Assert.All(payloads.Where(payload => payload.Length > valueBytes), static payload => Assert.True(IsReleased(payload)));
     }
 
-    [Fact]
-    public void Leader_retains_the_entries_that_a_member_lacks()
+    [Theory]
+    [InlineData(100_000)]
+    [InlineData(Limits.EntryBytesTarget + 1)]
+    public void Leader_retains_the_entries_that_a_member_lacks(int valueBytes)
     {
         var (cluster, fetches) = (RunningWithTail(Limits.LogTailBytes), 0);
         cluster.Isolate(2);
-        Write(cluster, rounds: 3, valueBytes: 100_000, servers: 2);
+        Write(cluster, rounds: 3, valueBytes, servers: 2);
         cluster.Drops = (_, outgoing) =>
         {
             if (outgoing.Message is Message.Fetch) fetches++;
@@ -75,8 +94,10 @@ public sealed class PooledBufferTests
 
         cluster.Run(5_000);
 
-        Assert.Equal((100_000, 0), (cluster.LocalGet(2, "key1")?.Length, fetches));
+        Assert.Equal((valueBytes, 0), (cluster.LocalGet(2, "key1")?.Length, fetches));
     }
+
+    private static bool IsReleased(ReadOnlyMemory<byte> bytes) => Record.Exception(() => _ = bytes.Span.Length) is InvariantException;
 
     private static TestCluster RunningWithTail(int bytes) =>
         TestCluster.Running(configure: settings => settings with { LogTailBytes = bytes });

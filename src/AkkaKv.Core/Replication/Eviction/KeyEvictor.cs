@@ -73,7 +73,8 @@ internal sealed class KeyEvictor(long seed)
         var bytes = 0L;
         for (var database = 0; database <= Databases.ScriptDatabase; database++)
         {
-            if (state.TableOf(database) is not { Count: > 0 } table || state.ExpiriesOf(database) is not { } expiries) continue;
+            if (state.TableOf(database) is not { Count: > 0 } table) continue;
+            var expiries = table.Expiries;
             bytes += database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
                 ? table.Memory.At(state.Rules)
                 : (expiries.LockMemory + (policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(state.Rules);
@@ -85,7 +86,7 @@ internal sealed class KeyEvictor(long seed)
     private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database)
     {
         var (keys, expiring) = state.CountOf(database);
-        return (policy.IsVolatile() ? expiring : keys) - (state.ExpiriesOf(database)?.LockCount ?? 0);
+        return (policy.IsVolatile() ? expiring : keys) - (state.TableOf(database)?.Expiries.LockCount ?? 0);
     }
 
     /// <summary>A lock is never evicted (rule R32). A hash in which only fields expire is not volatile.</summary>
