@@ -25,16 +25,19 @@ internal static class ChurnCommand
         var workloads = flags.Select("--only", ChurnWorkload.All, static workload => workload.Name);
         var (keys, duration, times) = (flags.Count("--keys", 1_000_000), flags.Count("--seconds", 20), flags.Count("--times", 1));
         var cacheMebibytes = flags.Count("--cache-mib", 200);
-        var stores = SelectStores(flags, cacheMebibytes * 1024L * 1024);
+        var cacheBytes = cacheMebibytes * 1024L * 1024;
+        var stores = SelectStores(flags, cacheBytes);
         flags.RejectUnknown();
 
         foreach (var workload in workloads)
         {
+            // Twice its size fills a cache and warms up its eviction. The overwrites choose among all keys.
+            var loadedKeys = workload.Evicts ? (int)Math.Min(keys, 2 * cacheBytes / workload.PayloadBytes) : keys;
             var results = new List<ChurnResult>();
             foreach (var (store, start) in Enumerable.Repeat(stores, times).SelectMany(static round => round))
             {
                 await using var target = await start(workload).ConfigureAwait(false);
-                results.Add(await new ChurnTrial(target, store, workload, keys, TimeSpan.FromSeconds(duration)).RunAsync());
+                results.Add(await new ChurnTrial(target, store, workload, keys, loadedKeys, TimeSpan.FromSeconds(duration)).RunAsync());
                 output.Record("churn.jsonl", results[^1]);
             }
 

@@ -12,6 +12,7 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
     private static readonly Row Peak = new("Peak resident memory (MB)", static run => run.PeakBytes / 1e6);
     private static readonly Row Fork = new("Added by a forked child (MB)", static run => run.ForkBytes / 1e6);
     private static readonly Row Cpu = new("CPU per write (µs)", static run => run.MicrosecondsPerWrite);
+    private static readonly Row ForkCpu = new("Added by forked children (µs)", static run => run.ForkMicrosecondsPerWrite);
     private static readonly Row Restart = new("Restart after `kill -9` (s)", static run => run.RestartSeconds);
 
     private static readonly Row[] Rows =
@@ -25,7 +26,7 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
         new("Keys loaded per second", static run => run.LoadPerSecond),
         new("Overwrites per second", static run => run.WritesPerSecond),
         Cpu,
-        new("Added by forked children (µs)", static run => run.ForkMicrosecondsPerWrite),
+        ForkCpu,
         new("Garbage collection (% of CPU)", static run => run.CollectorPercent),
         new("Bytes written to disk per byte", static run => run.WriteAmplification),
         new("Space on disk (MB)", static run => run.DiskBytes / 1e6),
@@ -47,7 +48,7 @@ internal sealed class ChurnReport(ChurnWorkload workload, int keys, IEnumerable<
     /// <summary>Renders the README's table.</summary>
     public string Headline() => Render(
         FormattableString.Invariant($"One server, {keys:N0} {workload.Name} of {workload.MeanBytes} bytes on average"),
-        [Peak, Fork, Cpu, Restart],
+        [Peak, Fork, Cpu, ForkCpu, Restart],
         []);
 
     private string Render(string title, Row[] rows, string[] baselines)

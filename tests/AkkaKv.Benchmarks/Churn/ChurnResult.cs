@@ -27,7 +27,7 @@ internal sealed record ChurnResult
 
     public required double MicrosecondsPerWrite { get; init; }
 
-    /// <summary>The CPU time of the forked children that ended during the phase; null for a store that does not fork.</summary>
+    /// <summary>The CPU time that forked children used during the phase; null for a store that does not fork.</summary>
     public required double? ForkMicrosecondsPerWrite { get; init; }
 
     /// <summary>The garbage collector's share of the CPU time; null if it has no threads of its own.</summary>

@@ -1,12 +1,15 @@
 using System.Diagnostics;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.Targets;
+using AkkaKv.Resp;
 using AkkaKv.Verification.Load;
 
 namespace AkkaKv.Benchmarks.Churn;
 
 /// <summary>Loads a new server, overwrites its keys at random, kills and restarts it, and verifies its data.</summary>
-internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnWorkload workload, int keys, TimeSpan duration)
+/// <remarks>The load writes the first <c>loadedKeys</c> keys, and the overwrites choose among all <c>keys</c>.</remarks>
+internal sealed class ChurnTrial(
+    IRestartableTarget target, string store, ChurnWorkload workload, int keys, int loadedKeys, TimeSpan duration)
 {
     public const int Connections = 4;
     public const int BatchLength = 100;
@@ -14,12 +17,16 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
     /// <summary>A cache may evict further keys when it starts, so its key count only has to stay within this share.</summary>
     private const double CacheSizeTolerance = 0.1;
 
+    /// <summary>The value of the last write before the kill.</summary>
+    private const string LastValue = "last";
+
+    /// <summary>The time in which .NET finishes starting up. Redis is idle as soon as it replies.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan EvictionSettleTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan VerifyTime = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ForkPollInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly Dataset _data = new(keys, workload.MeanBytes, variesLength: true);
+    private readonly Dataset _data = new(loadedKeys, workload.MeanBytes, variesLength: true);
 
     private readonly LoadOptions _options = new()
     {
@@ -39,22 +46,26 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
     /// <exception cref="InvalidOperationException">A reply was wrong or missing, or the restart changed the data.</exception>
     public async Task<ChurnResult> RunAsync()
     {
-        await Task.Delay(IdleTime).ConfigureAwait(false);
-        var idle = Sample();
+        if (!Forks)
+            await Task.Delay(IdleTime).ConfigureAwait(false);
+        var idle = await SampleAsync().ConfigureAwait(false);
         var load = await RunPhaseAsync("loading", _options with { IsFill = true }).ConfigureAwait(false);
-        var before = Sample();
+        _data.Grow(keys);
+        var before = await SampleAsync().ConfigureAwait(false);
         var (overwrites, longestGet, longestSet) = await OverwriteAsync().ConfigureAwait(false);
-        var after = Sample();
-        if (workload.Evicts)
+        var after = await SampleAsync().ConfigureAwait(false);
+        if (workload.Evicts && !Forks)
             await Task.Delay(EvictionSettleTime).ConfigureAwait(false); // AkkaKv evicts in the background, behind the writes.
         var (usedMemory, keysHeld) = (Info("memory", "used_memory"), CountKeys());
 
+        Request("SET", ProbeClients.KeyOf(0), LastValue);
         target.Kill(0);
         var diskBytes = new DirectoryInfo(target.DataDirectory(0)).EnumerateFiles("*", SearchOption.AllDirectories)
             .Sum(static file => file.Length);
         var clock = Stopwatch.StartNew();
         await target.StartAndWaitAsync(0).ConfigureAwait(false);
-        var (restart, restarted) = (clock.Elapsed, Sample());
+        VerifyLastWrite();
+        var (restart, restarted) = (clock.Elapsed, await SampleAsync().ConfigureAwait(false));
         await VerifyAsync(keysHeld).ConfigureAwait(false);
 
         var writes = overwrites.Replies;
@@ -66,7 +77,9 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
             KeysHeld = keysHeld,
             IdleBytes = idle.ResidentBytes,
             PeakBytes = after.PeakResidentBytes,
-            ForkBytes = Forks ? _forkBytes : null,
+
+            // A running child reports its memory only every few seconds, beginning with almost none.
+            ForkBytes = Forks ? Math.Max(_forkBytes, after.ChildBytes) : null,
             UsedMemoryBytes = usedMemory,
             LoadPerSecond = load.PerSecond,
             WritesPerSecond = overwrites.PerSecond,
@@ -94,6 +107,14 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
         return errors == 0 ? (result, reads.Max(), writes.Max()) : throw Failure($"{errors} requests of the other clients failed.");
     }
 
+    /// <summary>Checks that the whole log was replayed. <see cref="VerifyAsync"/> accepts any version of a value.</summary>
+    private void VerifyLastWrite()
+    {
+        var reply = Request("GET", ProbeClients.KeyOf(0));
+        if (reply.IsNull ? !workload.Evicts : reply.Text != LastValue)
+            throw Failure($"the last write before the kill was lost: its key has the value {reply}.");
+    }
+
     /// <summary>Checks the number of keys, and the values of random ones.</summary>
     private async Task VerifyAsync(long keysBefore)
     {
@@ -118,13 +139,15 @@ internal sealed class ChurnTrial(IRestartableTarget target, string store, ChurnW
     }
 
     /// <summary>Counts the workload's keys.</summary>
-    private long CountKeys()
+    private long CountKeys() => Request("DBSIZE").Integer - Request("EXISTS", ProbeClients.KeyOf(0)).Integer;
+
+    private RespValue Request(params string[] command)
     {
         using var client = new RawClient(target.Servers[0].Port);
-        return client.Require("DBSIZE").Integer - client.Require("EXISTS", ProbeClients.KeyOf(0)).Integer;
+        return client.Require(command);
     }
 
-    private ProcessSample Sample() => ProcessSample.Take(Info("server", "process_id"));
+    private Task<ProcessSample> SampleAsync() => ProcessSample.TakeAsync(Info("server", "process_id"));
 
     private long Info(string section, string field)
     {

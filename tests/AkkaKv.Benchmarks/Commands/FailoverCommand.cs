@@ -15,7 +15,8 @@ internal static class FailoverCommand
         """;
 
     private static readonly TimeSpan SteadyPeriod = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan FaultPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FaultPeriodMin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FaultPeriodMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan WriteInterval = TimeSpan.FromMilliseconds(10);
 
     public static async Task<int> RunAsync(Flags flags, Output output)
@@ -81,21 +82,31 @@ internal static class FailoverCommand
 
     /// <summary>
     /// Writes at a fixed rate, without waiting for replies. A client that waited would measure its own timeout whenever a store loses a
-    /// request with its leader.
+    /// request with its leader. Stops at the first successful write that began after <see cref="FaultPeriodMin"/>.
     /// </summary>
     /// <returns>The longest time without a successful write, and the number of failed writes.</returns>
     private static async Task<(TimeSpan Pause, int Failed)> WriteAsync(IFailoverTarget target, int server)
     {
         var (clock, writes) = (Stopwatch.StartNew(), new List<Task<TimeSpan?>>());
         using var timer = new PeriodicTimer(WriteInterval);
-        while (clock.Elapsed < SteadyPeriod + FaultPeriod && await timer.WaitForNextTickAsync().ConfigureAwait(false))
+        using var stop = new CancellationTokenSource(SteadyPeriod + FaultPeriodMax);
+        while (!stop.IsCancellationRequested && await timer.WaitForNextTickAsync().ConfigureAwait(false))
             writes.Add(WriteOnceAsync());
 
+        var stopped = clock.Elapsed;
         var ends = await Task.WhenAll(writes).ConfigureAwait(false);
-        var marks = ends.OfType<TimeSpan>().Append(SteadyPeriod / 2).Append(SteadyPeriod + FaultPeriod)
+        var marks = ends.OfType<TimeSpan>().Append(SteadyPeriod / 2).Append(stopped)
             .Where(static end => end >= SteadyPeriod / 2).Order().ToList(); // The first second opens connections and compiles code.
         return (marks.Zip(marks.Skip(1), static (earlier, later) => later - earlier).Max(), ends.Count(static end => end is null));
 
-        async Task<TimeSpan?> WriteOnceAsync() => await target.TryWriteAsync(server).ConfigureAwait(false) ? clock.Elapsed : null;
+        async Task<TimeSpan?> WriteOnceAsync()
+        {
+            var isLate = clock.Elapsed >= SteadyPeriod + FaultPeriodMin;
+            if (!await target.TryWriteAsync(server).ConfigureAwait(false))
+                return null;
+            if (isLate)
+                await stop.CancelAsync().ConfigureAwait(false);
+            return clock.Elapsed;
+        }
     }
 }
