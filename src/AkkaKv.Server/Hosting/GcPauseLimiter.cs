@@ -17,7 +17,7 @@ internal sealed class GcPauseLimiter
     /// The growth of the heap that starts a background collection. The runtime would wait until the heap has almost doubled, although slabs
     /// cost a collection nothing. A quarter of the small objects is added, because their number determines its cost.
     /// </summary>
-    private const long GrowthBytesMax = 8L << 20;
+    private const long GrowthBytesMax = 4L << 20;
 
     private const int Oldest = 2;
 
@@ -40,7 +40,8 @@ internal sealed class GcPauseLimiter
         }
 
         var full = GC.GetGCMemoryInfo(GCKind.Background);
-        var limit = full.HeapSizeBytes - full.FragmentedBytes + GrowthBytesMax + (full.GenerationInfo[Oldest].SizeAfterBytes / 4);
+        var smallObjectBytes = full.GenerationInfo[Oldest].SizeAfterBytes - full.GenerationInfo[Oldest].FragmentationAfterBytes;
+        var limit = full.HeapSizeBytes - full.FragmentedBytes + GrowthBytesMax + (smallObjectBytes / 4);
         var isDue = full.Index != _startedAfter && GC.GetTotalMemory(forceFullCollection: false) > limit;
         if (isDue) GC.Collect(Oldest, GCCollectionMode.Forced, blocking: false);
         _ = new GcPauseLimiter(bytes, isDue ? full.Index : _startedAfter);

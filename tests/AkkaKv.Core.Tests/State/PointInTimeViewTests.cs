@@ -1,4 +1,6 @@
+using System.Buffers;
 using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.Replication;
 using static AkkaKv.Core.Tests.State.TestLog;
 
 namespace AkkaKv.Core.Tests.State;
@@ -45,6 +47,38 @@ public sealed class PointInTimeViewTests
             ReadAll(view, items);
             Assert.Equal(expected, items.Order(StringComparer.Ordinal));
         }
+    }
+
+    /// <summary>Between the bursts the reader catches up, so the memory of the old versions is reused.</summary>
+    [Fact]
+    public void View_returns_the_old_versions_of_all_sizes_and_types_after_bursts_of_writes()
+    {
+        const int keys = 3_000;
+        var log = AtLevel(FeatureLevel.Current);
+        for (var i = 0; i < keys; i++)
+        {
+            var text = $"{i}".PadRight(i % 100 == 0 ? 7_900 + (i / 5) : i % 900, '.');
+            if (i % 3 == 1) log.Do("HSET", $"k{i}", "field", text);
+            else if (i % 3 == 2) log.Do("ZADD", $"k{i}", "2", "first", "1", text);
+            else log.Do("SET", $"k{i}", text);
+            if (i % 2 == 0) log.Do("PEXPIRE", $"k{i}", $"{1_000_000 + i}");
+        }
+
+        var expected = StateDigest.Of(log.State);
+        using var view = log.State.OpenView();
+        var (writer, bytes) = (new SnapshotWriter(view), new ArrayBufferWriter<byte>());
+        foreach (var burst in Enumerable.Range(0, keys).Chunk(keys / 3))
+        {
+            log.Do(["DEL", .. burst.Select(static i => $"k{i}")]);
+            Assert.InRange(view.UnreadCopyBytes, 256 * 1024, 2 * 1024 * 1024);
+            while (view.UnreadCopyBytes > 0) Assert.True(writer.WriteNext(bytes));
+        }
+
+        while (writer.WriteNext(bytes))
+        {
+        }
+
+        Assert.Null(expected.FindDifference(StateDigest.Of(TestStorage.Decode(bytes.WrittenSpan))));
     }
 
     [Fact]

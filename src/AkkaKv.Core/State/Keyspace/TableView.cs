@@ -13,11 +13,15 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     /// <summary>The most preserved items in one batch.</summary>
     private const int BatchMax = 256;
 
-    /// <summary>By how much the objects of a copy and its place in the queue exceed its record.</summary>
+    /// <summary>By how much a preserved object and its place in the queue exceed its estimate.</summary>
     private const int CopyOverheadBytes = 128;
 
     private readonly Lock _gate = new();
+    private readonly RecordQueue _preservedRecords = new();
+
+    /// <summary>The other preserved items: objects, long records, and the keys of a view without values.</summary>
     private readonly Queue<(Item Item, long Bytes)> _preserved = new();
+
     private readonly RecordItem _view = new();
 
     /// <summary>The addresses of the partition that is being read. An object's own changes when it moves out of a staging area.</summary>
@@ -38,7 +42,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     /// <param name="isInUse">Tells whether the table is still part of the state, which it is not after a flush.</param>
     public long RetainedBytes(Predicate<KeyTable> isInUse)
     {
-        lock (_gate) return _table is null ? 0 : _preservedBytes + (isInUse(_table) ? 0 : _table.Memory.Bytes);
+        lock (_gate) return _table is null ? 0 : _preservedRecords.Bytes + _preservedBytes + (isInUse(_table) ? 0 : _table.Memory.Bytes);
     }
 
     /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
@@ -48,6 +52,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
         {
             lock (_gate)
             {
+                while (items.Count < BatchMax && _preservedRecords.TryDequeue(_view)) items.Add(_view.Pin());
                 while (items.Count < BatchMax && _preserved.TryDequeue(out var next))
                 {
                     items.Add(next.Item);
@@ -76,11 +81,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
             if (partition < _nextPartition) return true;
             if (old != default && !IsExcluded(old))
             {
-                var item = _table.Heap.Read(old, hash, _view)!;
-                var sharesPages = item is CollectionItem && replacement.IsObject;
-                var bytes = CopyOverheadBytes + (sharesPages ? 0 : item.Memory.Bytes);
-                _preserved.Enqueue((item is RecordItem record ? record.As(access) : item, bytes));
-                _preservedBytes += bytes;
+                Enqueue(_table.Heap.Read(old, hash, _view)!, replacement);
                 Exclude(old);
             }
 
@@ -95,6 +96,7 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
         lock (_gate)
         {
             Volatile.Write(ref _table, null);
+            _preservedRecords.Clear();
             _preserved.Clear();
             _preservedBytes = 0;
             _preserved.TrimExcess();
@@ -124,6 +126,15 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
             items.RemoveRange(count, items.Count - count);
             Volatile.Write(ref _nextPartition, number + 1);
         }
+    }
+
+    private void Enqueue(Item item, BlockAddress replacement)
+    {
+        if (access == ItemAccess.Copy && item is RecordItem whole && _preservedRecords.TryEnqueue(whole)) return;
+        var sharesPages = item is CollectionItem && replacement.IsObject;
+        var bytes = CopyOverheadBytes + (sharesPages ? 0 : item.Memory.Bytes);
+        _preserved.Enqueue((item is RecordItem record ? record.As(access) : item, bytes));
+        _preservedBytes += bytes;
     }
 
     private bool IsExcluded(BlockAddress address) =>

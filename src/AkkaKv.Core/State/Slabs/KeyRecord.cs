@@ -12,12 +12,14 @@ internal readonly record struct RecordHeader(
     /// <summary>The offset of the key in the record.</summary>
     public int KeyOffset => KeyRecord.HeaderBytes(ExpireAt != Item.NoExpiry, OrderLength > 0);
 
+    /// <summary>The length of the record, before it is rounded up to a size class.</summary>
+    public long Bytes => (long)KeyOffset + KeyLength + ValueLength + OrderLength;
+
     /// <summary>True if a record can hold the key. It depends only on the contents, so all replicas agree.</summary>
-    public bool Fits => KeyLength <= KeyRecord.KeyBytesMax && Version.Value <= KeyRecord.VersionMax
-        && (long)KeyOffset + KeyLength + ValueLength + OrderLength <= SizeClass.BlockBytesMax;
+    public bool Fits => KeyLength <= KeyRecord.KeyBytesMax && Version.Value <= KeyRecord.VersionMax && Bytes <= SizeClass.BlockBytesMax;
 
     /// <summary>The size class of a record that <see cref="Fits"/>.</summary>
-    public int Class => SizeClass.NumberFor(KeyOffset + KeyLength + ValueLength + OrderLength);
+    public int Class => SizeClass.NumberFor((int)Bytes);
 
     public static RecordHeader OfString(int keyLength, ReadOnlySpan<byte> value, LogIndex version, long expireAt) =>
         new(ItemType.String, version, expireAt, keyLength, value.Length, IsLock: expireAt != Item.NoExpiry && LockValue.Matches(value));
