@@ -42,12 +42,17 @@ internal sealed class ViewGuard(IClock clock, Func<HeapFigures> measure)
     {
         if (state.Views.Any)
             Watch(state.Views.All);
-        if (_watched.Count == 0 || clock.Now < _checkAt)
+        if (_watched.Count == 0 || (clock.Now < _checkAt && !state.IsMetadataOnly))
             return;
 
         _checkAt = clock.Now + Interval;
         _watched.RemoveAll(static watched => watched.View.IsClosed || watched.View.IsAbandoned);
-        if (_watched.Count > 0)
+        if (_watched.Count == 0)
+            return;
+
+        if (state.IsMetadataOnly)
+            MakeRoomForLoading(state, measure());
+        else
             AbandonIfShort(state, measure());
     }
 
@@ -61,6 +66,16 @@ internal sealed class ViewGuard(IClock clock, Func<HeapFigures> measure)
     }
 
     private bool IsWatched(PointInTimeView view) => _watched.Exists(watched => watched.View == view);
+
+    /// <summary>The state that is being loaded has no size yet, and may need the whole heap.</summary>
+    private void MakeRoomForLoading(KeyValueState state, HeapFigures heap)
+    {
+        foreach (var (view, _) in _watched)
+        {
+            if (state.RetainedBy(view) > NegligibleShare * heap.Limit)
+                view.Abandon("this server needs the memory to load another server's snapshot");
+        }
+    }
 
     private void AbandonIfShort(KeyValueState state, HeapFigures heap)
     {

@@ -63,6 +63,20 @@ public sealed class ViewGuardTests
     }
 
     [Theory]
+    [InlineData(0, false)]
+    [InlineData(9, true)]
+    public void View_of_a_replaced_state_makes_room_at_once_for_the_state_that_is_being_loaded(int megabytes, bool isAbandoned)
+    {
+        Write(megabytes);
+        using var view = _state.OpenView();
+        Check();
+
+        _guard.Check(new KeyValueState(ClusterId.None) { IsMetadataOnly = true });
+
+        Assert.Equal(isAbandoned, view.IsAbandoned);
+    }
+
+    [Theory]
     [InlineData(0.5, true)]
     [InlineData(0.93, false)]
     public void Oldest_view_is_abandoned_if_the_live_heap_has_grown_to_the_limit(double liveBefore, bool isAbandoned)
