@@ -17,8 +17,10 @@ internal sealed class SnapshotReader
     /// </summary>
     private const int LastGrowthFactor = 32;
 
+    private const int BufferBytesMin = 2 * SnapshotFormat.BlockBytesTarget;
+
     /// <summary>The received bytes from <see cref="_offset"/> on, which do not form a complete block yet.</summary>
-    private byte[] _buffer = new byte[2 * SnapshotFormat.BlockBytesTarget];
+    private byte[] _buffer = new byte[BufferBytesMin];
     private int _bufferLength;
     private long _offset;
 
@@ -68,6 +70,9 @@ internal sealed class SnapshotReader
     /// <summary>The number of bytes parsed so far.</summary>
     public long Length => _offset;
 
+    /// <summary>The size of the buffer for incomplete blocks.</summary>
+    internal int BufferBytes => _buffer.Length;
+
     /// <summary>True once the footer has been read. No bytes may follow it.</summary>
     public bool IsComplete => _assembler.IsComplete;
 
@@ -91,6 +96,9 @@ internal sealed class SnapshotReader
         {
         }
 
+        // A long buffer that the next block outgrows is dropped while it is nearly empty. Growing it would need room for both values.
+        var needed = Math.Max(rest.Length, BufferBytesMin);
+        if (_blockBytes + bytes.Length > _buffer.Length && needed < _buffer.Length / LastGrowthFactor) _buffer = new byte[needed];
         rest.CopyTo(_buffer);
         _bufferLength = rest.Length;
     }
