@@ -220,6 +220,23 @@ public sealed class SegmentReuseTests
         Assert.DoesNotContain(name, _disk.Names);
     }
 
+    [Theory]
+    [InlineData(FileNames.ReusedSegment)]
+    [InlineData("snapshot")]
+    public void Reserve_makes_room_for_the_name_of_a_new_segment_or_snapshot(string prefix)
+    {
+        using var storage = OpenWithSpare();
+        long? fullAt = null;
+        _disk.Inject = operation => operation.Call == FileCall.Rename && operation.Name.StartsWith(prefix, StringComparison.Ordinal)
+            && _disk.UsedBytes >= (fullAt ??= _disk.UsedBytes) ? new(FaultKind.Error, SimulatedFileSystem.NoSpace) : default;
+
+        Append(storage, 7, 8);
+        storage.TakeSnapshot(8);
+
+        Assert.NotNull(fullAt);
+        Assert.Equal((8, 8), (storage.Log.Last.Value, storage.Log.Base.Index.Value));
+    }
+
     [Fact]
     public void Spares_of_an_earlier_run_are_not_reused_and_their_space_stays_reserved()
     {

@@ -134,7 +134,7 @@ internal sealed class SnapshotDirectory
             length = reader.Length; // The writer counts its last frame as a full one.
         }
 
-        _files.Rename(writer.TemporaryName, name);
+        Reserve.RunWithReserve(() => _files.Rename(writer.TemporaryName, name));
         _files.SyncDirectory();
         lock (_lock)
         {

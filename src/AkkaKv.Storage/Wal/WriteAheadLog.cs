@@ -367,7 +367,7 @@ internal sealed class WriteAheadLog : IDisposable, ILogView
     {
         var name = FileNames.Segment(segment.First);
         segment.File.Dispose();
-        _files.Rename(segment.File.Name, name);
+        _snapshots.Reserve.RunWithReserve(() => _files.Rename(segment.File.Name, name)); // The directory may need another block.
         if (segment.IsReused || segment.First < Current.First) _files.SyncDirectory();
         var named = segment with { File = _files.Open(name) };
 
