@@ -345,7 +345,7 @@ public sealed record KeyValueStoreOptions
     internal long DefaultCommandMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6;
 
     /// <summary>An explicit <see cref="MaxCommandMemory"/> is never lowered.</summary>
-    internal HeapRoom HeapRoom => new(MaxCommandMemory > 0 ? 0 : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+    internal HeapRoom HeapRoom => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) { KeepsLimits = MaxCommandMemory > 0 };
 
     /// <summary>The memory for the output of clients, beside that of one large command: an eighth of what the data leaves.</summary>
     internal long OutputBytes =>

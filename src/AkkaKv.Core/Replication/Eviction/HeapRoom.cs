@@ -16,11 +16,14 @@ internal readonly record struct HeapRoom(long HeapBytes)
     /// <summary>The heap divided by this number is left to everything else.</summary>
     private const int ReserveDivisor = 16;
 
+    /// <summary>True if the operator has set the limits of a command, so that <see cref="Limit"/> does not lower them.</summary>
+    public bool KeepsLimits { get; init; }
+
     /// <summary>Returns true if the heap has room for data of this size, and twice the reserve.</summary>
     public bool Fits(long bytes) => HeapBytes == 0 || bytes <= HeapBytes - (2 * HeapBytes / ReserveDivisor);
 
     /// <summary>Returns a limit for one command, or less if the heap has no room for that beside the data.</summary>
-    public long Limit(long bytesMax, long dataBytes) => HeapBytes == 0
+    public long Limit(long bytesMax, long dataBytes) => HeapBytes == 0 || KeepsLimits
         ? bytesMax
         : Math.Min(bytesMax, Math.Max(BytesMin, (HeapBytes - (HeapBytes / ReserveDivisor) - dataBytes) / Copies));
 }
