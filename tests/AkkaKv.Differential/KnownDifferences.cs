@@ -8,6 +8,7 @@ internal static class KnownDifferences
     private const string Syntax = "ERR syntax error";
     private const string Max = "9223372036854775807";
     private const string Min = "-9223372036854775808";
+    private const double DecimalTolerance = 1e-15;
 
     /// <summary>Errors that Redis finds by reading the key, before it has validated all arguments.</summary>
     private static readonly string[] KeyErrors =
@@ -29,7 +30,7 @@ internal static class KnownDifferences
             && (d.Expected.IsError ? IsKeyError(d.Expected) : d.IsKeyMissing || IsAboutMissingGroup(d))),
         ("another of several errors is reported", d => d.Expected.IsError && d.Actual.IsError && OtherValidationOrder.Contains(d.Step.Name)
             && (d.Expected.Text == Syntax || d.Actual.Text == Syntax || Rejects(d, "ERR radius cannot be negative")
-                || d.Step.Name is "BLMPOP" or "BZMPOP" or "XADD" or "INCRBYFLOAT")),
+                || d.Step.Name is "BLMPOP" or "BZMPOP" or "XADD" or "INCRBYFLOAT" || HasBadBoundsAndExpiry(d))),
         ("numbers must be plain decimals", HasCNumber),
         ("there is no negative zero", d => d.Expected.ToString().Replace("-0", "0") == d.Actual.ToString().Replace("-0", "0")),
         ("infinity times zero is zero", d => d.Step.Name.StartsWith("ZINTER", StringComparison.Ordinal) && d.Step.Has("WEIGHTS")
@@ -57,7 +58,8 @@ internal static class KnownDifferences
         ("errors quote binary arguments as UTF-8", d => d.Expected.IsError && d.Step.Arguments.Any(IsBinary)
             && Rejects(d, d.Expected.Text.Split('\'', '\xff')[0])),
         ("decimal arithmetic", d => d.Step.Name is "INCRBYFLOAT" or "HINCRBYFLOAT" or "INCREX" && Succeeds(d) && !d.IsInContents
-            && (d.Step.Name != "INCREX" || d.Step.Has("BYFLOAT")) && AreClose(d.Expected, d.Actual, tolerance: 1e-15)),
+            && (d.Step.Name != "INCREX" || d.Step.Has("BYFLOAT"))
+            && (AreClose(d.Expected, d.Actual, DecimalTolerance) || HasRoundedIncrement(d))),
         ("surplus arguments of XPENDING are rejected", d => d.Step.Name == "XPENDING" && d.Step.Arguments.Count > 7 && Rejects(d, Syntax)),
         ("commands have time and memory limits", d => Rejects(d, "ERR the command needs more")),
     ];
@@ -95,6 +97,18 @@ internal static class KnownDifferences
     private static bool IsKeyError(Reply error) => KeyErrors.Any(prefix => error.Text.StartsWith(prefix, StringComparison.Ordinal));
 
     private static bool IsAboutMissingGroup(Difference d) => d.Step.Name is "XACK" or "XACKDEL" && Rejects(d, "ERR Invalid stream ID");
+
+    /// <summary>True if Redis rejects the bounds of INCREX, and AkkaKv its expiry.</summary>
+    private static bool HasBadBoundsAndExpiry(Difference d) => d.Expected.Text.Split(' ') is ["ERR", "LBOUND" or "UBOUND", ..]
+        && (Rejects(d, "ERR invalid expire time") || Rejects(d, "ERR value is not an integer"));
+
+    /// <summary>Redis derives the increment that INCREX reports from the rounded sum, so its error is relative to that sum.</summary>
+    private static bool HasRoundedIncrement(Difference d) => d.Expected.Items is [var sum, var expected]
+        && d.Actual.Items is [var actualSum, var actual] && AreClose(sum, actualSum, DecimalTolerance)
+        && Math.Abs(NumberOf(expected) - NumberOf(actual)) <= DecimalTolerance * Math.Abs(NumberOf(sum));
+
+    private static double NumberOf(Reply reply) =>
+        double.TryParse(reply.Text, CultureInfo.InvariantCulture, out var number) ? number : double.NaN;
 
     /// <summary>True if AkkaKv rejects a number in a notation that only C's conversion functions accept.</summary>
     private static bool HasCNumber(Difference d) => d.Actual.IsError && d.Actual.Text switch
