@@ -67,7 +67,7 @@ public sealed class PointInTimeViewTests
         var expected = StateDigest.Of(log.State);
         using var view = log.State.OpenView();
         var (writer, bytes) = (new SnapshotWriter(view), new ArrayBufferWriter<byte>());
-        foreach (var burst in Enumerable.Range(0, keys).Chunk(keys / 3))
+        foreach (var burst in Enumerable.Range(0, keys).Chunk(keys / 2))
         {
             log.Do(["DEL", .. burst.Select(static i => $"k{i}")]);
             Assert.InRange(view.UnreadCopyBytes, 256 * 1024, 2 * 1024 * 1024);
