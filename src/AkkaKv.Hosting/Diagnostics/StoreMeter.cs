@@ -20,9 +20,12 @@ internal sealed class StoreMeter : IDisposable
 
     [SuppressMessage("Usage", "CA2213", Justification = "Change disposes it.")]
     private Meter? _meter;
+
+    /// <summary>Weak, because the statistics refer to the data, which must not outlive its replacement by a snapshot.</summary>
+    private readonly WeakReference<Moment?> _statistics = new(null);
+
     private bool _isRunning;
     private bool _isDisposed;
-    private Moment? _statistics;
     private long _readAt;
 
     public StoreMeter(KeyValueStore store)
@@ -80,9 +83,12 @@ internal sealed class StoreMeter : IDisposable
         lock (_lock)
         {
             var now = Environment.TickCount64;
-            if (_statistics is null || now - _readAt > CacheMilliseconds)
-                (_statistics, _readAt) = (_store.ReadStatistics(), now);
-            return _statistics;
+            if (now - _readAt <= CacheMilliseconds && _statistics.TryGetTarget(out var cached))
+                return cached;
+            var statistics = _store.ReadStatistics();
+            _statistics.SetTarget(statistics);
+            _readAt = now;
+            return statistics;
         }
     }
 }
