@@ -128,11 +128,13 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>Returns true if an open staging area may not grow.</summary>
     public bool IsFullForStaging(KeyValueState state, Instant now)
     {
-        if (state.Staging.Area is null || LimitAt(state, now) is not { Max: > 0 and var max } limit) return false;
-        if (state.Shard?.Incoming is null) return state.MemoryBytes >= max + RestoreAllowance(state, max);
+        if (state.Staging.Area is null) return false;
 
         // The end of a move copies its records, and cannot be refused. One slot may be of any size.
-        if (!settings.HeapRoom.Fits(state.MemoryBytes + state.StagedBytes)) return true;
+        var isMove = state.Shard?.Incoming is not null;
+        if (isMove && !settings.HeapRoom.Fits(state.MemoryBytes + state.StagedBytes)) return true;
+        if (LimitAt(state, now) is not { Max: > 0 and var max } limit) return false;
+        if (!isMove) return state.MemoryBytes >= max + RestoreAllowance(state, max);
         return LeaderEvicts(state, limit, now) && KeyEvictor.CandidatesIn(state, limit.Policy) > 0
             ? state.MemoryBytes >= max && state.StagedBytes >= max / MoveEvictionDivisor
             : state.MemoryBytes >= MaxForMoves(max);
