@@ -32,6 +32,9 @@ internal class ProtocolRules
     /// <summary>R4, R11: an entry that was unloaded at startup may be uncommitted, and is replaced like any other.</summary>
     public virtual bool MayTruncate(bool isUnloaded) => true;
 
+    /// <summary>R11: entries that cannot be applied yet do not accumulate in memory.</summary>
+    public virtual bool UnloadsBacklog => true;
+
     /// <summary>R1: a promise to a new leader ends the lease of the old one at once.</summary>
     public virtual bool PromiseEndsLease => true;
 

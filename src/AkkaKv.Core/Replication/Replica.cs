@@ -193,8 +193,14 @@ internal sealed class Replica : IReplicaView
     /// <summary>The last applied entry.</summary>
     private LogIndex Applied => State.AppliedIndex;
 
+    /// <summary>The bytes of the entries in memory that are durable and committed, but not applied.</summary>
+    internal long CommittedBacklogBytes => _log.BytesAfter(Applied) - _log.BytesAfter(LogIndex.Max(Applied, DurablyCommitted));
+
     /// <summary>The last entry that is known to match the log of the leader: on disk or, with option R, in memory.</summary>
     private LogIndex Matched => _settings.CountReceived ? _follower.Received : _follower.Verified;
+
+    /// <summary>The last entry that is known to be committed, and can be read from this disk.</summary>
+    private LogIndex DurablyCommitted => LogIndex.Min(_leader.Commit, _follower.Verified);
 
     /// <summary>The last entry that may be applied now.</summary>
     private LogIndex Committed => State.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
@@ -304,6 +310,7 @@ internal sealed class Replica : IReplicaView
         var now = _clock.Now;
         if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
+        if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, DurablyCommitted);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
@@ -396,6 +403,7 @@ internal sealed class Replica : IReplicaView
         }
 
         if (HasStopped || !_snapshots.TryInstall(transfer, position, out var seeded)) return;
+        _follower.MarkPendingIn(state);
         ReplaceState(state);
         _divergence.OnSnapshotInstalled(position.Index, _disk.LastTicket);
         _clients.Reads.RefuseAll(ReplyStatus.Loading);
@@ -416,7 +424,7 @@ internal sealed class Replica : IReplicaView
     public void OnSnapshotLoaded(KeyValueState state)
     {
         if (HasStopped || state.Applied != State.Applied) return; // Another snapshot was installed since.
-        for (var index = Applied.Next; index <= _log.Last.Index; index = index.Next) state.MarkPending(_log[index]);
+        _follower.MarkPendingIn(state);
         ReplaceState(state);
         StopServingIfDiverged();
         AdvanceCommit();
@@ -607,9 +615,9 @@ internal sealed class Replica : IReplicaView
         StopServingIfDiverged();
         if (!IsDiverged) return;
         if (_divergence.TryClearAlarm(_snapshots.Latest, _disk.Persisted)) _status.Publish(now);
-        if (_divergence.Repair.Advance(round, _leader.Peers, _log.BytesAfter(Applied), now) is not { } source) return;
-        Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, _follower.LoadedAfter.Next));
-        if (_log.Last.Index == _follower.LoadedAfter) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
+        if (_divergence.Repair.Advance(round, _leader.Peers, _log.BacklogBytes(Applied), now) is not { } source) return;
+        Ready.ToReplica(source, new Message.RequestSnapshot(_acceptor.Promised, Applied.Next));
+        if (_log.Last.Index == Applied) _forwarder.ProposeNoOp(_acceptor.Promised, Ready, now);
     }
 
     private void OnLimitMemory(Message.LimitMemory limit)

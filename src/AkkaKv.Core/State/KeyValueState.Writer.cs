@@ -128,6 +128,13 @@ public sealed partial class KeyValueState
         Volatile.Write(ref _lastLog, last.Value);
     }
 
+    /// <summary>Marks all keys as pending up to an index, in place of unloaded entries that another state has marked.</summary>
+    internal void MarkAllPending(LogIndex last, KeyValueState marked)
+    {
+        MarkAllPending(last);
+        (_lastLarge, _usersPending, _lastLogTimestamp) = (marked._lastLarge, marked._usersPending, marked._lastLogTimestamp);
+    }
+
     /// <summary>Records that the entries after <paramref name="last"/>, none of them applied, were removed from the log.</summary>
     /// <param name="last">The new last entry.</param>
     /// <param name="timestamp">The timestamp of that entry.</param>

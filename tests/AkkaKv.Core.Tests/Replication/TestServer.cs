@@ -29,6 +29,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
     /// <summary>Called just before an installed snapshot is loaded.</summary>
     public Action? OnLoading { get; set; }
 
+    /// <summary>Whether the test, and not the server, reports that an installed snapshot has been loaded.</summary>
+    public bool HoldsLoading { get; set; }
+
     /// <summary>Whether the test, and not the server, reports that a large entry has been executed.</summary>
     public bool HoldsLargeEntries { get; set; }
 
@@ -184,7 +187,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
                 break;
             case Effect.LoadSnapshot:
                 OnLoading?.Invoke();
-                replica.OnSnapshotLoaded(Storage.Recover().State);
+                if (!HoldsLoading) replica.OnSnapshotLoaded(Storage.Recover().State);
                 break;
         }
     }

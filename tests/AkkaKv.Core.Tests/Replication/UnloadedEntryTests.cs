@@ -1,9 +1,10 @@
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.Tests.Replication;
 
-/// <summary>Tests restarts with more log after the snapshot than a replica loads (rule R11).</summary>
+/// <summary>Tests replicas with more unapplied log than they keep in memory (rule R11).</summary>
 public sealed class UnloadedEntryTests
 {
     private const int Overwrites = 200;
@@ -87,6 +88,61 @@ public sealed class UnloadedEntryTests
     }
 
     [Fact]
+    public void Entries_that_arrive_while_a_snapshot_is_loaded_wait_on_disk_and_stay_pending()
+    {
+        var server = _cluster.Servers[2];
+        server.HoldsLoading = true;
+        _cluster.Isolate(2);
+        for (var i = 1; i <= Overwrites; i++) Write("k", ValueOf(i));
+        _cluster.Run(2_000);
+        foreach (var other in _cluster.Servers[..2]) other.TakeSnapshot();
+        _cluster.Heal();
+        _cluster.Run(5_000);
+        var replica = server.Replica!;
+        Assert.True(replica.State.IsMetadataOnly);
+
+        Write("first", "2");
+        for (var i = 1; i <= Overwrites; i++) Write("k", ValueOf(Overwrites + i));
+        _cluster.Run(100);
+
+        Assert.Equal(_cluster.Servers[0].Replica!.Status.Last, replica.Status.Last);
+        Assert.InRange(replica.CommittedBacklogBytes, 0, _cluster.Settings(default).BacklogBytesMax);
+        var loaded = server.Storage.Recover().State;
+        replica.OnSnapshotLoaded(loaded);
+        Assert.True(loaded.LastWriteTo("first"u8) > loaded.AppliedIndex);
+        _cluster.Run(5_000);
+        Assert.Equal(("2", ValueOf(2 * Overwrites)), (_cluster.LocalGet(2, "first"), _cluster.LocalGet(2, "k")));
+    }
+
+    /// <summary>The replacements have the indexes of the entries that were read ahead.</summary>
+    [Fact]
+    public void Entries_that_were_read_ahead_and_truncated_are_not_applied_in_place_of_their_unloaded_replacements()
+    {
+        var (log, ready) = (new ReplicaLog(LogPosition.Start), new Ready());
+        var reloader = new LogReloader(_cluster.Settings(default), ready, log);
+        var (old, replacements) = (Entries(first: 1, count: 3, round: 1), Entries(first: 2, count: Overwrites, round: 2));
+        foreach (var entry in old) log.Append(entry);
+        log.Unload(bytesMax: 0);
+        reloader.ReadAhead(LogIndex.Zero);
+        reloader.OnLogRead(old);
+
+        log.TruncateFrom(old[1].Index);
+        foreach (var entry in replacements) log.Append(entry);
+        reloader.UnloadBacklog(LogIndex.Zero, log.Last.Index);
+        reloader.OnLogRead(old[1..]);
+
+        Assert.Equal(old[0].Index, reloader.AvailableUpTo(LogIndex.Zero));
+        reloader.OnLogRead(replacements[..2]);
+        Assert.Equal(replacements[0].Position, reloader[old[1].Index].Position);
+
+        static ImmutableArray<Entry> Entries(int first, int count, ulong round) =>
+        [
+            .. Enumerable.Range(first, count).Select(index => new Entry(
+                new LogPosition(new Epoch(round, 0, 0), new LogIndex(index)), 0, EntryKind.Requests, new byte[ValueBytes])),
+        ];
+    }
+
+    [Fact]
     public void Log_knows_the_positions_and_barriers_of_unloaded_entries_until_they_are_truncated()
     {
         _cluster.Servers[1].Lead();
@@ -99,10 +155,12 @@ public sealed class UnloadedEntryTests
         log.Unload(bytesMax: 0);
 
         Assert.Equal(entries.Select(static entry => entry.Position), entries.Select(entry => log.PositionOf(entry.Index)));
-        Assert.Equal(barriers, log.BarriersAfter(LogIndex.Zero));
+        Assert.Equal(barriers.Select(Content), log.BarriersAfter(LogIndex.Zero).Select(Content));
         log.TruncateFrom(barriers[0].Index);
         Assert.Equal(entries.Last(entry => entry.Index < barriers[0].Index).Position, log.Last);
-        Assert.Equal(barriers[1], log.BarriersAfter(LogIndex.Zero).First());
+        Assert.Equal(Content(barriers[1]), Content(log.BarriersAfter(LogIndex.Zero).First()));
+
+        static (LogPosition, string) Content(Entry entry) => (entry.Position, Convert.ToHexString(entry.Payload.Span));
     }
 
     private static string ValueOf(int number) => $"{number}".PadLeft(ValueBytes);

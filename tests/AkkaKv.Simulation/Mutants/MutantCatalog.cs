@@ -72,6 +72,11 @@ internal static class MutantCatalog
             Rules = static (_, _) => new MutantRules { ReleasesUnwrittenEntries = true },
             AdjustPlan = static plan => Intensify(plan, Faults.SlowDisk) with { CountReceived = true },
         },
+        new("12d entries that wait to be applied stay in memory")
+        {
+            Rules = static (_, _) => new MutantRules { KeepsBacklog = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.Kill) with { LogTailBytes = Plan.LogTailBytesToCrash },
+        },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("13b read with a read index ignores pending entries",
             new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex),

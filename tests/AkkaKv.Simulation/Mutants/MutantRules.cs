@@ -16,6 +16,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsUnloadedEntries { get; init; }
 
+    public bool KeepsBacklog { get; init; }
+
     public bool ReleasesUnwrittenEntries { get; init; }
 
     public bool LeaseSurvivesPromise { get; init; }
@@ -94,6 +96,8 @@ internal sealed class MutantRules : ProtocolRules
         CommitLimit?.Invoke(announced, verified) ?? base.CommitUpTo(announced, verified);
 
     public override bool MayTruncate(bool isUnloaded) => !(KeepsUnloadedEntries && isUnloaded);
+
+    public override bool UnloadsBacklog => !KeepsBacklog;
 
     public override bool PromiseEndsLease => !LeaseSurvivesPromise;
 

@@ -7,11 +7,11 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 /// <remarks>
 /// While it waits for a snapshot the replica applies nothing. Any snapshot after its applied index is then newer than all snapshots of the
-/// wrong state, so it supersedes them on disk, and the entries after it are still in memory.
+/// wrong state, so it supersedes them on disk.
 /// </remarks>
 internal sealed class StateRepair(ReplicationSettings settings)
 {
-    /// <summary>Unapplied entries stay in memory. Beyond this many bytes the attempt is abandoned, and the replica applies them.</summary>
+    /// <summary>Unapplied entries cannot leave the disk. Beyond this many bytes the attempt ends, and the replica applies them.</summary>
     internal const long BacklogBytesMax = 256 * 1024 * 1024;
 
     /// <summary>A peer that sends nothing for this long is replaced by the next. A late snapshot from it is still accepted.</summary>

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The in-memory end of a log: the entries that are not applied, and as many applied ones as fit in a byte limit. Older entries are only on
-/// disk. Applied entries that were moved into the <see cref="EntryTail"/> are called settled. Recovered entries that are not applied and do
+/// disk. Applied entries that were moved into the <see cref="EntryTail"/> are called settled. Durable entries that are not applied and do
 /// not fit in memory are called unloaded; only their positions and the barriers among them are retained.
 /// </summary>
 internal sealed class ReplicaLog
@@ -26,6 +26,9 @@ internal sealed class ReplicaLog
     private long _lastSettledTimestamp;
     private long _begin;
     private long _end;
+
+    /// <summary>The size of the entries that <see cref="UnloadCommitted"/> has unloaded since all unloaded ones were last applied.</summary>
+    private long _unloadedBytes;
 
     /// <summary>Creates an empty log that continues after <paramref name="start"/>.</summary>
     public ReplicaLog(LogPosition start) => Restart(start);
@@ -99,21 +102,26 @@ internal sealed class ReplicaLog
     {
         ClearMemory(start);
         _lastSettledTimestamp = 0;
-        _unloaded.Clear();
-        _unloadedBarriers.Clear();
+        ForgetUnloaded();
     }
 
     /// <summary>Unloads the oldest entries until the log fits in a size. All entries must be durable, and none applied.</summary>
     public void Unload(long bytesMax)
     {
-        while (_end - _begin > bytesMax)
-        {
-            var entry = _entries[_entries.First];
-            if (!_unloaded.Contains(Base.Index)) _unloaded.Add(Base);
-            _unloaded.Add(entry.Position);
-            if (entry.Kind == EntryKind.Barrier) _unloadedBarriers.Add(entry);
-            DropFirst();
-        }
+        while (_end - _begin > bytesMax) UnloadFirst();
+    }
+
+    /// <summary>Drops the applied entries, and unloads the oldest others until the log fits in a size.</summary>
+    /// <param name="applied">The last applied entry.</param>
+    /// <param name="last">The last entry that may be unloaded. It must be durable and committed.</param>
+    /// <param name="bytesMax">The size.</param>
+    public void UnloadCommitted(LogIndex applied, LogIndex last, long bytesMax)
+    {
+        if (Base.Index <= applied) ForgetUnloaded();
+        DropUpTo(applied);
+        var begin = _begin;
+        while (_end - _begin > bytesMax && Base.Index < last) UnloadFirst();
+        _unloadedBytes += _begin - begin;
     }
 
     /// <summary>Drops the entries up to a committed index.</summary>
@@ -177,6 +185,9 @@ internal sealed class ReplicaLog
         return _end - (after == Base.Index ? _begin : _ends[after.Value]);
     }
 
+    /// <summary>Returns the approximate size of the entries after the last applied one, without those unloaded at startup.</summary>
+    public long BacklogBytes(LogIndex applied) => BytesAfter(applied) + (applied < Base.Index ? _unloadedBytes : 0);
+
     /// <summary>Releases the payload of an entry that leaves <see cref="_entries"/>.</summary>
     private static Entry Release(Entry entry)
     {
@@ -196,6 +207,23 @@ internal sealed class ReplicaLog
         _ends.Restart(start.Index.Next.Value);
         _end = _begin = 0;
         Base = _lastSettled = start;
+    }
+
+    private void UnloadFirst()
+    {
+        var entry = _entries[_entries.First];
+        if (!_unloaded.Contains(Base.Index)) _unloaded.Add(Base);
+        _unloaded.Add(entry.Position);
+        if (entry.Kind == EntryKind.Barrier)
+            _unloadedBarriers.Add(new Entry(entry.Position, entry.Timestamp, entry.Kind, entry.Payload.ToArray())); // It may be pooled.
+        DropFirst();
+    }
+
+    private void ForgetUnloaded()
+    {
+        _unloaded.Clear();
+        _unloadedBarriers.Clear();
+        _unloadedBytes = 0;
     }
 
     private void DropFirst()

@@ -18,10 +18,7 @@ internal sealed class FollowerLog(
     /// <summary>The last entry in memory that is known to match the log of this epoch's leader.</summary>
     public LogIndex Received { get; private set; } = applier.Applied;
 
-    /// <summary>The last entry that is applied or unloaded. All later entries are in memory.</summary>
-    public LogIndex LoadedAfter => LogIndex.Max(Applied, log.Base.Index);
-
-    private LogIndex Applied => applier.Applied;
+    public LogIndex Applied => applier.Applied;
 
     /// <summary>Validates input from the network: indexes are consecutive, and epochs neither decrease nor exceed the leader's.</summary>
     public static bool IsWellFormed(Message.Replicate replicate)
@@ -98,6 +95,14 @@ internal sealed class FollowerLog(
         tracer.OnReceived(entry.Index);
         applier.State.MarkPending(entry);
         disk.Append(entry);
+    }
+
+    /// <summary>Marks the entries after a state as pending in it, before it replaces the current state.</summary>
+    public void MarkPendingIn(KeyValueState next)
+    {
+        var first = LogIndex.Max(next.AppliedIndex, log.Base.Index).Next;
+        if (next.AppliedIndex < log.Base.Index) next.MarkAllPending(log.Base.Index, applier.State);
+        for (var index = first; index <= log.Last.Index; index = index.Next) next.MarkPending(log[index]);
     }
 
     /// <summary>Empties the log, which continues after an installed snapshot.</summary>

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>
-/// Supplies the entries to apply. Those that the log unloaded at startup (R11) are read back from disk, one message's worth ahead of the
-/// state. An index that is still unloaded has had the same entry since startup, so a truncation cannot make a read return a wrong one.
+/// Supplies the entries to apply. Those that the log has unloaded (R11) are read back from disk, one message's worth ahead of the state.
 /// </summary>
 internal sealed class LogReloader(ReplicationSettings settings, Ready ready, ReplicaLog log)
 {
@@ -27,17 +26,27 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
         return log.IsUnloaded(missing) ? missing.Previous : log.Last.Index;
     }
 
+    /// <summary>
+    /// Unloads entries if too many wait to be applied. They keep arriving while a snapshot is loaded or a large command runs, and a full
+    /// server has no memory for them.
+    /// </summary>
+    /// <param name="applied">The last applied entry.</param>
+    /// <param name="last">The last entry that is both durable and committed.</param>
+    public void UnloadBacklog(LogIndex applied, LogIndex last)
+    {
+        if (log.BytesAfter(applied) <= settings.BacklogBytesMax || last <= LogIndex.Max(applied, log.Base.Index)) return;
+
+        // What was read ahead beyond the unloaded entries has been truncated since.
+        while (_entries.Count > 0 && log.Base.Index < Next.Previous) Release(_entries.TakeLast());
+        if (_entries.Count == 0) _entries.Restart(applied.Next.Value);
+        log.UnloadCommitted(applied, last, settings.ReplicaTailBytes);
+    }
+
     /// <summary>Releases the applied entries, and requests the next ones.</summary>
     public void ReadAhead(LogIndex applied)
     {
         var isNeeded = log.IsUnloaded(applied.Next);
-        while (_entries.Count > 0 && (!isNeeded || _entries.First <= applied.Value))
-        {
-            var entry = _entries.TakeFirst();
-            _bytes -= entry.EncodedLength;
-            PooledBuffer.Release(entry.Payload);
-        }
-
+        while (_entries.Count > 0 && (!isNeeded || _entries.First <= applied.Value)) Release(_entries.TakeFirst());
         if (!isNeeded || _isReading) return;
         if (_entries.Count == 0) _entries.Restart(applied.Next.Value);
         if (_bytes >= settings.MessageBytes || !log.IsUnloaded(Next)) return;
@@ -45,17 +54,22 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
         ready.Effects.Add(new Effect.ReadLog(Ticket, Next.Previous, settings.MessageBytes));
     }
 
-    /// <summary>See <see cref="Replica.OnLogRead"/>. A read that races with a snapshot may be empty, and is then repeated.</summary>
+    /// <summary>See <see cref="Replica.OnLogRead"/>. A read that races with a snapshot or a truncation is repeated.</summary>
     /// <param name="entries">This object takes over the references to their pooled payloads.</param>
     public void OnLogRead(ImmutableArray<Entry> entries)
     {
         _isReading = false;
         foreach (var entry in entries)
         {
-            if (entry.Index != Next || !log.IsUnloaded(Next)) return;
-            Invariant.Holds(entry.Position == log.PositionOf(Next));
+            if (!log.IsUnloaded(Next) || entry.Position != log.PositionOf(Next)) return;
             _entries.Add(entry);
             _bytes += entry.EncodedLength;
         }
+    }
+
+    private void Release(Entry entry)
+    {
+        _bytes -= entry.EncodedLength;
+        PooledBuffer.Release(entry.Payload);
     }
 }

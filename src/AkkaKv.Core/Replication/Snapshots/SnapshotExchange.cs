@@ -83,8 +83,8 @@ internal sealed class SnapshotExchange(
     }
 
     /// <summary>
-    /// A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25). It must then cover the unloaded
-    /// entries, because the entries after it are marked as pending in the new state.
+    /// A snapshot is needed if the log lacks its position, or if it can replace a diverged state (R25). It must then be newer than all
+    /// snapshots of that state.
     /// </summary>
-    private bool Needs(LogPosition snapshot) => !log.HasPosition(snapshot) || (repair.IsFetching && log.LoadedAfter < snapshot.Index);
+    private bool Needs(LogPosition snapshot) => !log.HasPosition(snapshot) || (repair.IsFetching && log.Applied < snapshot.Index);
 }
