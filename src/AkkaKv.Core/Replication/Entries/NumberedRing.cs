@@ -44,9 +44,10 @@ internal sealed class NumberedRing<T>
     }
 
     /// <summary>Removes all items. The next item gets the number <paramref name="next"/>.</summary>
+    /// <remarks>Its cost must not depend on the capacity, because the log restarts an empty ring for each entry that it drops.</remarks>
     public void Restart(long next)
     {
-        Array.Clear(_items);
+        while (Count > 0) TakeFirst();
         First = Next = next;
     }
 
