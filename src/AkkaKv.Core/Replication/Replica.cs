@@ -193,14 +193,20 @@ internal sealed class Replica : IReplicaView
     /// <summary>The last applied entry.</summary>
     private LogIndex Applied => State.AppliedIndex;
 
-    /// <summary>The bytes of the entries in memory that are durable and committed, but not applied.</summary>
-    internal long CommittedBacklogBytes => _log.BytesAfter(Applied) - _log.BytesAfter(LogIndex.Max(Applied, DurablyCommitted));
+    /// <summary>The bytes of the entries in memory that are not applied.</summary>
+    internal long LoadedBacklogBytes => _log.BytesAfter(Applied);
+
+    /// <summary>The bytes of the entries in memory that are not applied, and may be unloaded.</summary>
+    internal long UnloadableBytes => LoadedBacklogBytes - _log.BytesAfter(LogIndex.Max(Applied, Unloadable));
 
     /// <summary>The last entry that is known to match the log of the leader: on disk or, with option R, in memory.</summary>
     private LogIndex Matched => _settings.CountReceived ? _follower.Received : _follower.Verified;
 
-    /// <summary>The last entry that is known to be committed, and can be read from this disk.</summary>
-    private LogIndex DurablyCommitted => LogIndex.Min(_leader.Commit, _follower.Verified);
+    /// <summary>
+    /// The last entry that may be unloaded. Uncommitted entries are few and about to be applied, except before the leader's barrier is
+    /// committed: that may wait for this replica to receive a long log.
+    /// </summary>
+    private LogIndex Unloadable => _leader.IsBarrierCommitted ? LogIndex.Min(_leader.Commit, _follower.Verified) : _follower.Verified;
 
     /// <summary>The last entry that may be applied now.</summary>
     private LogIndex Committed => State.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
@@ -310,7 +316,7 @@ internal sealed class Replica : IReplicaView
         var now = _clock.Now;
         if (!IsExecutingLargeEntry) State.SetTime(now);
         AdvanceCommit();
-        if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, DurablyCommitted);
+        if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, Unloadable);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);

@@ -146,7 +146,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
         switch (effect)
         {
             case Effect.ReadLog read:
-                var entries = Storage.Entries.Where(entry => read.After < entry.Index).ToArray();
+                var total = 0L;
+                var entries = Storage.Entries.Where(entry => read.After < entry.Index)
+                    .TakeWhile((entry, i) => (total += entry.EncodedLength) <= read.BytesMax || i == 0).ToArray();
                 var previous = Storage.SnapshotPosition.Index == read.After
                     ? Storage.SnapshotPosition
                     : Storage.Entries.FirstOrDefault(entry => entry.Index == read.After)?.Position ?? default;

@@ -106,11 +106,34 @@ public sealed class UnloadedEntryTests
         _cluster.Run(100);
 
         Assert.Equal(_cluster.Servers[0].Replica!.Status.Last, replica.Status.Last);
-        Assert.InRange(replica.CommittedBacklogBytes, 0, _cluster.Settings(default).BacklogBytesMax);
+        Assert.InRange(replica.UnloadableBytes, 0, _cluster.Settings(default).BacklogBytesMax);
         var loaded = server.Storage.Recover().State;
         replica.OnSnapshotLoaded(loaded);
         Assert.True(loaded.LastWriteTo("first"u8) > loaded.AppliedIndex);
         _cluster.Run(5_000);
+        Assert.Equal(("2", ValueOf(2 * Overwrites)), (_cluster.LocalGet(2, "first"), _cluster.LocalGet(2, "k")));
+    }
+
+    [Fact]
+    public void Entries_that_arrive_before_a_new_leader_can_commit_wait_on_disk()
+    {
+        _cluster.Isolate(2);
+        _cluster.Run(2_000);
+        Write("first", "2");
+        for (var i = 1; i <= Overwrites; i++) Write("k", ValueOf(Overwrites + i));
+        _cluster.Servers[0].Kill();
+        var replica = _cluster.Servers[2].Replica!;
+        var peak = 0L;
+        _cluster.Drops = (_, _) =>
+        {
+            peak = Math.Max(peak, replica.LoadedBacklogBytes);
+            return false;
+        };
+
+        _cluster.Servers[1].Lead();
+        _cluster.Run(5_000);
+
+        Assert.InRange(peak, ValueBytes, _cluster.Settings(default).LogTailBytes);
         Assert.Equal(("2", ValueOf(2 * Overwrites)), (_cluster.LocalGet(2, "first"), _cluster.LocalGet(2, "k")));
     }
 

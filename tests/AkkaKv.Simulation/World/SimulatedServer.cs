@@ -264,8 +264,8 @@ internal sealed partial class SimulatedServer
         if (Replica != replica) return;
         if (_replicaMailbox.TickDue) replica.Tick();
         else replica.Flush();
-        if (!replica.HasStopped && replica.CommittedBacklogBytes > _cluster.Plan.EffectiveLogTailBytes)
-            throw new SafetyViolationException($"R11: {Id} holds {replica.CommittedBacklogBytes} bytes of entries that it cannot apply");
+        if (!replica.HasStopped && replica.UnloadableBytes > _cluster.Plan.EffectiveLogTailBytes)
+            throw new SafetyViolationException($"R11: {Id} holds {replica.UnloadableBytes} bytes of entries that it cannot apply");
         _replicaMailbox.TickDue = false;
         Wake(_replicaMailbox, replica.NextWake, ProcessReplica);
         MaybePause();

@@ -27,7 +27,7 @@ internal sealed class ReplicaLog
     private long _begin;
     private long _end;
 
-    /// <summary>The size of the entries that <see cref="UnloadCommitted"/> has unloaded since all unloaded ones were last applied.</summary>
+    /// <summary>The size of the entries that <see cref="UnloadUpTo"/> has unloaded since all unloaded ones were last applied.</summary>
     private long _unloadedBytes;
 
     /// <summary>Creates an empty log that continues after <paramref name="start"/>.</summary>
@@ -113,9 +113,9 @@ internal sealed class ReplicaLog
 
     /// <summary>Drops the applied entries, and unloads the oldest others until the log fits in a size.</summary>
     /// <param name="applied">The last applied entry.</param>
-    /// <param name="last">The last entry that may be unloaded. It must be durable and committed.</param>
+    /// <param name="last">The last entry that may be unloaded. It must be durable.</param>
     /// <param name="bytesMax">The size.</param>
-    public void UnloadCommitted(LogIndex applied, LogIndex last, long bytesMax)
+    public void UnloadUpTo(LogIndex applied, LogIndex last, long bytesMax)
     {
         if (Base.Index <= applied) ForgetUnloaded();
         DropUpTo(applied);

@@ -31,7 +31,7 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     /// server has no memory for them.
     /// </summary>
     /// <param name="applied">The last applied entry.</param>
-    /// <param name="last">The last entry that is both durable and committed.</param>
+    /// <param name="last">The last entry that may be unloaded. It must be durable.</param>
     public void UnloadBacklog(LogIndex applied, LogIndex last)
     {
         if (log.BytesAfter(applied) <= settings.BacklogBytesMax || last <= LogIndex.Max(applied, log.Base.Index)) return;
@@ -39,7 +39,7 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
         // What was read ahead beyond the unloaded entries has been truncated since.
         while (_entries.Count > 0 && log.Base.Index < Next.Previous) Release(_entries.TakeLast());
         if (_entries.Count == 0) _entries.Restart(applied.Next.Value);
-        log.UnloadCommitted(applied, last, settings.ReplicaTailBytes);
+        log.UnloadUpTo(applied, last, settings.ReplicaTailBytes);
     }
 
     /// <summary>Releases the applied entries, and requests the next ones.</summary>
