@@ -35,6 +35,9 @@ internal class ProtocolRules
     /// <summary>R11: entries that cannot be applied yet do not accumulate in memory.</summary>
     public virtual bool UnloadsBacklog => true;
 
+    /// <summary>R11: entries do not accumulate in memory while the disk stalls.</summary>
+    public virtual bool LimitsUnwrittenEntries => true;
+
     /// <summary>R1: a promise to a new leader ends the lease of the old one at once.</summary>
     public virtual bool PromiseEndsLease => true;
 

@@ -193,6 +193,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>The last applied entry.</summary>
     private LogIndex Applied => State.AppliedIndex;
 
+    /// <inheritdoc cref="PersistQueue.UnwrittenBytes"/>
+    internal long UnwrittenBytes => _disk.UnwrittenBytes;
+
     /// <summary>The bytes of the entries in memory that are not applied.</summary>
     internal long LoadedBacklogBytes => _log.BytesAfter(Applied);
 
@@ -553,7 +556,7 @@ internal sealed class Replica : IReplicaView
         if (!_acceptor.Accepts(replicate) || !FollowerLog.IsWellFormed(replicate)) return;
         _leader.OnContact();
         var last = replicate.Previous.Index + replicate.Entries.Length;
-        if (_log.Last.Index < last && !AcceptsEntries) return;
+        if (_log.Last.Index < last && (!AcceptsEntries || _disk.IsBacklogged)) return;
         if (!_follower.Matches(replicate.Previous))
         {
             var hint = _follower.HintFor(replicate.Previous);

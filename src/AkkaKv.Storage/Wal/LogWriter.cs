@@ -9,8 +9,8 @@ namespace AkkaKv.Storage.Wal;
 /// immediately, and batches grow with the load. Steady traffic does not allocate.
 /// </summary>
 /// <remarks>
-/// The queue has no limit of its own, because rejecting a record would leave a gap in the log. The replica bounds it by limiting the
-/// entries in flight (<c>Limits</c>).
+/// The queue has no limit of its own, because rejecting a record would leave a gap in the log. The replica bounds it by ignoring
+/// entries while too many are unwritten (rule R11).
 /// </remarks>
 internal sealed class LogWriter : IDisposable
 {

@@ -137,6 +137,27 @@ public sealed class UnloadedEntryTests
         Assert.Equal(("2", ValueOf(2 * Overwrites)), (_cluster.LocalGet(2, "first"), _cluster.LocalGet(2, "k")));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Follower_with_a_stalled_disk_queues_a_bounded_amount_and_catches_up_afterwards(bool countReceived)
+    {
+        var cluster = TestCluster.Running(
+            configure: settings => settings with { LogTailBytes = 80_000, MessageBytes = 5_000, CountReceived = countReceived });
+        var server = cluster.Servers[2];
+        server.DiskHangs = true;
+        for (var i = 1; i <= 5 * Overwrites; i++)
+        {
+            cluster.Put(0, "k", ValueOf(i));
+            cluster.Run(5);
+        }
+
+        Assert.InRange(server.Replica!.UnwrittenBytes, 80_000, 85_000);
+        server.DiskHangs = false;
+        cluster.Run(30_000);
+        Assert.Equal(ValueOf(5 * Overwrites), cluster.LocalGet(2, "k"));
+    }
+
     /// <summary>The replacements have the indexes of the entries that were read ahead.</summary>
     [Fact]
     public void Entries_that_were_read_ahead_and_truncated_are_not_applied_in_place_of_their_unloaded_replacements()

@@ -77,6 +77,11 @@ internal static class MutantCatalog
             Rules = static (_, _) => new MutantRules { KeepsBacklog = true },
             AdjustPlan = static plan => Intensify(plan, Faults.Kill) with { LogTailBytes = Plan.LogTailBytesToCrash },
         },
+        new("12e entries queue for a slow disk without a limit")
+        {
+            Rules = static (_, _) => new MutantRules { QueuesWithoutLimit = true },
+            AdjustPlan = static plan => Intensify(plan, Faults.SlowDisk) with { LogTailBytes = Plan.LogTailBytesToCrash },
+        },
         WithRules("13 read ignores pending entries", new MutantRules { ReadsIgnorePending = true }, CommonFaults),
         WithRules("13b read with a read index ignores pending entries",
             new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex),

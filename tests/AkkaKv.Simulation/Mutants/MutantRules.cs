@@ -18,6 +18,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool KeepsBacklog { get; init; }
 
+    public bool QueuesWithoutLimit { get; init; }
+
     public bool ReleasesUnwrittenEntries { get; init; }
 
     public bool LeaseSurvivesPromise { get; init; }
@@ -98,6 +100,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool MayTruncate(bool isUnloaded) => !(KeepsUnloadedEntries && isUnloaded);
 
     public override bool UnloadsBacklog => !KeepsBacklog;
+
+    public override bool LimitsUnwrittenEntries => !QueuesWithoutLimit;
 
     public override bool PromiseEndsLease => !LeaseSurvivesPromise;
 

@@ -12,6 +12,7 @@ namespace AkkaKv.Simulation.World;
 /// </summary>
 internal sealed partial class SimulatedServer
 {
+    private readonly BacklogCheck _backlog = new();
     private readonly SimulatedCluster _cluster;
     private readonly Prng _random;
     private readonly List<(Outgoing Message, long Generation)> _held = [];
@@ -264,8 +265,7 @@ internal sealed partial class SimulatedServer
         if (Replica != replica) return;
         if (_replicaMailbox.TickDue) replica.Tick();
         else replica.Flush();
-        if (!replica.HasStopped && replica.UnloadableBytes > _cluster.Plan.EffectiveLogTailBytes)
-            throw new SafetyViolationException($"R11: {Id} holds {replica.UnloadableBytes} bytes of entries that it cannot apply");
+        _backlog.Check(Id, replica, _cluster.Plan);
         _replicaMailbox.TickDue = false;
         Wake(_replicaMailbox, replica.NextWake, ProcessReplica);
         MaybePause();

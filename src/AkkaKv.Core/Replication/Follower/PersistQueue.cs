@@ -21,6 +21,9 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
     /// <summary>The ticket of the last record that is durable.</summary>
     public long Persisted { get; private set; }
 
+    /// <summary>The bytes of the entries that are not durable yet.</summary>
+    public long UnwrittenBytes { get; private set; }
+
     /// <summary>The free disk space, as last reported by the host.</summary>
     public DiskRoom Room { get; set; } = DiskRoom.Enough;
 
@@ -30,6 +33,9 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
     /// <summary>R29: whether the disk is stalled, or was so recently that the leader's heartbeats may still reflect it.</summary>
     public bool IsStalled => Wait >= settings.StallTimeout || clock.Now < _stallEndedAt + (settings.HeartbeatInterval * 4);
 
+    /// <summary>R11: whether so much waits for the disk that further entries are ignored. The leader sends them again.</summary>
+    public bool IsBacklogged => rules.LimitsUnwrittenEntries && UnwrittenBytes > settings.LogTailBytes;
+
     public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
 
     public void Append(Entry entry)
@@ -38,6 +44,7 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
         if (!rules.RetainsUnwrittenEntries) return;
         PooledBuffer.Retain(entry.Payload);
         _writing.Enqueue((LastTicket, entry.Payload));
+        UnwrittenBytes += entry.Payload.Length;
     }
 
     public void Truncate(LogIndex from) =>
@@ -60,7 +67,12 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
         var now = clock.Now;
         if (now - _busySince >= settings.StallTimeout) _stallEndedAt = now;
         (Persisted, _busySince) = (ticket, now);
-        while (_writing.TryPeek(out var written) && written.Ticket <= ticket) PooledBuffer.Release(_writing.Dequeue().Payload);
+        while (_writing.TryPeek(out var written) && written.Ticket <= ticket)
+        {
+            UnwrittenBytes -= written.Payload.Length;
+            PooledBuffer.Release(_writing.Dequeue().Payload);
+        }
+
         return true;
     }
 
