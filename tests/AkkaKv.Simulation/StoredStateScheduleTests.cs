@@ -6,10 +6,28 @@ namespace AkkaKv.Simulation;
 public sealed class StoredStateScheduleTests
 {
     [Fact]
+    public void Snapshots_keep_the_pages_that_are_changed_in_place_meanwhile()
+    {
+        var snapshots = 0;
+        for (var seed = 1UL; seed <= 10; seed++)
+        {
+            var cluster = new SimulatedCluster(
+                seed, change: static plan => Plan.WithWritesInPlace(plan with { Faults = plan.Faults | Faults.Snapshots }));
+
+            var failure = Schedules.Run(cluster);
+
+            Assert.True(failure is null, $"seed {seed}: {failure}");
+            snapshots += cluster.Snapshots;
+        }
+
+        Assert.True(snapshots > 50, $"Too little coverage: {snapshots} snapshots");
+    }
+
+    [Fact]
     public void Replicas_that_restart_from_snapshots_agree_on_every_command_in_every_schedule()
     {
         var (values, snapshots, withUsers) = (0, 0, 0);
-        for (var seed = 950_001UL; seed <= 950_012; seed++)
+        for (var seed = 950_001UL; seed <= 950_016; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: plan => plan with { UsesAllCommands = true, Restores = seed % 2 == 0 });
 

@@ -18,7 +18,8 @@ internal sealed class BacklogCheck
             throw new SafetyViolationException($"R11: {id} holds {replica.UnloadableBytes} bytes of entries that it cannot apply");
 
         // The message that reaches the limit is accepted whole.
-        if (replica.UnwrittenBytes > plan.EffectiveLogTailBytes + Math.Max(plan.MessageBytes, _longestEntry))
+        var messageBytesMax = Math.Max(plan.MessageBytes + SimulatedServer.PreviousEntryBytes, _longestEntry);
+        if (replica.UnwrittenBytes > plan.EffectiveLogTailBytes + messageBytesMax)
             throw new SafetyViolationException($"R11: {id} holds {replica.UnwrittenBytes} bytes of entries that it cannot write");
     }
 }

@@ -161,8 +161,7 @@ internal static class MutantCatalog
         new("one replica reuses memory that a snapshot has borrowed")
         {
             AfterReplicaStep = static server => (server.Replica is { } replica ? DatabasesOf(replica.State) : null)?.Writer.EndBorrows(),
-            AdjustPlan = static plan => Intensify(plan, CommonFaults) with { EntriesPerSnapshot = 10 },
-            FirstSeed = 79,
+            AdjustPlan = static plan => Plan.WithWritesInPlace(Intensify(plan, Faults.Snapshots)),
         },
         new("a Lua function costs one more step on one replica")
         {

@@ -24,9 +24,10 @@ internal sealed class KeySpace
     /// <param name="count">The number of keys that do not expire.</param>
     /// <param name="reference">Records the history of the keys.</param>
     /// <param name="seed">Selects the register kinds.</param>
-    public KeySpace(int count, ReferenceState reference, ulong seed)
+    /// <param name="kinds">The register kinds, if the seed does not select them.</param>
+    public KeySpace(int count, ReferenceState reference, ulong seed, string? kinds)
     {
-        _kinds = seed % 16 == 15 ? "n" : (seed % 3) switch { 0 => "kfmf", 1 => "kles", _ => "ksem" };
+        _kinds = kinds ?? (seed % 16 == 15 ? "n" : (seed % 3) switch { 0 => "kfmf", 1 => "kles", _ => "ksem" });
         _reference = reference;
         _keys = new string[count + 1];
         _generations = new int[count + 1];

@@ -85,6 +85,9 @@ internal sealed record Plan
 
     public required int Keys { get; init; }
 
+    /// <summary>The letters of <see cref="Register.Of"/> that the keys use in turn; null if the seed selects them.</summary>
+    public string? RegisterKinds { get; init; }
+
     public required double ThinkMilliseconds { get; init; }
 
     /// <summary>The fraction of operations that are reads.</summary>
@@ -181,6 +184,22 @@ internal sealed record Plan
         OverlapBytes = 0,
         CountReceived = false,
         ReadMode = ReadMode.Lease,
+    };
+
+    /// <summary>Adapts a plan so that the pages of a large collection change in place while snapshots are taken.</summary>
+    public static Plan WithWritesInPlace(Plan plan) => plan with
+    {
+        RegisterKinds = "p",
+        Keys = 12,
+        Reads = 0.1,
+        ClientsPerServer = 3,
+        ThinkMilliseconds = 1,
+        EntriesPerSnapshot = 10,
+
+        // With the small sizes of other plans, a follower would receive this much data more slowly than it is written.
+        LogTailBytes = 32 * 1024 * 1024,
+        MessageBytes = 1024 * 1024,
+        SnapshotChunkBytes = 64 * 1024,
     };
 
     public static Plan Draw(Prng random)

@@ -17,6 +17,10 @@ internal abstract class Register
     private static readonly Register Field = new FieldRegister();
     private static readonly Register Score = new ScoreRegister(memberBytes: 0);
     private static readonly Register ScoreOnItsOwnPage = new ScoreRegister(memberBytes: Page.OnlyPageBytesMax / 2);
+
+    /// <summary>A member fills most of a page. A longer one exceeds it, and such a page is never changed in place.</summary>
+    private static readonly Register ScoreChangedInPlace = new ScoreRegister(memberBytes: Page.BytesMax * 7 / 8);
+
     private static readonly Register Member = new MemberRegister();
     private static readonly Register List = new ListRegister();
     private static readonly Register Entry = new EntryRegister();
@@ -27,6 +31,7 @@ internal abstract class Register
         'f' or 'y' => Field,
         'm' => Score,
         'n' => ScoreOnItsOwnPage,
+        'p' => ScoreChangedInPlace,
         's' => Member,
         'l' => List,
         'e' => Entry,

@@ -52,7 +52,7 @@ internal sealed class SimulatedCluster
         Rosters = new RosterChecks(this, Roster.Configured(Plan.Founders ?? Plan.Servers));
         Checks = new ClusterChecks(this);
         Corruption = new StateCorruption(this);
-        Keys = new KeySpace(Plan.Keys, Checks.Reference, seed);
+        Keys = new KeySpace(Plan.Keys, Checks.Reference, seed, Plan.RegisterKinds);
         Servers = new SimulatedServer[Plan.Servers];
         for (byte ordinal = 0; ordinal < Servers.Length; ordinal++)
             Servers[ordinal] = new SimulatedServer(this, new ReplicaId(ordinal), _random.Fork());

@@ -10,6 +10,9 @@ namespace AkkaKv.Simulation.World;
 /// <content>The replica's slow effects: reading the log, and writing, sending and receiving snapshots.</content>
 internal sealed partial class SimulatedServer
 {
+    /// <summary>What a read of the log adds to its limit for the entry before the requested ones. They may use it instead.</summary>
+    public const int PreviousEntryBytes = 1024;
+
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];
     private readonly Dictionary<SnapshotTransfer, MemoryStream> _received = [];
     private PointInTimeView? _view;
@@ -91,7 +94,7 @@ internal sealed partial class SimulatedServer
 
     private void ReadLog(Effect.ReadLog read, Replica replica)
     {
-        var entries = read.After > LogIndex.Zero ? _storage!.Log.Read(read.After, read.BytesMax + 1024) : [];
+        var entries = read.After > LogIndex.Zero ? _storage!.Log.Read(read.After, read.BytesMax + PreviousEntryBytes) : [];
         LogPosition? previous = null;
         if (entries.Count > 0 && entries[0].Index == read.After)
         {
