@@ -29,7 +29,7 @@ internal class ProtocolRules
     /// <summary>R4, R6: a commit index applies only as far as this log is known to match the leader's.</summary>
     public virtual LogIndex CommitUpTo(LogIndex announced, LogIndex verified) => LogIndex.Min(announced, verified);
 
-    /// <summary>R4, R11: an entry that was unloaded at startup may be uncommitted, and is replaced like any other.</summary>
+    /// <summary>R4, R11: an unloaded entry may be uncommitted, and is replaced like any other.</summary>
     public virtual bool MayTruncate(bool isUnloaded) => true;
 
     /// <summary>R11: entries that cannot be applied yet do not accumulate in memory.</summary>
