@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Replication;
 /// </remarks>
 internal sealed class StateRepair(ReplicationSettings settings)
 {
-    /// <summary>The log cannot be compacted while nothing is applied. Beyond this many bytes the attempt ends, and applying resumes.</summary>
+    /// <summary>The log on disk grows while nothing is applied. Beyond this many bytes the attempt ends, and applying resumes.</summary>
     internal const long BacklogBytesMax = 256 * 1024 * 1024;
 
     /// <summary>A peer that sends nothing for this long is replaced by the next. A late snapshot from it is still accepted.</summary>
