@@ -173,7 +173,7 @@ internal sealed record ReplicationSettings
     public int ReplicaTailBytes => LogTailBytes / 8;
 
     /// <summary>The bytes of entries that may wait in a replica's memory to be applied. Beyond it they are read from disk (R11).</summary>
-    internal int BacklogBytesMax => LogTailBytes / 2;
+    internal int LoadedBacklogBytesMax => LogTailBytes / 2;
 
     /// <summary>The most bytes of entries in one message, unless a single entry is larger.</summary>
     public int MessageBytes { get; init; } = Limits.MessageBytesTarget;

@@ -106,7 +106,7 @@ public sealed class UnloadedEntryTests
         _cluster.Run(100);
 
         Assert.Equal(_cluster.Servers[0].Replica!.Status.Last, replica.Status.Last);
-        Assert.InRange(replica.UnloadableBytes, 0, _cluster.Settings(default).BacklogBytesMax);
+        Assert.InRange(replica.UnloadableBytes, 0, _cluster.Settings(default).LoadedBacklogBytesMax);
         var loaded = server.Storage.Recover().State;
         replica.OnSnapshotLoaded(loaded);
         Assert.True(loaded.LastWriteTo("first"u8) > loaded.AppliedIndex);

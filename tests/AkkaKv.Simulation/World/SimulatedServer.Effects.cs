@@ -10,7 +10,7 @@ namespace AkkaKv.Simulation.World;
 /// <content>The replica's slow effects: reading the log, and writing, sending and receiving snapshots.</content>
 internal sealed partial class SimulatedServer
 {
-    /// <summary>What a read of the log adds to its limit for the entry before the requested ones. They may use it instead.</summary>
+    /// <summary>A log read includes the preceding entry, so it asks for this much more. Its result may be longer by as much.</summary>
     public const int PreviousEntryBytes = 1024;
 
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _readers = [];

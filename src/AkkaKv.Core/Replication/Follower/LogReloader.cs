@@ -34,7 +34,7 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     /// <param name="last">The last entry that may be unloaded. It must be durable.</param>
     public void UnloadBacklog(LogIndex applied, LogIndex last)
     {
-        if (log.BytesAfter(applied) <= settings.BacklogBytesMax || last <= LogIndex.Max(applied, log.Base.Index)) return;
+        if (log.BytesAfter(applied) <= settings.LoadedBacklogBytesMax || last <= LogIndex.Max(applied, log.Base.Index)) return;
 
         // What was read ahead beyond the unloaded entries has been truncated since.
         while (_entries.Count > 0 && log.Base.Index < Next.Previous) Release(_entries.TakeLast());

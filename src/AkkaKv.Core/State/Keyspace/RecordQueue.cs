@@ -9,8 +9,8 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class RecordQueue
 {
-    /// <summary>The longest record with its prefix, and the first chunk. Longer records would leave much of a chunk unused.</summary>
-    private const int EntryBytesMax = 8 * 1024;
+    /// <summary>The longest copy with its prefix, and the size of the first chunk. Longer ones would waste much of a chunk.</summary>
+    private const int CopyBytesMax = 8 * 1024;
 
     /// <summary>Puts the further chunks on the large object heap, where they are never moved.</summary>
     private const int ChunkBytes = 128 * 1024;
@@ -34,10 +34,10 @@ internal sealed class RecordQueue
         var header = item.Record.Header;
         var recordBytes = (int)header.Bytes;
         var bytes = PrefixBytes + recordBytes;
-        if (bytes > EntryBytesMax) return false;
+        if (bytes > CopyBytesMax) return false;
         if (_last is null || _last.Array.Length - _last.End < bytes)
         {
-            _last = new Chunk(_spares.TryPop(out var spare) ? spare : new byte[_last is null ? EntryBytesMax : ChunkBytes]);
+            _last = new Chunk(_spares.TryPop(out var spare) ? spare : new byte[_last is null ? CopyBytesMax : ChunkBytes]);
             _chunks.Enqueue(_last);
         }
 

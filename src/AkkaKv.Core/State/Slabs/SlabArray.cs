@@ -12,7 +12,7 @@ namespace AkkaKv.Core.State;
 internal sealed class SlabArray<T>(int blockLength)
 {
     /// <summary>A full slab has at least half of this size. That puts it on the large object heap, where it is never moved.</summary>
-    private const int SlabBytesMax = 176 * 1024;
+    public const int SlabBytesMax = 176 * 1024;
 
     /// <summary>The binary logarithm of the number of blocks in a full slab.</summary>
     private readonly int _shift = BitOperations.Log2((uint)(SlabBytesMax / (blockLength * Unsafe.SizeOf<T>())));

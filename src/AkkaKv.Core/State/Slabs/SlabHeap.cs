@@ -17,7 +17,7 @@ internal sealed class SlabHeap(ReuseRules rules)
     private const int MoveOverheadBytes = 512;
 
     /// <summary>The cost of copying a slab, in the bytes of the budget for moves.</summary>
-    private const int DetachBytes = 176 * 1024;
+    private const int DetachBytes = SlabArray<byte>.SlabBytesMax;
 
     private readonly object _identity = new();
     private readonly SizeClass?[] _classes = new SizeClass?[SizeClass.Count];
