@@ -68,9 +68,11 @@ public sealed class SlotMoveTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1.5, true)]
-    [InlineData(2.5, false)]
-    public void Target_is_full_when_its_heap_has_no_room_for_the_staged_records_twice(double heapPerData, bool isFull)
+    [InlineData(1L << 30, 1.5, true)]
+    [InlineData(1L << 30, 2.5, false)]
+    [InlineData(0, 1.5, true)]
+    [InlineData(0, 2.5, false)]
+    public void Target_is_full_when_its_heap_has_no_room_for_the_staged_records_twice(long maxMemory, double heapPerData, bool isFull)
     {
         Restart(MoveLimits.Default);
         for (var i = 0; i < 300; i++) _shards[0].Do("SET", $"key:{i}", new string('v', 10_000));
@@ -80,7 +82,7 @@ public sealed class SlotMoveTests : IDisposable
 
         var settings = new Replication.TestCluster(1).Settings(default) with
         {
-            MemoryBytesMax = 1L << 30,
+            MemoryBytesMax = maxMemory,
             HeapRoom = new HeapRoom((long)(heapPerData * target.MemoryBytes)),
         };
 
