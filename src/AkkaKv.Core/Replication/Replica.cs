@@ -359,7 +359,9 @@ internal sealed class Replica : IReplicaView
     /// <summary>Records that all records up to <paramref name="ticket"/> are durable, and sends the replies that waited for them.</summary>
     public void OnPersisted(long ticket)
     {
-        if (!HasStopped && _disk.TryAdvance(ticket)) Release();
+        if (HasStopped || !_disk.TryAdvance(ticket)) return;
+        Release();
+        _follower.ReportIgnored(_acceptor.Promised);
     }
 
     /// <summary>Records a change in free disk space (rule R19).</summary>
@@ -556,7 +558,7 @@ internal sealed class Replica : IReplicaView
         if (!_acceptor.Accepts(replicate) || !FollowerLog.IsWellFormed(replicate)) return;
         _leader.OnContact();
         var last = replicate.Previous.Index + replicate.Entries.Length;
-        if (_log.Last.Index < last && (!AcceptsEntries || _disk.IsBacklogged)) return;
+        if (_log.Last.Index < last && (!AcceptsEntries || _follower.TryIgnore(last))) return;
         if (!_follower.Matches(replicate.Previous))
         {
             var hint = _follower.HintFor(replicate.Previous);

@@ -183,6 +183,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
                 Storage.Install(bytes, install.Position);
                 replica.OnSnapshotInstalled(install.Transfer, install.Position, TestStorage.Decode(bytes, loadsItems: false));
                 break;
+            case Effect.CheckpointSnapshot checkpoint:
+                replica.OnSnapshotTaken(checkpoint.Position);
+                break;
             case Effect.ExecuteLargeEntry large:
                 large.Entry.Execute();
                 if (!HoldsLargeEntries) replica.OnLargeEntryExecuted();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
@@ -9,6 +10,9 @@ public sealed class UnloadedEntryTests
 {
     private const int Overwrites = 200;
     private const int ValueBytes = 1_000;
+
+    /// <summary>A value that is uploaded in several chunks, and then stored by a large command.</summary>
+    private static readonly string LongValue = string.Concat(Enumerable.Range(0, 300_000).Select(static i => $"{i:x8}"));
 
     private readonly TestCluster _cluster =
         TestCluster.Running(configure: static settings => settings with { LogTailBytes = 80_000, MessageBytes = 5_000 });
@@ -137,6 +141,110 @@ public sealed class UnloadedEntryTests
         Assert.Equal(("2", ValueOf(2 * Overwrites)), (_cluster.LocalGet(2, "first"), _cluster.LocalGet(2, "k")));
     }
 
+    [Fact]
+    public void Repair_continues_with_the_unloaded_entries_after_its_snapshot()
+    {
+        var (server, replica) = (_cluster.Servers[2], _cluster.Servers[2].Replica!);
+        var (state, keyspace) = (replica.State, replica.State.OpenForRestore(0));
+        keyspace.Write(keyspace.LookupForWrite("stray"u8, state.Timestamp), "wrong"u8, null, state.AppliedIndex, Item.NoExpiry);
+        _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.RequestSnapshot;
+        Write("first", "2");
+        _cluster.Run(2_000);
+        Assert.Contains(server.Notices, static notice => notice is Notice.StateDiverged);
+
+        // Entries are unloaded both before and after the position of the snapshot.
+        WriteAndCount();
+        _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.SnapshotChunk;
+        _cluster.Run(500);
+        var snapshot = _cluster.Servers[0].Replica!.State.Applied;
+        Write("long", LongValue);
+        WriteAndCount();
+        Assert.Same(state, replica.State);
+        AssertIsUnloading(replica);
+
+        server.HoldsLargeEntries = true;
+        _cluster.Heal();
+        _cluster.Run(2_000);
+        Assert.Equal((snapshot, true), (server.Storage.SnapshotPosition, replica.IsExecutingLargeEntry));
+        replica.OnLargeEntryExecuted();
+        _cluster.Run(5_000);
+
+        Assert.Contains(server.Notices, static notice => notice is Notice.StateRepaired);
+        Assert.Equal(("(none)", $"{2 * Overwrites}"), (_cluster.LocalGet(2, "stray"), _cluster.LocalGet(2, "count")));
+        Assert.True(LongValue == _cluster.LocalGet(2, "long"));
+    }
+
+    /// <summary>The entry that is being executed is unloaded, and so are the chunks and the commit of the next upload.</summary>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void Entries_that_arrive_during_a_large_command_wait_on_disk_and_are_applied_once(int ordinal)
+    {
+        var (server, replica) = (_cluster.Servers[ordinal], _cluster.Servers[ordinal].Replica!);
+        server.HoldsLargeEntries = true;
+        Write("long", LongValue);
+        _cluster.Run(500);
+        Assert.True(replica.IsExecutingLargeEntry);
+
+        _cluster.Submit(1, static writer => writer.Add("APPEND", "long", LongValue));
+        _cluster.Run(500);
+        WriteAndCount();
+        AssertIsUnloading(replica);
+        Assert.Null(_cluster.LocalGet(ordinal, "count"));
+
+        replica.OnLargeEntryExecuted();
+        _cluster.Run(500);
+        Assert.True(replica.IsExecutingLargeEntry);
+        replica.OnLargeEntryExecuted();
+        _cluster.Run(5_000);
+
+        Assert.Equal($"{Overwrites}", _cluster.LocalGet(ordinal, "count"));
+        Assert.True(LongValue + LongValue == _cluster.LocalGet(ordinal, "long"));
+        Assert.Equal(_cluster.Servers[1].Replica!.State.Checksum, replica.State.Checksum);
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public void Entries_longer_than_the_queue_are_committed_when_all_disks_are_slow(int servers, bool countReceived)
+    {
+        var cluster = TestCluster.Running(
+            servers, settings => settings with { LogTailBytes = 80_000, MessageBytes = 5_000, CountReceived = countReceived });
+        var replies = Enumerable.Range(0, 10).Select(i => cluster.Put(0, $"{i}", new string('x', 200_000))).ToList();
+
+        for (var round = 0; round < 12; round++)
+        {
+            foreach (var server in cluster.Servers) server.DiskHangs = true;
+            cluster.Run(20);
+            foreach (var server in cluster.Servers) server.DiskHangs = false;
+            foreach (var server in cluster.Servers) server.Sync();
+        }
+
+        Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
+    }
+
+    /// <summary>The leader would otherwise wait for its retransmission timer, while the disk is idle.</summary>
+    [Theory]
+    [InlineData(0, 0)]
+    [InlineData(2, 0)]
+    [InlineData(2, 1_000)]
+    public void Ignored_entries_are_sent_again_as_soon_as_the_disk_returns(int ordinal, int idleMilliseconds)
+    {
+        var server = _cluster.Servers[ordinal];
+        server.DiskHangs = true;
+        for (var i = 1; i <= 150; i++) Write("k", ValueOf(i));
+        _cluster.Run(idleMilliseconds);
+        var last = _cluster.Servers[1].Replica!.State.LastLogIndex;
+        Assert.True(server.Replica!.State.LastLogIndex < last);
+
+        server.DiskHangs = false;
+        _cluster.Run(1);
+
+        Assert.InRange(server.Storage.Entries[^1].Index.Value, last.Value, long.MaxValue);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -213,6 +321,23 @@ public sealed class UnloadedEntryTests
     {
         _cluster.Put(0, key, value);
         _cluster.Run(1);
+    }
+
+    /// <summary>Writes more than a replica keeps in memory. The counter reveals an entry that is skipped or applied twice.</summary>
+    private void WriteAndCount()
+    {
+        for (var i = 1; i <= Overwrites; i++)
+        {
+            _cluster.Submit(1, static writer => writer.Add("INCR", "count"));
+            _cluster.Put(1, "k", ValueOf(i));
+            _cluster.Run(1);
+        }
+    }
+
+    private void AssertIsUnloading(Replica replica)
+    {
+        Assert.Equal(_cluster.Servers[1].Replica!.State.LastLogIndex, replica.State.LastLogIndex);
+        Assert.InRange(replica.LoadedBacklogBytes, 1, _cluster.Settings(default).LoadedBacklogBytesMax);
     }
 
     /// <summary>Recovers a replica from entries that nothing else references, as those of a real disk.</summary>

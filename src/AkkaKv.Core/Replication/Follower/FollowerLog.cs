@@ -12,6 +12,9 @@ internal sealed class FollowerLog(
     /// <summary>The result of <see cref="FindNewestBarrier"/>; null if the barriers in the log have changed since.</summary>
     private (LogIndex Index, StoreRegistry Registry)? _newestBarrier;
 
+    /// <summary>The last entry of the last message that was ignored because too much waited for the disk; zero once reported.</summary>
+    private LogIndex _ignored;
+
     /// <summary>The last durable entry that is known to match the log of this epoch's leader.</summary>
     public LogIndex Verified { get; private set; } = applier.Applied;
 
@@ -34,7 +37,25 @@ internal sealed class FollowerLog(
     }
 
     /// <summary>Starts over for a new leader, with whose log only the applied entries are known to match.</summary>
-    public void OnEpoch() => Verified = Received = Applied;
+    public void OnEpoch() => (Verified, Received, _ignored) = (Applied, Applied, LogIndex.Zero);
+
+    /// <summary>R11: returns true if entries up to an index must be ignored, because too much waits for the disk.</summary>
+    public bool TryIgnore(LogIndex last)
+    {
+        if (disk.IsBacklogged) _ignored = last;
+        return disk.IsBacklogged;
+    }
+
+    /// <summary>
+    /// R11: reports the ignored entries as missing once the disk has room. They may fill the leader's window, and it would then send
+    /// nothing until its retransmission timer fires.
+    /// </summary>
+    public void ReportIgnored(Epoch epoch)
+    {
+        if (_ignored <= log.Last.Index || !disk.HasDrained) return;
+        ready.ToLeader(epoch.Leader, new Message.Diverged(epoch, _ignored, log.Last.Index));
+        _ignored = LogIndex.Zero;
+    }
 
     public void OnReceived(LogIndex upTo) => Received = LogIndex.Max(Received, upTo);
 
