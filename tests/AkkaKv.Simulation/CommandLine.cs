@@ -91,9 +91,9 @@ internal static class CommandLine
         foreach (var mutant in MutantCatalog.All)
         {
             if (ScenarioTests.HasScenario(mutant)) continue;
-            var (seed, failure) = Schedules.FindCatchingSeed(mutant);
-            if (failure is null) uncaught++;
-            output.WriteLine($"{mutant.Name}: {(failure is null ? "not caught" : $"seed {seed}: {failure.Message.Split('\n')[0]}")}");
+            var search = MutantSearch.Run(mutant);
+            if (search.Seed is null) uncaught++;
+            output.WriteLine($"{mutant.Name}: {search.Report}");
         }
 
         return uncaught == 0 ? 0 : 1;

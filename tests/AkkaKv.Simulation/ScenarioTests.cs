@@ -60,6 +60,10 @@ public sealed class ScenarioTests
         ["snapshots do not store the time of scripts"] = (
             ClockScenarios.RestartAfterAScriptReadTheTime, Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
             "I5"),
+        ["a staging commit depends on which empty databases exist"] = (
+            StagingScenarios.RestartWhileAnEmptyDatabaseIsStaged,
+            Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
+            "I5: r1 and the visible log disagree: they differ in their removal history"),
         ["replicas do not report the primary"] =
             (PrimaryScenarios.LeaderMovesAndPrimaryDies, Plan.ForScenario(3) with { IsCurrentLevel = true }, "R33: after a change"),
         ["a paused leader replaces the primary"] =
@@ -86,6 +90,10 @@ public sealed class ScenarioTests
 
     [Fact]
     public void Time_of_scripts_that_a_restart_forgets_is_caught() => AssertCaught("snapshots do not store the time of scripts");
+
+    [Fact]
+    public void Staging_commit_that_a_restart_changes_is_caught() =>
+        AssertCaught("a staging commit depends on which empty databases exist");
 
     [Fact]
     public void Primary_that_follows_the_leader_is_caught() => AssertCaught("replicas do not report the primary");

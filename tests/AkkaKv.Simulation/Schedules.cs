@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Simulation.Checks;
-using AkkaKv.Simulation.Mutants;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation;
@@ -12,7 +11,6 @@ namespace AkkaKv.Simulation;
 internal static class Schedules
 {
     private const int LinesShown = 60;
-    private const ulong SeedsPerMutant = 2_000;
 
     /// <summary>Creates the cluster for a seed.</summary>
     /// <param name="seed">Determines the whole run.</param>
@@ -74,18 +72,6 @@ internal static class Schedules
                 else failures.Enqueue(Describe(seed, failure, options));
             }
         }
-    }
-
-    /// <summary>Returns the first seed that catches the mutant, with its failure. The failure is null if no seed does.</summary>
-    /// <param name="first">The seed to try before the others.</param>
-    public static (ulong Seed, Exception? Failure) FindCatchingSeed(Mutant mutant, ulong first = 1)
-    {
-        foreach (var seed in Enumerable.Sequence(1UL, SeedsPerMutant, 1UL).Prepend(first).Distinct())
-        {
-            if (Run(Create(seed, new() { Mutant = mutant })) is { } failure) return (seed, failure);
-        }
-
-        return (0, null);
     }
 
     /// <summary>Describes a failure: its message, the end of the trace, and the command that replays it.</summary>

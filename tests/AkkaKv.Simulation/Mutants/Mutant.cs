@@ -1,7 +1,9 @@
+using System.Text.RegularExpressions;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 using AkkaKv.Storage;
 
@@ -11,7 +13,10 @@ namespace AkkaKv.Simulation.Mutants;
 /// One deliberately injected bug: a broken protocol rule, or a violated assumption about the environment. The simulation must detect every
 /// mutant.
 /// </summary>
-internal sealed record Mutant(string Name)
+/// <param name="Violation">
+/// A pattern for the start of the message with which a random schedule must report the bug; null if only a scenario catches it.
+/// </param>
+internal sealed record Mutant(string Name, string? Violation = null)
 {
     /// <summary>The unmodified product.</summary>
     public static Mutant None { get; } = new("none");
@@ -46,12 +51,20 @@ internal sealed record Mutant(string Name)
     /// <summary>The nonce that all leaders use; null for random nonces.</summary>
     public ulong? Nonce { get; init; }
 
+    /// <summary>Overrides <see cref="Plan.ClockSpreadPerMillion"/>; null for no override.</summary>
+    public int? ClockSpreadPerMillion { get; init; }
+
     /// <summary>Creates, once per run, the function that modifies or drops messages in flight.</summary>
     public Func<Func<Outgoing, Outgoing?>>? Tamper { get; init; }
 
-    /// <summary>Adjusts the plan so that the bug is likely to show.</summary>
+    /// <summary>Adjusts the plan so that the bug is likely to show. The product must pass the adjusted plan.</summary>
     public Func<Plan, Plan> AdjustPlan { get; init; } = static plan => plan;
 
     /// <summary>The seed that the test tries first, to shorten a long search. <c>--mutants</c> prints the current one.</summary>
     public ulong FirstSeed { get; init; } = 1;
+
+    /// <summary>Returns whether a check of the simulation or an assertion of the product has reported <see cref="Violation"/>.</summary>
+    public bool IsCaughtBy(Exception failure) =>
+        Violation is not null && failure is SafetyViolationException or InvariantException
+        && Regex.IsMatch(failure.Message, $"^({Violation})");
 }

@@ -12,23 +12,30 @@ internal static class RosterMutants
 
     public static IEnumerable<Mutant> All =>
     [
-        Counting("only old voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.Old),
-        Counting("only new voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.New),
-        Counting("learners count for commits", QuorumPurpose.Commits, static roster => roster.Ordinals),
-        Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old),
-        Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New),
-        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals) with { FirstSeed = 33 },
+        Counting("only old voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.Old)
+            with { Violation = "durability" },
+        Counting("only new voters count for commits", QuorumPurpose.Commits, static roster => roster.Quorum.New)
+            with { Violation = "durability" },
+        Counting("learners count for commits", QuorumPurpose.Commits, static roster => roster.Ordinals) with { Violation = "durability" },
+        Counting("only old voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.Old)
+            with { Violation = "I15" },
+        Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New)
+            with { Violation = "I15" },
+        Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals)
+            with { Violation = "I6", FirstSeed = 33 },
         Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Ordinals, ReadMode.ReadIndex),
         With("a takeover counts by the leader's own roster", new Rules { UsesOwnRoster = true }),
-        With("the roster changes on top of an uncommitted barrier", new Rules { ChangesAtOnce = true }),
-        With("the roster changes by a stale plan", new Rules { ContinuesAnyPlan = true }),
-        With("the voters change without a joint roster", new Rules { SkipsJoint = true }),
-        With("members without a vote get leases", new Rules { Holders = static roster => roster.Ordinals }),
+        With("the roster changes on top of an uncommitted barrier", new Rules { ChangesAtOnce = true }) with { Violation = "I14" },
+        With("the roster changes by a stale plan", new Rules { ContinuesAnyPlan = true }) with { Violation = "I14" },
+        With("the voters change without a joint roster", new Rules { SkipsJoint = true }) with { Violation = "I14" },
+        With("members without a vote get leases", new Rules { Holders = static roster => roster.Ordinals }) with { Violation = "I6" },
         With("leaving voters get leases in the joint epoch", new Rules { Holders = static roster => roster.Voters }),
-        With("a leader ignores the leases of a rival's epoch", new Rules { KnowsAnyLeases = true }) with { FirstSeed = 10 },
-        With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }),
+        With("a leader ignores the leases of a rival's epoch", new Rules { KnowsAnyLeases = true })
+            with { Violation = "I6", FirstSeed = 10 },
+        With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33" },
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
-        With("snapshots do not store the roster", ProtocolRules.Default) with { AfterReplicaStep = ForgetRosterOfSnapshot },
+        With("snapshots do not store the roster", ProtocolRules.Default)
+            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 7 },
     ];
 
     private static Mutant Counting(string name, QuorumPurpose purpose, Func<Roster, ReplicaSet> voters, ReadMode reads = ReadMode.Lease) =>

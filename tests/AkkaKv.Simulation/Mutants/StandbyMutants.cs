@@ -12,18 +12,23 @@ internal static class StandbyMutants
     public static IEnumerable<Mutant> All =>
     [
         Changing(NoVotes, static message =>
-            message is Message.Inspected { Election.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message),
+            message is Message.Inspected { Election.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message)
+            with { Violation = "I12" },
         Changing("replicas that are led vote for a rival", static message =>
-            message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message),
+            message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message)
+            with { Violation = "I13: .* takes over" },
         Changing("a leader that waits for old leases counts as stalled", static message =>
-            message is Message.Heartbeat { Commit.Value: 0 } heartbeat ? heartbeat with { IsStalled = true } : message),
+            message is Message.Heartbeat { Commit.Value: 0 } heartbeat ? heartbeat with { IsStalled = true } : message)
+            with { Violation = "I13: .* takes over" },
         Changing("a stalled leader is still followed", static message =>
-            message is Message.Heartbeat heartbeat ? heartbeat with { IsStalled = false } : message),
+            message is Message.Heartbeat heartbeat ? heartbeat with { IsStalled = false } : message) with { Violation = "I12" },
         Changing("the leader counts a hung disk as working", static message =>
-            message is Message.HeartbeatAcknowledged reply ? reply with { Health = default } : message) with { FirstSeed = 74 },
+            message is Message.HeartbeatAcknowledged reply ? reply with { Health = default } : message)
+            with { Violation = "I12", FirstSeed = 74 },
         Changing("a hand-over ignores which servers answer the singleton", static message =>
             message is Message.RequestHandOver request ? request with { Answering = new ReplicaSet(uint.MaxValue) } : message),
-        Changing("a standby never hands over", static message => message is Message.HandOver ? null : message),
+        Changing("a standby never hands over", static message => message is Message.HandOver ? null : message)
+            with { Violation = "liveness: .* under the singleton" },
         new("a recent promise does not count as being led") { Rules = static (_, _) => new MutantRules { IgnoresRecentPromise = true } },
     ];
 

@@ -13,15 +13,7 @@ internal static class ClockScenarios
         driver.RunUntil(() => driver.Servers[1].Replica!.State.Level == FeatureLevel.Current, "the feature level is raised");
         var written = driver.PutByScript(0, "redis.call('time')");
         driver.RunUntil(() => written.HasResult, "the script has run");
-        var applied = driver.Servers[0].Replica!.State.AppliedIndex;
-        while (driver.Servers[1].Replica!.Status.Snapshot < applied)
-        {
-            driver.Put(0);
-            driver.Run(100);
-        }
-
-        driver.Kill(1);
-        driver.Servers[1].Start();
+        driver.RestartFromSnapshot(1, leader: 0);
         driver.Finish();
     }
 

@@ -96,6 +96,21 @@ internal sealed class ScenarioDriver
         Disconnect(ordinal);
     }
 
+    /// <summary>Writes until a server has a snapshot of all that the leader has applied so far, and then restarts that server.</summary>
+    public void RestartFromSnapshot(int ordinal, int leader)
+    {
+        var applied = Servers[leader].Replica!.State.AppliedIndex;
+        for (var writes = 0; Servers[ordinal].Replica!.Status.Snapshot < applied; writes++)
+        {
+            if (writes == 100) throw new ScenarioFailedException($"server {ordinal + 1} takes no snapshot");
+            Put(leader);
+            Run(100);
+        }
+
+        Kill(ordinal);
+        Servers[ordinal].Start();
+    }
+
     /// <summary>Replaces a server's disk with an empty one and restarts the server.</summary>
     public void LoseDisk(int ordinal)
     {

@@ -40,13 +40,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("stale directory is believed", "I1[67]")
         {
             InShards = Replacing(Variant.Of<ShardLearn>(BelieveDirectory)),
-            FirstSeed = 3,
+            FirstSeed = 2,
         },
         new("writes accepted while frozen", "I17")
         {
             InShards = Replacing(
                 Variant.Of<ShardFreeze>(static (ref x, _) => x.Reply.Ok()), Variant.Of<ShardRelease>(FreezeAndRelease, KeySpec.WholeStore)),
-            FirstSeed = 5,
+            FirstSeed = 7,
         },
         new("deleted key is not sent", "I17")
         {

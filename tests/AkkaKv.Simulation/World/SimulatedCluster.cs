@@ -39,6 +39,7 @@ internal sealed class SimulatedCluster
         Plan = Plan with { Faults = Plan.Faults | ((Faults)files.NextBits() & Faults.OfFiles) };
         Plan = Plan with { Upgrades = Upgrades.IsDrawnBy(seed) && Plan.Budget == EntryBudget.Default };
         Plan = _mutant.AdjustPlan(Plan);
+        if (_mutant.ClockSpreadPerMillion is { } spread) Plan = Plan with { ClockSpreadPerMillion = spread };
         if (change is not null) Plan = change(Plan);
         if (Plan.HasSickMinority) Plan = SickMinority.AdjustPlan(Plan);
         if (Plan is { Founders: not null, IsScenario: false }) Plan = SimulatedAdministrator.AdjustPlan(Plan);

@@ -115,7 +115,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
         var records = new RecordWriter((record, _) => stream.Write(record), fragmentElements: 3);
 
         // An append-only file may name a database that stays empty. Below level 6 a restart then changes what the commit does.
-        if (cluster.Plan.UsesAllCommands && level >= (cluster.Mutant.Operations?.Level ?? FeatureLevel.V6))
+        if (cluster.Plan.UsesAllCommands && level >= FeatureLevel.V6)
             records.Write(database: 9, OperationTable.Named("flushdb"), new Resp.OwnedRequest("FLUSHDB").Arguments);
         RestoredData.Write(++_generation, records);
         (_stream, _offset, _phase) = (stream.WrittenSpan.ToArray(), 0, Phase.Begin);

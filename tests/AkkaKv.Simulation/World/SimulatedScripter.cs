@@ -69,6 +69,9 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
         IsCurrentLevel = true,
         Faults = plan.Faults | Faults.Kill | Faults.CleanStop | Faults.Snapshots,
         EntriesPerSnapshot = Math.Min(plan.EntriesPerSnapshot, 15),
+
+        // An entry must fit in a segment. With arguments of up to 9 KB, the requests of one entry can exceed the usual segments.
+        SegmentBytes = 1024 * 1024,
     };
 
     public void Begin() => ScheduleNext();
