@@ -13,6 +13,7 @@ using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Statistics;
 using AkkaKv.Polling;
 using AkkaKv.Storage;
+using static AkkaKv.Hosting.CommandArgument;
 
 namespace AkkaKv.Hosting;
 
@@ -21,7 +22,7 @@ namespace AkkaKv.Hosting;
 /// (<see cref="HostingExtensions.WithKeyValueStore(Akka.Hosting.AkkaConfigurationBuilder, KeyValueStore)"/>), and can be reused by a new
 /// actor system after the previous one has terminated.
 /// </summary>
-public sealed class KeyValueStore : IKeyValueStore, IDisposable
+public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
 {
     /// <summary>The name of the meter that publishes the metrics in <see cref="Figure.All"/>.</summary>
     public const string MeterName = "AkkaKv";
@@ -35,9 +36,6 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
 
     /// <summary>The name of the source that emits activities for the commands of TCP clients connected to this server.</summary>
     public const string ClientActivitySourceName = CommandActivities.SourceName;
-
-    /// <summary>Rejects a string with an unpaired surrogate, because two such keys could otherwise have the same bytes.</summary>
-    internal static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
@@ -154,7 +152,7 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
                 Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
-                LateGrowthBytesMin = LockScripts.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
+                LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
             },
@@ -268,6 +266,10 @@ public sealed class KeyValueStore : IKeyValueStore, IDisposable
         StoreClient client = arguments.Any(static argument => argument.IsInAnyShard) ? _anyShard : Commands;
         return CommandReply.From(await client.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
     }
+
+    CancellationToken IStoreHost.Stopping => Startup.Stopping;
+
+    void IStoreHost.LogError(Exception failure, string message) => Log?.Error(failure, "{0}", message);
 
     /// <summary>Opens the storage for the actors of one system, and closes it when that system terminates.</summary>
     internal StorageLoader OpenFor(ActorSystem system)

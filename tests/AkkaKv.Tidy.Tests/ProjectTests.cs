@@ -16,6 +16,7 @@ public sealed partial class ProjectTests
         ["AkkaKv.Core"] = ["AkkaKv.Lua", "AkkaKv.Resp"],
         ["AkkaKv.Lua"] = [],
         ["AkkaKv.Resp"] = [],
+        ["AkkaKv.Abstractions"] = ["AkkaKv.Resp"],
         ["AkkaKv.Polling"] = [],
         ["AkkaKv.Storage"] = ["AkkaKv.Core"],
         ["AkkaKv.Actors"] = ["AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", Akka, "Google.Protobuf"],
@@ -27,21 +28,23 @@ public sealed partial class ProjectTests
         ["AkkaKv.Hosting"] =
         [
             "AkkaKv.Core", "AkkaKv.Polling", "AkkaKv.Resp", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway", Akka,
-            "AkkaKv.RespClient", "Microsoft.Extensions",
+            "AkkaKv.Abstractions", "AkkaKv.RespClient", "Microsoft.Extensions",
         ],
         ["AkkaKv.Server"] =
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
             "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", "AkkaKv.Transfer", Akka, "Microsoft.AspNetCore",
-            "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Abstractions", "Microsoft.Extensions", "OpenTelemetry",
         ],
-        ["AkkaKv.Coordination"] = ["AkkaKv.Hosting", Akka, "StackExchange.Redis"],
-        ["AkkaKv.Sample"] = ["AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
+        ["AkkaKv.Coordination"] = ["AkkaKv.Abstractions", "AkkaKv.Hosting", Akka, "StackExchange.Redis"],
+        ["AkkaKv.Sample"] = ["AkkaKv.Abstractions", "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
     };
 
     public static TheoryData<string> Projects => [.. AllowedReferences.Keys];
 
     private static IEnumerable<SourceFile> ProjectFiles => Repository.WithExtension(".csproj");
+
+    private static SourceFile LibraryNuspec => Repository.WithExtension(".nuspec").Single(file => NameOf(file) == "AkkaKv.Hosting");
 
     [Theory]
     [MemberData(nameof(Projects))]
@@ -68,12 +71,15 @@ public sealed partial class ProjectTests
         where !AllowedReferences[NameOf(file)].Contains(name)
         select $"{file.Path}: {name}");
 
+    /// <summary>The abstractions need a store, so they are tested with their implementations.</summary>
     [Fact]
     public void Every_project_has_a_test_project()
     {
         var names = ProjectFiles.Select(NameOf).ToHashSet();
 
-        RuleAssert.NoViolations("These have no tests:", AllowedReferences.Keys.Where(name => !names.Contains($"{name}.Tests")));
+        RuleAssert.NoViolations(
+            "These have no tests:",
+            AllowedReferences.Keys.Where(name => name != "AkkaKv.Abstractions" && !names.Contains($"{name}.Tests")));
     }
 
     [Fact]
@@ -101,7 +107,7 @@ public sealed partial class ProjectTests
         where NameOf(file) == "AkkaKv.Hosting" || AllowedReferences["AkkaKv.Hosting"].Contains(NameOf(file))
         from reference in Xml(file).Descendants("PackageReference")
         let name = (string)reference.Attribute("Include")!
-        where name != Akka && !Repository.WithExtension(".nuspec").Single().Text.Contains($"id=\"{name}\"", StringComparison.Ordinal)
+        where name != Akka && !LibraryNuspec.Text.Contains($"id=\"{name}\"", StringComparison.Ordinal)
         select $"{file.Path}: {name}");
 
     [Theory]

@@ -1,7 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
-using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer.Tests;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using AkkaKv.Core.Staging;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
 

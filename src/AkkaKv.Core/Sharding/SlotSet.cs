@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using System.Numerics;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
 

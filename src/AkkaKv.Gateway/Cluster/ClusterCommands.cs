@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Resp;
 

@@ -115,7 +115,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         if (operation is ScriptOperation)
         {
             // During a shortage a script may still delete.
-            var valueBytesMax = shortage is null || LockScripts.FitsReserve(operation, arguments, gateway.View.State)
+            var valueBytesMax = shortage is null || LockReserve.FitsReserve(operation, arguments, gateway.View.State)
                 ? settings.ValueBytesMax
                 : shortage.ScriptLimitAt(rules);
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);

@@ -1,6 +1,5 @@
 using System.Globalization;
 using AkkaKv.Core;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
@@ -24,7 +23,7 @@ internal sealed class AnyShardClient(StartupGate startup, GatewayClient local, I
         }
 
         // The slot has moved again, and this server's directory is about to show it.
-        return MovedSlot(reply) is null ? reply : throw KeyValueStoreException.FromStatus(ReplyStatus.SlotPaused);
+        return MovedSlot(reply) is null ? reply : throw ExceptionFor(ReplyStatus.SlotPaused);
     }
 
     private static int? MovedSlot(RespValue reply) =>

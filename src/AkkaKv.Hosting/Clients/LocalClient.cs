@@ -69,7 +69,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         while (reply is { Status: ReplyStatus.SlotPaused } or { Status: ReplyStatus.Committed, Results.IsEmpty: true }); // Not executed.
 
         if (reply.Status != ReplyStatus.Committed)
-            throw KeyValueStoreException.FromStatus(reply.Status, view);
+            throw ExceptionFor(reply.Status, view);
         var status = new ReplyReader().Read(reply.Results.Span, out var value, out _);
         Invariant.Holds(status == OperationStatus.Done);
         return value!;
@@ -81,7 +81,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         while (view.State.Shard is { IsPausing: true } shard && shard.AccessTo(HashSlot.Of(request.Key.Span)) == SlotAccess.Paused)
         {
             if (Stopwatch.GetElapsedTime(started) > options.RequestTimeout)
-                throw KeyValueStoreException.FromStatus(ReplyStatus.SlotPaused);
+                throw ExceptionFor(ReplyStatus.SlotPaused);
             await Task.Delay(SlotPollInterval, cancellation).ConfigureAwait(false);
         }
     }
@@ -117,7 +117,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         }
         catch (TimeoutException)
         {
-            throw KeyValueStoreException.FromStatus(
+            throw ExceptionFor(
                 request.Operation.Is(CommandFlags.ReadOnly) ? ReplyStatus.TryAgain : ReplyStatus.Uncertain);
         }
     }

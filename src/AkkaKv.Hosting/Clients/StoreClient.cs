@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using AkkaKv.Core;
+using AkkaKv.Gateway.Replies;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
@@ -38,4 +40,7 @@ internal abstract class StoreClient(StartupGate startup)
     /// <summary>Sends a command to a server that has started. The reply may be an error.</summary>
     public abstract Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation);
+
+    protected static KeyValueStoreException ExceptionFor(ReplyStatus status, IReplicaView? replica = null) =>
+        KeyValueStoreException.FromError(StatusErrors.For(status, replica));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Verification;
 

@@ -4,6 +4,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;

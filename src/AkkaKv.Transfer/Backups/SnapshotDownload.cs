@@ -1,5 +1,6 @@
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;

@@ -1,4 +1,4 @@
-using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification;

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Load;

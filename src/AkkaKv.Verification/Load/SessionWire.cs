@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Load;

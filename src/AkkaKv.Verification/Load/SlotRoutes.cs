@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Verification.Load;

@@ -1,5 +1,5 @@
 using System.Buffers;
-using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Load;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using AkkaKv.Benchmarks.Commands;
-using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Verification;
 using AkkaKv.Verification.Load;

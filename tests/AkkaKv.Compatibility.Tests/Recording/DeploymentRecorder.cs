@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Shards;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 

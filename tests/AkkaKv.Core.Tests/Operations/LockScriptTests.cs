@@ -1,7 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Core.Tests.Sharding;
@@ -126,6 +125,6 @@ public sealed class LockScriptTests
     private bool FitsReserve(string[] command)
     {
         var request = new OwnedRequest(command[0], [.. command[1..].Select(static word => (ReadOnlyMemory<byte>)TestCluster.Bytes(word))]);
-        return LockScripts.FitsReserve(OperationTable.Find(request.Arguments)!, request.Arguments, _log.State);
+        return LockReserve.FitsReserve(OperationTable.Find(request.Arguments)!, request.Arguments, _log.State);
     }
 }

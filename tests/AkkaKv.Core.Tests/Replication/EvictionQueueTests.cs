@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Replication;
 

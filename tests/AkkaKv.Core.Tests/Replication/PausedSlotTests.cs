@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Replication;
 

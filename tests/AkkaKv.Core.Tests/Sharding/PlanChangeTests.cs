@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

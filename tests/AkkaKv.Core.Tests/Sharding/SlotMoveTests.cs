@@ -4,6 +4,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Sharding;
 

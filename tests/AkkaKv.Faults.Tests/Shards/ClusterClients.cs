@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Faults.Tests.Clients;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using StackExchange.Redis;
 

@@ -1,5 +1,4 @@
 using System.Text;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting.Tests.Shards;

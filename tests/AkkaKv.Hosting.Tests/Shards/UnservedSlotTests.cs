@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting.Tests.Shards;

@@ -1,3 +1,4 @@
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
 

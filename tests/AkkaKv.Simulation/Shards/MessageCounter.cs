@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations.Sharding;
-using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 

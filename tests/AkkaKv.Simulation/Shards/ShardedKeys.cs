@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
 using AkkaKv.Verification;

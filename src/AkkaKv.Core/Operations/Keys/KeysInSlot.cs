@@ -1,4 +1,3 @@
-using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 

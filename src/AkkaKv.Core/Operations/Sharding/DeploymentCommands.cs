@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Sharding;
 

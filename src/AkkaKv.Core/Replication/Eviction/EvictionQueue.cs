@@ -111,7 +111,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     private static bool MayGrow(in OperationFrame command)
     {
         if (command.Operation is ScriptOperation script)
-            return script.Is(CommandFlags.Write) && !LockScripts.IsLockCommand(script, command.Arguments);
+            return script.Is(CommandFlags.Write) && !LockReserve.IsLockCommand(script, command.Arguments);
         foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments))
             if (MayGrow(inner)) return true;
         return command.Operation.Is(CommandFlags.DenyOutOfMemory);

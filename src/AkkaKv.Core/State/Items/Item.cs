@@ -1,3 +1,5 @@
+using AkkaKv.Resp;
+
 namespace AkkaKv.Core.State;
 
 /// <summary>

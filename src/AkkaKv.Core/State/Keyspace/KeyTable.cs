@@ -1,4 +1,5 @@
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State;
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 using AkkaKv.Transfer;
 using static AkkaKv.Server.Commands.CommonOptions;

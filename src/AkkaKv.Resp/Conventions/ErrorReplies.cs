@@ -1,6 +1,4 @@
-using AkkaKv.Resp;
-
-namespace AkkaKv.RespClient;
+namespace AkkaKv.Resp;
 
 /// <summary>What an error reply says about its command.</summary>
 internal enum ErrorKind

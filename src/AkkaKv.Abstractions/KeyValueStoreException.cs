@@ -1,6 +1,4 @@
-using AkkaKv.Core;
-using AkkaKv.Gateway.Replies;
-using AkkaKv.RespClient;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
 
@@ -36,7 +34,4 @@ public sealed class KeyValueStoreException : Exception
         IsUncertain = ErrorReplies.KindOf(error) is ErrorKind.Uncertain,
         IsTransient = ErrorReplies.KindOf(error) is ErrorKind.Transient or ErrorKind.ClusterDown,
     };
-
-    internal static KeyValueStoreException FromStatus(ReplyStatus status, IReplicaView? replica = null) =>
-        FromError(StatusErrors.For(status, replica));
 }

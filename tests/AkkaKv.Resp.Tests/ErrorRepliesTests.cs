@@ -1,6 +1,6 @@
-using AkkaKv.Resp;
+using System.Text;
 
-namespace AkkaKv.RespClient.Tests;
+namespace AkkaKv.Resp.Tests;
 
 public sealed class ErrorRepliesTests
 {
@@ -15,7 +15,7 @@ public sealed class ErrorRepliesTests
     public void Error_is_classified_by_its_first_word(string error, string kind, bool isWorthRepeating)
     {
         Assert.Equal(kind, ErrorReplies.KindOf(error).ToString());
-        Assert.Equal(isWorthRepeating, new RespValue(RespKind.Error, Arg.Of(error), 0, []).IsWorthRepeating());
-        Assert.False(new RespValue(RespKind.BulkString, Arg.Of(error), 0, []).IsWorthRepeating());
+        Assert.Equal(isWorthRepeating, new RespValue(RespKind.Error, Encoding.UTF8.GetBytes(error), 0, []).IsWorthRepeating());
+        Assert.False(new RespValue(RespKind.BulkString, Encoding.UTF8.GetBytes(error), 0, []).IsWorthRepeating());
     }
 }

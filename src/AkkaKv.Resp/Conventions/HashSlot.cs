@@ -1,7 +1,6 @@
 using System.Globalization;
-using AkkaKv.Resp;
 
-namespace AkkaKv.Core.Sharding;
+namespace AkkaKv.Resp;
 
 /// <summary>Maps keys to the hash slots of the Redis Cluster protocol.</summary>
 internal static class HashSlot

@@ -1,5 +1,4 @@
-using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
 
@@ -26,7 +25,7 @@ internal sealed class LockCommands(ICommandExecutor store, string key, LockOptio
     /// <summary>Returns the fencing token, or null if another claim holds the lock.</summary>
     public async Task<long?> AcquireAsync(CancellationToken cancellation)
     {
-        var tokenKey = LockScripts.TokenKeyOf(KeyValueStore.Utf8.GetBytes(key));
+        var tokenKey = LockScripts.TokenKeyOf(CommandArgument.Utf8.GetBytes(key));
         var reply = await EvalAsync([LockScripts.Acquire, 2, Routed, tokenKey, _claim, Milliseconds], cancellation).ConfigureAwait(false);
         return reply.IsNull ? null : reply.AsInt64();
     }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Akka.Event;
 
 namespace AkkaKv.Hosting;
 
@@ -22,7 +21,7 @@ public static class LockExtensions
         cancellation.ThrowIfCancellationRequested();
         try
         {
-            return await AcquireAsync(commands, (store as KeyValueStore)?.Log, cancellation).ConfigureAwait(false);
+            return await AcquireAsync(commands, store as IStoreHost, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is KeyValueStoreException or OperationCanceledException)
         {
@@ -39,7 +38,7 @@ public static class LockExtensions
     public static async Task<KeyValueLock> LockAsync(
         this ICommandExecutor store, string key, LockOptions? options = null, CancellationToken cancellation = default)
     {
-        var stopping = (store as KeyValueStore)?.Startup.Stopping ?? default;
+        var stopping = (store as IStoreHost)?.Stopping ?? default;
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);
         for (var isFirst = true; ; isFirst = false)
         {
@@ -59,7 +58,7 @@ public static class LockExtensions
         }
     }
 
-    private static async Task<KeyValueLock?> AcquireAsync(LockCommands commands, ILoggingAdapter? log, CancellationToken cancellation)
+    private static async Task<KeyValueLock?> AcquireAsync(LockCommands commands, IStoreHost? host, CancellationToken cancellation)
     {
         for (var attempt = 1; attempt <= AttemptsMax; attempt++)
         {
@@ -69,7 +68,7 @@ public static class LockExtensions
                 if (await commands.AcquireAsync(cancellation).ConfigureAwait(false) is not { } token)
                     return null;
                 if (Stopwatch.GetElapsedTime(sentAt) < commands.Options.Duration / 2)
-                    return new KeyValueLock(commands, token, sentAt, log);
+                    return new KeyValueLock(commands, token, sentAt, host);
             }
             catch (KeyValueStoreException failure) when (failure.IsUncertain && attempt < AttemptsMax)
             {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace AkkaKv.Hosting;
 
@@ -6,6 +7,9 @@ namespace AkkaKv.Hosting;
 /// <param name="bytes">The bytes, which are not copied.</param>
 public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
 {
+    /// <summary>Rejects a string with an unpaired surrogate, because two such keys could otherwise have the same bytes.</summary>
+    internal static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
     /// <summary>The argument as it is sent: a string in UTF-8, a number in decimal.</summary>
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
 
@@ -19,7 +23,7 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
 
     public static implicit operator CommandArgument(byte[] bytes) => new(bytes ?? throw new ArgumentNullException(nameof(bytes)));
 
-    public static implicit operator CommandArgument(string text) => new(KeyValueStore.Utf8.GetBytes(text));
+    public static implicit operator CommandArgument(string text) => new(Utf8.GetBytes(text));
 
     public static implicit operator CommandArgument(long number) => number.ToString(CultureInfo.InvariantCulture);
 
@@ -38,5 +42,5 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
         double.IsInfinity(number) ? (number > 0 ? "+inf" : "-inf") : number.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Returns a key with <see cref="IsInAnyShard"/> set.</summary>
-    internal static CommandArgument KeyInAnyShard(string key) => new(KeyValueStore.Utf8.GetBytes(key)) { IsInAnyShard = true };
+    internal static CommandArgument KeyInAnyShard(string key) => new(Utf8.GetBytes(key)) { IsInAnyShard = true };
 }

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
 
-namespace AkkaKv.Core.State;
+namespace AkkaKv.Resp;
 
 /// <summary>
 /// The value of a lock (rule R32): <c>token akkakv-lock:id owner</c>. Everything after the token is the holder's claim. A lock is

@@ -19,7 +19,7 @@ public static class KeyValueStoreExtensions
     /// <param name="expiresAfter">The time to live, at least one millisecond; null or infinite for no expiry.</param>
     public static Task PutStringAsync(
         this IKeyValueStore store, string key, string value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
-        store.PutAsync(key, KeyValueStore.Utf8.GetBytes(value), expiresAfter, cancellation);
+        store.PutAsync(key, CommandArgument.Utf8.GetBytes(value), expiresAfter, cancellation);
 
     /// <summary>Deserializes the value of a key with the default options of <see cref="JsonSerializer"/>.</summary>
     /// <returns>The default of <typeparamref name="T"/> if the key does not exist.</returns>

@@ -65,7 +65,7 @@ public static class CommandExtensions
     private static async IAsyncEnumerable<IEnumerable<byte[]>> ScanAsync(
         ICommandExecutor store, string prefix, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var start = KeyValueStore.Utf8.GetBytes(prefix);
+        var start = CommandArgument.Utf8.GetBytes(prefix);
         byte[] pattern = [.. start.Take(MatchedBytesMax).SelectMany(EscapeGlob), (byte)'*'];
         var cursor = 0L;
         do

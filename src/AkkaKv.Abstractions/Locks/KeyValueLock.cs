@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
-using Akka.Event;
 
 namespace AkkaKv.Hosting;
 
@@ -15,7 +14,7 @@ public sealed class KeyValueLock : IAsyncDisposable
 
     private readonly Lock _lock = new();
     private readonly LockCommands _commands;
-    private readonly ILoggingAdapter? _log;
+    private readonly IStoreHost? _host;
 
     [SuppressMessage("Usage", "CA2213", Justification = "The token outlives the lock.")]
     private readonly CancellationTokenSource _lost = new();
@@ -27,10 +26,10 @@ public sealed class KeyValueLock : IAsyncDisposable
     /// <summary>When the last successful renewal was sent. The store cannot have started the lock's duration before that.</summary>
     private long _renewedAt;
 
-    /// <param name="log">Receives the exceptions of the application's callbacks; null for <see cref="Trace"/>.</param>
-    internal KeyValueLock(LockCommands commands, long token, long sentAt, ILoggingAdapter? log)
+    /// <param name="host">Receives the exceptions of the application's callbacks; null for <see cref="Trace"/>.</param>
+    internal KeyValueLock(LockCommands commands, long token, long sentAt, IStoreHost? host)
     {
-        (_commands, FencingToken, _renewedAt, _log) = (commands, token, sentAt, log);
+        (_commands, FencingToken, _renewedAt, _host) = (commands, token, sentAt, host);
         _expiry = new Timer(state => _ = LoseAsync());
         Extend(sentAt);
         using (ExecutionContext.IsFlowSuppressed() ? default(AsyncFlowControl?) : ExecutionContext.SuppressFlow())
@@ -97,10 +96,11 @@ public sealed class KeyValueLock : IAsyncDisposable
         await callbacks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (callbacks.Exception?.GetBaseException() is not { } failure)
             return;
-        if (_log is null)
-            Trace.TraceError($"A callback for the loss of the lock '{Key}' failed: {failure}");
+        var message = $"A callback for the loss of the lock '{Key}' failed";
+        if (_host is null)
+            Trace.TraceError($"{message}: {failure}");
         else
-            _log.Error(failure, "A callback for the loss of the lock '{0}' failed", Key);
+            _host.LogError(failure, message);
     }
 
     /// <summary>Moves the loss of the lock to the end of a renewal's validity. A lock that was lost stays lost.</summary>
