@@ -58,6 +58,8 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
     {
+        options = options.WithFreePorts();
+
         // An invalid list of servers is the better explanation of an unknown server id.
         Options = options = StartingRoster.Apply(RosterFile.ExistsIn(options.DataDirectory) ? options : options.Validate()).Validate();
         _servers = new ServerList(options.Roster);
@@ -152,6 +154,8 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 Server = Options.Self.Ordinal,
                 NewStoreId = new StoreId(Guid.NewGuid()),
                 SegmentBytes = Options.LogSegmentSize,
+                PrepareInBackground = !Options.IsTemporary,
+                HasDiskReserve = !Options.IsTemporary,
                 LateGrowthBytesMin = LockReserve.ReserveBytes + Limits.RecentScriptsBytesMax + UserList.TextBytesMax,
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,

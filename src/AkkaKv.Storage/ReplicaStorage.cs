@@ -42,7 +42,7 @@ internal sealed class ReplicaStorage : IDisposable
     {
         _lock = directoryLock;
         _files = files;
-        _reserve = new DiskReserve(files);
+        _reserve = new DiskReserve(files, options.HasDiskReserve);
         (_segmentBytes, _retainedSegments) = (options.SegmentBytes, options.RetainedSegments);
         _lateGrowthBytesMin = options.LateGrowthBytesMin;
         Snapshots = new SnapshotDirectory(files, options.PrepareInBackground ? CreateSnapshotThrottle : null, _reserve);

@@ -26,6 +26,9 @@ internal sealed record StorageOptions
     /// </summary>
     public int ReserveBytes { get; init; } = 1024 * 1024;
 
+    /// <summary>Whether disk space is held back for snapshots. Without it, a full disk may stay full.</summary>
+    public bool HasDiskReserve { get; init; } = true;
+
     /// <summary>The data that clients may still add while the disks are full, for which space is kept (rule R19).</summary>
     public long LateGrowthBytesMin { get; init; }
 

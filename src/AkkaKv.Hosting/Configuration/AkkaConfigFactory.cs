@@ -11,6 +11,19 @@ namespace AkkaKv.Hosting.Configuration;
 internal static class AkkaConfigFactory
 {
     /// <summary>
+    /// Overrides <see cref="ForOwnCluster"/> for a local actor system. These serializers need the cluster provider, and a local system
+    /// serializes nothing.
+    /// </summary>
+    public const string WithoutCluster = """
+        akka.actor {
+          provider = local
+          serializers.akka-cluster = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
+          serializers.akka-containers = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
+          serializers.akka-singleton = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
+        }
+        """;
+
+    /// <summary>
     /// Returns the configuration for a cluster that the servers form themselves. In order of precedence: the addresses from
     /// <c>akkakv.servers</c>, the application's settings, the user's <c>akka</c> section, and <c>hocon/akka.conf</c>.
     /// </summary>

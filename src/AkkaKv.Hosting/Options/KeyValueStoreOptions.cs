@@ -278,6 +278,12 @@ public sealed record KeyValueStoreOptions
             .Select(own => own with { IsJoining = IsJoining, UnusablePorts = UnusablePorts }).FirstOrDefault()
         : null;
 
+    /// <summary>
+    /// True for a <see cref="KeyValueTestServer"/>, which takes no disk space before it needs it. Its clients arrive only when the store
+    /// has the current feature level, so no value has to fit into one segment.
+    /// </summary>
+    internal bool IsTemporary { get; init; }
+
     /// <summary>See <see cref="ClusterJoin.Problem"/>.</summary>
     internal string? JoinProblem { get; init; }
 

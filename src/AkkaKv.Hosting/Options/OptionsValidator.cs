@@ -8,6 +8,9 @@ internal static class OptionsValidator
 {
     public const long LogRetentionMax = 1L << 40;
 
+    /// <summary>The segment size that is valid with <see cref="KeyValueStoreOptions.IsTemporary"/>, whatever the size of values.</summary>
+    public const int TemporarySegmentBytes = Limits.EntryBytesTarget + SegmentOverhead;
+
     private const string Section = "akkakv";
 
     // The bytes that a segment needs in addition to the largest value: the key, framing, and the reserve for a full disk.
@@ -119,7 +122,7 @@ internal static class OptionsValidator
             throw ConfigurationProblemException.ForKey($"{Section}.log-segment-size", $"must be a multiple of {SegmentUnit} bytes");
 
         // Until the cluster reaches feature level 3, a value must fit into one entry, and so into one segment.
-        var valueBytes = Limits.ValueBytesWithoutUploads(options.MaxValueSize);
+        var valueBytes = options.IsTemporary ? Limits.EntryBytesTarget : Limits.ValueBytesWithoutUploads(options.MaxValueSize);
         if (options.LogSegmentSize < valueBytes + SegmentOverhead)
         {
             throw ConfigurationProblemException.ForKey(

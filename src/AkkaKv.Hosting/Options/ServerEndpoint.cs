@@ -7,6 +7,10 @@ using AkkaKv.Gateway;
 namespace AkkaKv.Hosting;
 
 /// <summary>One entry of <c>akkakv.servers</c>.</summary>
+/// <remarks>
+/// In options that are set in code and list one server, a cluster, stream or client port of 0 stands for any free port.
+/// <see cref="KeyValueStore.Options"/> has the chosen ones.
+/// </remarks>
 /// <param name="Id">The server's unique id, 1 to 255, as shown in logs and on the status page.</param>
 /// <param name="Host">The address that others connect to, and that the server binds unless it has a bind host.</param>
 /// <param name="ClusterPort">The port for Akka.NET cluster membership and leader placement.</param>
@@ -16,9 +20,10 @@ public sealed record ServerEndpoint(int Id, string Host, int ClusterPort, int Cl
     private const int PortMax = 65535;
 
     /// <summary>
-    /// The port for replication traffic. The default is the cluster port plus 100, or minus 100 if the sum would exceed 65535.
+    /// The port for replication traffic. The default is the cluster port plus 100, or minus 100 if the sum would exceed 65535. It is 0
+    /// if the cluster port is.
     /// </summary>
-    public int StreamPort { get; init; } = ClusterPort + (ClusterPort + 100 <= PortMax ? 100 : -100);
+    public int StreamPort { get; init; } = ClusterPort == 0 ? 0 : ClusterPort + (ClusterPort + 100 <= PortMax ? 100 : -100);
 
     /// <summary>The server program's port for health checks, metrics and the status page; 0 disables them.</summary>
     public int HttpPort { get; init; }

@@ -23,21 +23,11 @@ internal sealed class ActorSystemFactory(KeyValueStore store, ILoggerFactory log
         }
         """;
 
-    /// <summary>These serializers need the cluster provider, and a local system serializes nothing.</summary>
-    private const string Local = """
-        akka.actor {
-          provider = local
-          serializers.akka-cluster = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
-          serializers.akka-containers = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
-          serializers.akka-singleton = "AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors"
-        }
-        """;
-
     /// <summary>No timer of Akka.NET's cluster is shorter than this, so all of them share a wake-up.</summary>
     private const string Clustered = "akka.scheduler.tick-duration = 500ms";
 
     /// <summary>Creates the system of the replica, the leader and the gateway. It has no remoting and no timers of its own.</summary>
-    public ActorSystem CreateLocal() => ActorSystem.Create(SystemName, SetupFor(Local));
+    public ActorSystem CreateLocal() => ActorSystem.Create(SystemName, SetupFor(AkkaConfigFactory.WithoutCluster));
 
     /// <summary>Creates a system that binds the cluster port.</summary>
     public ActorSystem CreateClustered()

@@ -12,6 +12,7 @@ internal sealed class DiskReserve
 
     private readonly Lock _lock = new();
     private readonly IFileSystem _files;
+    private readonly bool _hasFile;
     private readonly Queue<(string Name, long Bytes)> _spares = new();
 
     /// <summary>The size of the reserve. The spares alone may be larger.</summary>
@@ -19,9 +20,10 @@ internal sealed class DiskReserve
     private long _fileBytes;
     private long _spareBytes;
 
-    public DiskReserve(IFileSystem files)
+    /// <param name="hasFile">False to only account for the file, so that the reserve takes no space beyond its spares.</param>
+    public DiskReserve(IFileSystem files, bool hasFile = true)
     {
-        _files = files;
+        (_files, _hasFile) = (files, hasFile);
         if (files.List().Contains(FileNames.Reserve)) _bytes = _fileBytes = LengthOf(FileNames.Reserve);
     }
 
@@ -168,7 +170,7 @@ internal sealed class DiskReserve
 
     private void ResizeFile(long bytes)
     {
-        if (bytes != _fileBytes) _files.Preallocate(FileNames.Reserve, bytes);
+        if (_hasFile && bytes != _fileBytes) _files.Preallocate(FileNames.Reserve, bytes);
         _fileBytes = bytes;
     }
 
