@@ -14,10 +14,14 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
 
     /// <summary>
-    /// True for a key whose command an embedded server passes on to the key's shard, instead of failing with MOVED. As part of the
-    /// argument, the flag survives the executors that wrap the store, such as the lease's.
+    /// True for a key whose command an embedded server passes on to the key's shard, instead of failing with MOVED, and for the cursor of
+    /// a SCAN that the remote client takes through all shards. As part of the argument, the flag survives the executors that wrap the
+    /// store, such as the lease's.
     /// </summary>
     internal bool IsInAnyShard { get; private init; }
+
+    /// <summary>True for a script that the remote client may send again after an unknown outcome.</summary>
+    internal bool IsRepeatable { get; private init; }
 
     public static implicit operator CommandArgument(ReadOnlyMemory<byte> bytes) => new(bytes);
 
@@ -43,4 +47,10 @@ public readonly struct CommandArgument(ReadOnlyMemory<byte> bytes)
 
     /// <summary>Returns a key with <see cref="IsInAnyShard"/> set.</summary>
     internal static CommandArgument KeyInAnyShard(string key) => new(Utf8.GetBytes(key)) { IsInAnyShard = true };
+
+    /// <summary>Returns a cursor with <see cref="IsInAnyShard"/> set. The next cursor is then opaque, except that 0 is the end.</summary>
+    internal static CommandArgument CursorInAnyShard(byte[] cursor) => new(cursor) { IsInAnyShard = true };
+
+    /// <summary>Returns the source of a script with <see cref="IsRepeatable"/> set.</summary>
+    internal static CommandArgument RepeatableScript(string source) => new(Utf8.GetBytes(source)) { IsRepeatable = true };
 }

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Hosting;
 
@@ -25,7 +26,8 @@ public static class CommandExtensions
     /// <summary>Yields the keys of all types that begin with a prefix, which is taken literally, in no particular order.</summary>
     /// <remarks>
     /// The keys are read in pages. A key that exists throughout is yielded once; one that is added or deleted meanwhile may be yielded or
-    /// not. The time grows with the number of all keys in the store.
+    /// not. The time grows with the number of all keys in the store. The remote client lists all shards, and fails with a transient error
+    /// if a slot moves of which it has yielded only a part.
     /// </remarks>
     public static async IAsyncEnumerable<string> ListKeysAsync(
         this ICommandExecutor store, string prefix, [EnumeratorCancellation] CancellationToken cancellation = default)
@@ -46,8 +48,7 @@ public static class CommandExtensions
         {
             foreach (var keys in page.Chunk(ValuesPerRead))
             {
-                var values = await store.ExecuteAsync("MGET", [.. keys], cancellation).ConfigureAwait(false);
-                foreach (var (key, value) in keys.Zip(values.AsList()))
+                foreach (var (key, value) in await ReadAsync(store, keys, cancellation).ConfigureAwait(false))
                 {
                     if (value.AsBytes() is { } bytes)
                         yield return new(Encoding.UTF8.GetString(key), bytes);
@@ -67,14 +68,33 @@ public static class CommandExtensions
     {
         var start = CommandArgument.Utf8.GetBytes(prefix);
         byte[] pattern = [.. start.Take(MatchedBytesMax).SelectMany(EscapeGlob), (byte)'*'];
-        var cursor = 0L;
+        byte[] cursor = [(byte)'0'];
         do
         {
-            var page = await store.ExecuteAsync("SCAN", [cursor, "MATCH", pattern, "COUNT", ScanCount], cancellation).ConfigureAwait(false);
-            cursor = page.AsList()[0].AsInt64();
+            CommandArgument[] arguments = [CommandArgument.CursorInAnyShard(cursor), "MATCH", pattern, "COUNT", ScanCount];
+            var page = await store.ExecuteAsync("SCAN", arguments, cancellation).ConfigureAwait(false);
+            cursor = page.AsList()[0].AsBytes()!;
             yield return page.AsList()[1].AsList().Select(static key => key.AsBytes()!).Where(key => key.AsSpan().StartsWith(start));
         }
-        while (cursor != 0);
+        while (cursor is not [(byte)'0']);
+    }
+
+    /// <summary>Reads keys with one MGET, or with one for each hash slot if the store requires that.</summary>
+    private static async Task<IEnumerable<(byte[] Key, CommandReply Value)>> ReadAsync(
+        ICommandExecutor store, byte[][] keys, CancellationToken cancellation)
+    {
+        try
+        {
+            return await ReadTogetherAsync(keys).ConfigureAwait(false);
+        }
+        catch (KeyValueStoreException failure) when (ErrorReplies.PrefixOf(failure.Message) == "CROSSSLOT")
+        {
+            var slots = await Task.WhenAll(keys.GroupBy(static key => HashSlot.Of(key)).Select(ReadTogetherAsync)).ConfigureAwait(false);
+            return slots.SelectMany(static pairs => pairs);
+        }
+
+        async Task<IEnumerable<(byte[] Key, CommandReply Value)>> ReadTogetherAsync(IEnumerable<byte[]> group) =>
+            group.Zip((await store.ExecuteAsync("MGET", [.. group], cancellation).ConfigureAwait(false)).AsList());
     }
 
     private static byte[] EscapeGlob(byte character) => @"*?[]\"u8.Contains(character) ? [(byte)'\\', character] : [character];

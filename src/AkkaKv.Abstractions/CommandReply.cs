@@ -103,12 +103,14 @@ public sealed class CommandReply
         _ => Encoding.UTF8.GetString(_bytes.Span),
     };
 
+    internal static CommandReply FromError(ReadOnlyMemory<byte> text) => new(CommandReplyKind.Error, text);
+
     internal static CommandReply From(RespValue value) => value.Kind switch
     {
         RespKind.Null => Null,
         RespKind.Integer => FromNumber(value.Integer),
         RespKind.Array => FromItems(value.Items.Select(From)),
-        RespKind.Error => new(CommandReplyKind.Error, value.Bytes),
+        RespKind.Error => FromError(value.Bytes),
         _ => FromBytes(value.Bytes),
     };
 

@@ -1,8 +1,8 @@
 namespace AkkaKv.Hosting;
 
 /// <summary>
-/// In-process access to the string keys of database 0, which are the same keys that Redis clients see. Reads and writes are linearizable on
-/// every server, and a completed write is on the disks of a majority. Keys are encoded as UTF-8.
+/// Access to the string keys of database 0, which are the same keys that Redis clients see, at an embedded or a remote server. Reads and
+/// writes are linearizable on every server, and a completed write is on the disks of a majority. Keys are encoded as UTF-8.
 /// </summary>
 /// <remarks>
 /// Failures are reported as <see cref="KeyValueStoreException"/>, which states whether the operation may have taken effect. Calls made

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
-using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Actors;
@@ -32,15 +31,13 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     /// than through <see cref="ExecuteAsync"/> has the child activities <c>queue</c>, <c>replicate</c>, <c>sync</c> (this server's disk,
     /// concurrent with <c>replicate</c>) and <c>apply</c>.
     /// </summary>
-    public const string ActivitySourceName = "AkkaKv";
+    public const string ActivitySourceName = CallActivities.SourceName;
 
     /// <summary>The name of the source that emits activities for the commands of TCP clients connected to this server.</summary>
     public const string ClientActivitySourceName = CommandActivities.SourceName;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
-
     private readonly Action<Exception>? _onFatal;
-    private readonly LocalClient _client;
+    private readonly ValueCommands _values;
     private readonly AnyShardClient _anyShard;
     private readonly KeyWatches _watches = new();
     private readonly StoreMeter _meter;
@@ -71,7 +68,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         View = new ReplicaView(options.Self.Ordinal);
         View.Changes.Add(_watches);
         Startup = new StartupGate(View, options.StartupTimeout);
-        _client = new LocalClient(Startup, options, View);
+        _values = new ValueCommands(new LocalClient(Startup, options, View).CallAsync);
         Commands = new GatewayClient(Startup, options.RequestTimeout);
         _anyShard = new AnyShardClient(Startup, Commands, View);
         _meter = new StoreMeter(this);
@@ -198,67 +195,32 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     public void Dispose() => _meter.Dispose();
 
     /// <inheritdoc/>
-    public async Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default)
-    {
-        var value = await _client.ExecuteAsync("get", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false);
-        return value.IsNull ? null : value.Bytes.ToArray();
-    }
+    public Task<byte[]?> GetAsync(string key, CancellationToken cancellation = default) => _values.GetAsync(key, cancellation);
 
     /// <inheritdoc/>
     public Task PutAsync(string key, ReadOnlyMemory<byte> value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
-        _client.ExecuteAsync("set", [Utf8.GetBytes(key), value, .. Expiry(expiresAfter)], cancellation);
+        _values.PutAsync(key, value, expiresAfter, cancellation);
 
     /// <inheritdoc/>
-    public async Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) =>
-        (await _client.ExecuteAsync("del", [Utf8.GetBytes(key)], cancellation).ConfigureAwait(false)).Integer == 1;
+    public Task<bool> DeleteAsync(string key, CancellationToken cancellation = default) => _values.DeleteAsync(key, cancellation);
 
     /// <inheritdoc/>
-    public async Task<bool> CompareAndSetAsync(
-        string key, byte[]? expected, byte[]? value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default)
-    {
-        ReadOnlyMemory<byte> name = Utf8.GetBytes(key);
-        if (value is null && expected is null)
-            return await GetAsync(key, cancellation).ConfigureAwait(false) is null;
-        if (value is null)
-            return (await _client.ExecuteAsync("delifeq", [name, expected], cancellation).ConfigureAwait(false)).Integer == 1;
-
-        ReadOnlyMemory<byte>[] condition = expected is null ? ["NX"u8.ToArray()] : ["IFEQ"u8.ToArray(), expected];
-        var reply =
-            await _client.ExecuteAsync("set", [name, value, .. condition, .. Expiry(expiresAfter)], cancellation).ConfigureAwait(false);
-        return !reply.IsNull;
-    }
+    public Task<bool> CompareAndSetAsync(
+        string key, byte[]? expected, byte[]? value, TimeSpan? expiresAfter = null, CancellationToken cancellation = default) =>
+        _values.CompareAndSetAsync(key, expected, value, expiresAfter, cancellation);
 
     /// <inheritdoc/>
-    public async Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default)
-    {
-        ReadOnlyMemory<byte> name = Utf8.GetBytes(key);
-        if (after != Timeout.InfiniteTimeSpan)
-            return (await _client.ExecuteAsync("pexpire", [name, Milliseconds(after)], cancellation).ConfigureAwait(false)).Integer == 1;
-
-        // PERSIST replies 0 for a missing key and for one without expiry. PEXPIRETIME tells them apart, unless the key has changed again.
-        while ((await _client.ExecuteAsync("persist", [name], cancellation).ConfigureAwait(false)).Integer == 0)
-        {
-            if ((await _client.ExecuteAsync("pexpiretime", [name], cancellation).ConfigureAwait(false)).Integer is < 0 and var state)
-                return state == -1;
-        }
-
-        return true;
-    }
+    public Task<bool> ExpireAsync(string key, TimeSpan after, CancellationToken cancellation = default) =>
+        _values.ExpireAsync(key, after, cancellation);
 
     /// <inheritdoc/>
     public async IAsyncEnumerable<byte[]?> WatchAsync(string key, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         using var watch = _watches.Add(Utf8.GetBytes(key));
         using var wait = CancellationTokenSource.CreateLinkedTokenSource(cancellation, Startup.Stopping);
-        byte[]? last = null;
-        for (var isFirst = true; ; isFirst = false)
-        {
-            var value = await GetWithRetryAsync(key, wait.Token).ConfigureAwait(false);
-            if (isFirst || (value is null) != (last is null) || !value.AsSpan().SequenceEqual(last))
-                yield return value;
-            last = value;
-            await watch.ChangedAsync(wait.Token).ConfigureAwait(false);
-        }
+        var values = ValueWatch.RunAsync(token => GetAsync(key, token), token => watch.ChangedAsync(token).AsTask(), wait.Token);
+        await foreach (var value in values.ConfigureAwait(false))
+            yield return value;
     }
 
     /// <inheritdoc/>
@@ -268,7 +230,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         ArgumentException.ThrowIfNullOrEmpty(command);
         ReadOnlyMemory<byte>[] bytes = [.. arguments.Select(static argument => argument.Bytes)];
         StoreClient client = arguments.Any(static argument => argument.IsInAnyShard) ? _anyShard : Commands;
-        return CommandReply.From(await client.ExecuteAsync(command, bytes, cancellation).ConfigureAwait(false));
+        return await client.CallAsync(command, bytes, cancellation).ConfigureAwait(false);
     }
 
     CancellationToken IStoreHost.Stopping => Startup.Stopping;
@@ -333,24 +295,4 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
         _ = system.Terminate();
     }
-
-    private async Task<byte[]?> GetWithRetryAsync(string key, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            try
-            {
-                return await GetAsync(key, cancellation).ConfigureAwait(false);
-            }
-            catch (KeyValueStoreException e) when (e.IsTransient)
-            {
-                await Task.Delay(RetryDelay, cancellation).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private static ReadOnlyMemory<byte>[] Expiry(TimeSpan? after) =>
-        after is { } time && time != Timeout.InfiniteTimeSpan ? ["PX"u8.ToArray(), Milliseconds(time)] : [];
-
-    private static byte[] Milliseconds(TimeSpan time) => Encoding.ASCII.GetBytes($"{(long)time.TotalMilliseconds}");
 }

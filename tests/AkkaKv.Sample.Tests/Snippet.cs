@@ -22,7 +22,7 @@ internal sealed partial record Snippet(string Code)
     private const string FragmentContext = """
         global using Akka.Actor; global using Akka.Cluster.Hosting; global using Akka.Cluster.Hosting.SBR; global using Akka.Hosting;
         global using Akka.Remote.Hosting; global using AkkaKv.Coordination; global using AkkaKv.Hosting; global using AkkaKv.Lua;
-        global using Microsoft.Extensions.Diagnostics.HealthChecks; global using StackExchange.Redis;
+        global using AkkaKv.Client; global using Microsoft.Extensions.Diagnostics.HealthChecks; global using StackExchange.Redis;
         global using LuaScript = AkkaKv.Lua.LuaScript; global using static Variables;
         static class Variables
         {

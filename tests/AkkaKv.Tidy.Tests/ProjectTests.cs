@@ -36,7 +36,8 @@ public sealed partial class ProjectTests
             "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", "AkkaKv.Transfer", Akka, "Microsoft.AspNetCore",
             "AkkaKv.Abstractions", "Microsoft.Extensions", "OpenTelemetry",
         ],
-        ["AkkaKv.Coordination"] = ["AkkaKv.Abstractions", "AkkaKv.Hosting", Akka, "StackExchange.Redis"],
+        ["AkkaKv.Client"] = ["AkkaKv.Abstractions", "AkkaKv.Resp", Akka, "Microsoft.Extensions", "StackExchange.Redis"],
+        ["AkkaKv.Coordination"] = ["AkkaKv.Client", "AkkaKv.Hosting"],
         ["AkkaKv.Sample"] = ["AkkaKv.Abstractions", "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
     };
 
@@ -71,7 +72,7 @@ public sealed partial class ProjectTests
         where !AllowedReferences[NameOf(file)].Contains(name)
         select $"{file.Path}: {name}");
 
-    /// <summary>The abstractions need a store, so they are tested with their implementations.</summary>
+    /// <summary>The abstractions need a store, and AkkaKv.Coordination only forwards types. AkkaKv.Client.Tests covers both.</summary>
     [Fact]
     public void Every_project_has_a_test_project()
     {
@@ -79,7 +80,7 @@ public sealed partial class ProjectTests
 
         RuleAssert.NoViolations(
             "These have no tests:",
-            AllowedReferences.Keys.Where(name => name != "AkkaKv.Abstractions" && !names.Contains($"{name}.Tests")));
+            AllowedReferences.Keys.Except(["AkkaKv.Abstractions", "AkkaKv.Coordination"]).Where(name => !names.Contains($"{name}.Tests")));
     }
 
     [Fact]

@@ -26,19 +26,19 @@ internal sealed class LockCommands(ICommandExecutor store, string key, LockOptio
     public async Task<long?> AcquireAsync(CancellationToken cancellation)
     {
         var tokenKey = LockScripts.TokenKeyOf(CommandArgument.Utf8.GetBytes(key));
-        var reply = await EvalAsync([LockScripts.Acquire, 2, Routed, tokenKey, _claim, Milliseconds], cancellation).ConfigureAwait(false);
+        var reply = await EvalAsync(LockScripts.Acquire, [2, Routed, tokenKey, _claim, Milliseconds], cancellation).ConfigureAwait(false);
         return reply.IsNull ? null : reply.AsInt64();
     }
 
     /// <summary>Returns false if the lock is no longer held under this token.</summary>
     public async Task<bool> RenewAsync(long token, CancellationToken cancellation)
     {
-        var reply = await EvalAsync([LockScripts.Renew, 1, Routed, $"{token} {_claim}", Milliseconds], cancellation).ConfigureAwait(false);
+        var reply = await EvalAsync(LockScripts.Renew, [1, Routed, $"{token} {_claim}", Milliseconds], cancellation).ConfigureAwait(false);
         return reply.AsInt64() == 1;
     }
 
     public async Task ReleaseAsync(CancellationToken cancellation) =>
-        await EvalAsync([LockScripts.Release, 1, Routed, _claim], cancellation).ConfigureAwait(false);
+        await EvalAsync(LockScripts.Release, [1, Routed, _claim], cancellation).ConfigureAwait(false);
 
     /// <summary>Releases the lock if the store can be reached within its duration. Otherwise the lock expires.</summary>
     public async Task TryReleaseAsync()
@@ -47,6 +47,6 @@ internal sealed class LockCommands(ICommandExecutor store, string key, LockOptio
         await ReleaseAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private Task<CommandReply> EvalAsync(CommandArgument[] arguments, CancellationToken cancellation) =>
-        store.ExecuteAsync("EVAL", arguments, cancellation);
+    private Task<CommandReply> EvalAsync(string script, CommandArgument[] arguments, CancellationToken cancellation) =>
+        store.ExecuteAsync("EVAL", [CommandArgument.RepeatableScript(script), .. arguments], cancellation);
 }

@@ -53,6 +53,10 @@ public static class LockExtensions
             {
                 // The store may be available again at the next poll.
             }
+            catch (ObjectDisposedException) when (stopping.IsCancellationRequested)
+            {
+                // A client was disposed during the attempt, which cancels the wait.
+            }
 
             await Task.Delay(PollInterval, wait.Token).ConfigureAwait(false);
         }

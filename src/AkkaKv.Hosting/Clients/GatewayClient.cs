@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Concurrent;
-using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using AkkaKv.Core;
@@ -21,26 +20,13 @@ internal sealed class GatewayClient(StartupGate startup, TimeSpan connectTimeout
     /// <summary>The most idle connections that are retained. Beyond it, each call pays for a round trip to the gateway actor.</summary>
     private const int IdleConnectionsMax = 64;
 
-    /// <summary>The commands that change the state of a connection, which the next call would inherit.</summary>
-    private static readonly FrozenSet<string> StatefulCommands =
-    [
-        "auth", "hello", "reset", "quit", "select", "multi", "exec", "discard", "watch", "unwatch", "monitor",
-        "subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe",
-        "client|reply", "client|tracking", "client|caching", "client|setname", "client|setinfo", "client|no-evict", "client|no-touch",
-    ];
-
     private readonly ConcurrentQueue<InProcessTransport> _idle = new();
 
     public override async Task<RespValue> SendAsync(
         StoreActors actors, string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
+        StatefulCommands.Refuse(command, arguments);
         var spec = CommandTable.Find(new OwnedRequest(command, [.. arguments.Take(1)]).Arguments) ?? CommandTable.Unknown;
-        if (StatefulCommands.Contains(spec.Name))
-        {
-            throw new KeyValueStoreException($"ERR {spec.Name.ToUpperInvariant().Replace('|', ' ')} needs a connection of its own; "
-                + "use a batch, a script, or a Redis client on the client port");
-        }
-
         var request = Encode(command, arguments);
         var stopping = Blocks(spec, command, arguments) ? Stopping : default;
         while (true)

@@ -112,7 +112,7 @@ internal sealed class LocalClient(StartupGate startup, KeyValueStoreOptions opti
         {
             var reply = await WaitAsync(call.Reply, view, options.RequestTimeout, cancellation).ConfigureAwait(false);
             if (call.Trace is { } trace)
-                CommandActivities.AddStages(Activities, trace.Times, trace.RepliedAt);
+                CommandActivities.AddStages(CallActivities.Source, trace.Times, trace.RepliedAt);
             return reply;
         }
         catch (TimeoutException)

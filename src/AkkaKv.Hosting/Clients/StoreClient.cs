@@ -8,22 +8,17 @@ namespace AkkaKv.Hosting;
 /// <summary>What all of the application's calls have in common: tracing, the wait at startup, and errors as exceptions.</summary>
 internal abstract class StoreClient(StartupGate startup)
 {
-    protected static readonly ActivitySource Activities = new(KeyValueStore.ActivitySourceName);
-
     /// <inheritdoc cref="StartupGate.Stopping"/>
     protected CancellationToken Stopping => startup.Stopping;
 
     /// <summary>Whether any listener traces the calls.</summary>
-    public static bool IsTraced => Activities.HasListeners();
+    public static bool IsTraced => CallActivities.Source.HasListeners();
 
     /// <exception cref="KeyValueStoreException">The command failed, or its outcome is unknown.</exception>
     public async Task<RespValue> ExecuteAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-
-        // A child of the application's current activity; null without listeners.
-        using var activity = Activities.StartActivity(command.ToUpperInvariant(), ActivityKind.Client);
-        activity?.SetTag("db.system.name", "akkakv").SetTag("db.operation.name", activity.OperationName);
+        using var activity = CallActivities.Start(command);
         try
         {
             var actors = await startup.EnterAsync(cancellation).ConfigureAwait(false);
@@ -36,6 +31,10 @@ internal abstract class StoreClient(StartupGate startup)
             throw;
         }
     }
+
+    /// <summary>Like <see cref="ExecuteAsync"/>, with the reply as the application gets it.</summary>
+    public async Task<CommandReply> CallAsync(string command, ReadOnlyMemory<byte>[] arguments, CancellationToken cancellation) =>
+        CommandReply.From(await ExecuteAsync(command, arguments, cancellation).ConfigureAwait(false));
 
     /// <summary>Sends a command to a server that has started. The reply may be an error.</summary>
     public abstract Task<RespValue> SendAsync(

@@ -1,0 +1,60 @@
+using StackExchange.Redis;
+
+namespace AkkaKv.Client;
+
+/// <summary>Configures StackExchange.Redis as a plain connection to one server, without its own routing and retries.</summary>
+internal static class ConnectionOptions
+{
+    /// <summary>
+    /// With CLUSTER, StackExchange.Redis would connect to all other servers. With INFO or HELLO it would learn that a server counts as a
+    /// replica, and refuse to write there. Its handshake therefore gets ECHO for INFO; without any, it would probe the role with a write.
+    /// The application's INFO and CLUSTER are sent under the names of two commands that the client refuses, see <see cref="NameOf"/>.
+    /// </summary>
+    private static readonly CommandMap Commands = CommandMap.Create(new Dictionary<string, string?>
+    {
+        ["INFO"] = "ECHO",
+        ["MONITOR"] = "INFO",
+        ["CLUSTER"] = null,
+        ["UNWATCH"] = "CLUSTER",
+        ["HELLO"] = null,
+        ["SENTINEL"] = null,
+        ["QUIT"] = null,
+    });
+
+    /// <exception cref="ArgumentException">The connection string is malformed, or does not list the servers.</exception>
+    public static ConfigurationOptions Parse(string connectionString)
+    {
+        if (ConfigurationOptions.Parse(connectionString) is not { EndPoints.Count: > 0, ServiceName: null } options)
+        {
+            throw new ArgumentException(
+                "The connection string needs the servers' client ports and no serviceName (example: kv1:6379,kv2:6379,kv3:6379).",
+                nameof(connectionString));
+        }
+
+        options.SetDefaultPorts();
+        return options;
+    }
+
+    /// <summary>Overwrites the settings on which the client relies, in the application's options for one server.</summary>
+    public static ConfigurationOptions Restrict(ConfigurationOptions options)
+    {
+        options.CommandMap = Commands;
+        options.Protocol = RedisProtocol.Resp2;
+        options.AllowAdmin = true; // The server's ACLs decide.
+        options.AbortOnConnectFail = true;
+        options.ConnectRetry = 1;
+        options.BacklogPolicy = BacklogPolicy.FailFast;
+        options.AsyncTimeout = int.MaxValue; // Each call has its own timeout.
+        options.TieBreaker = options.ConfigurationChannel = "";
+        options.ChannelPrefix = default;
+        options.ConfigCheckSeconds = 0;
+        options.IncludeDetailInExceptions = true; // Otherwise a redirection lacks its address.
+        return options;
+    }
+
+    /// <summary>Returns the name under which StackExchange.Redis sends a command unchanged.</summary>
+    public static string NameOf(string command) =>
+        command.Equals("INFO", StringComparison.OrdinalIgnoreCase) ? "MONITOR"
+        : command.Equals("CLUSTER", StringComparison.OrdinalIgnoreCase) ? "UNWATCH"
+        : command;
+}

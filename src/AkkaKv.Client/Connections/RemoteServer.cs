@@ -1,0 +1,127 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Net;
+using StackExchange.Redis;
+
+namespace AkkaKv.Client;
+
+/// <summary>
+/// One server, and the connections to it, which are opened when they are needed. Each is a multiplexer of its own: one that all servers
+/// share waits for those that are down, keeps using one that has lost its majority, and in cluster mode sends everything to the primary.
+/// </summary>
+internal sealed class RemoteServer
+{
+    /// <summary>The most idle connections for blocking commands that are retained. Beyond it, each such command opens one.</summary>
+    private const int IdleConnectionsMax = 16;
+
+    /// <summary>How long a call waits for a connection before it tries the next server. The connection continues to open.</summary>
+    private static readonly TimeSpan ConnectWait = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan ReconnectInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>Watches work without invalidations, and a user who may not request them is refused every time.</summary>
+    private static readonly TimeSpan TrackingRetryInterval = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentQueue<ServerConnection> _idle = new();
+    private readonly Func<ServerConnection> _open;
+    private readonly SharedConnection _shared;
+    private readonly SharedConnection _tracking;
+    private long _failedAt;
+
+    /// <param name="options">The result of <see cref="ConnectionOptions.Restrict"/>.</param>
+    /// <param name="replyWaitMax">The longest time for which a call waits for a reply.</param>
+    /// <param name="closing">Closes all connections.</param>
+    public RemoteServer(ConfigurationOptions options, KeyChanges changes, TimeSpan replyWaitMax, CancellationToken closing)
+    {
+        Address = options.EndPoints[0];
+        _open = () => new ServerConnection(options, closing);
+        _shared = new SharedConnection(_open, ReconnectInterval, replyWaitMax);
+        _tracking = new SharedConnection(() => changes.OpenConnection(options, closing), TrackingRetryInterval, replyWaitMax);
+    }
+
+    public EndPoint Address { get; }
+
+    /// <summary>The timestamp of the last attempt if it has failed; otherwise 0.</summary>
+    public long FailedAt => Volatile.Read(ref _failedAt);
+
+    public override string ToString() => Topology.Format(Address);
+
+    public void OnAttempted(Outcome outcome) =>
+        Volatile.Write(ref _failedAt, outcome is Outcome.NotExecuted or Outcome.Unknown ? Stopwatch.GetTimestamp() : 0);
+
+    /// <summary>Sends a command that does not block, at most once.</summary>
+    /// <param name="replyWait">How long to wait for the reply.</param>
+    /// <param name="cancellation">Ends the wait as a timeout does.</param>
+    public async Task<Outcome> ExecuteAsync(Request request, TimeSpan replyWait, CancellationToken cancellation)
+    {
+        if (request.IsTracked && _tracking.Get() is { IsOpen: true } tracking)
+            return await WaitAsync(_tracking.SendAsync(tracking, request), replyWait, cancellation).ConfigureAwait(false);
+        var connection = _shared.Get();
+        return await WaitUntilOpenAsync(connection, ConnectWait, cancellation).ConfigureAwait(false)
+            ?? await WaitAsync(_shared.SendAsync(connection, request), replyWait, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends a blocking command on a connection of its own, at most once, and waits while the server answers reads.</summary>
+    public async Task<Outcome> BlockAsync(Request request, Call call, CancellationToken cancellation)
+    {
+        ServerConnection? connection;
+        while (_idle.TryDequeue(out connection) && !connection.IsUsable)
+            connection.Close();
+        connection ??= _open();
+        if (await WaitUntilOpenAsync(connection, ConnectWait, cancellation).ConfigureAwait(false) is { } failure)
+        {
+            Retain(connection);
+            return failure;
+        }
+
+        var reply = connection.SendAsync(request);
+        var outcome = await WaitAsync(reply, SharedConnection.ReplyTimeout, cancellation).ConfigureAwait(false);
+        while (!reply.IsCompleted && await IsServingAsync(request, call, cancellation).ConfigureAwait(false))
+        {
+            call.RestartTimeout(); // The time that a command spends waiting for data does not count.
+            await WaitAsync(reply, SharedConnection.ReplyTimeout, cancellation).ConfigureAwait(false);
+        }
+
+        if (!reply.IsCompleted)
+        {
+            connection.Close(); // This is what ends the command at the server.
+            return outcome;
+        }
+
+        Retain(connection);
+        return await reply.ConfigureAwait(false);
+    }
+
+    private static async Task<Outcome?> WaitUntilOpenAsync(ServerConnection connection, TimeSpan limit, CancellationToken cancellation)
+    {
+        await ((Task)connection.Opening.WaitAsync(limit, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return connection.Opening.IsCompleted && !cancellation.IsCancellationRequested
+            ? await connection.Opening.ConfigureAwait(false)
+            : new Outcome.NotExecuted("the server has not accepted a connection");
+    }
+
+    private static async Task<Outcome> WaitAsync(Task<Outcome> reply, TimeSpan limit, CancellationToken cancellation)
+    {
+        await ((Task)reply.WaitAsync(limit, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return reply.IsCompleted ? await reply.ConfigureAwait(false) : new Outcome.Unknown("UNCERTAIN the server has not replied");
+    }
+
+    /// <summary>Returns false if a blocked command has no reply because its server is frozen or cut off from the others.</summary>
+    private async Task<bool> IsServingAsync(Request blocked, Call call, CancellationToken cancellation)
+    {
+        var probe = blocked.Key is { } key ? new Request("EXISTS", [key]) : new Request("PING", []);
+
+        // A handshake that is merely slow must not end the command.
+        var outcome = await WaitUntilOpenAsync(_shared.Get(), call.ReplyWait, cancellation).ConfigureAwait(false)
+            ?? await ExecuteAsync(probe, call.ReplyWait, cancellation).ConfigureAwait(false);
+        return outcome is not (Outcome.NotExecuted or Outcome.Unknown);
+    }
+
+    private void Retain(ServerConnection connection)
+    {
+        if (_idle.Count < IdleConnectionsMax)
+            _idle.Enqueue(connection);
+        else
+            connection.Close();
+    }
+}

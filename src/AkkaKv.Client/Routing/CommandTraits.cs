@@ -1,0 +1,72 @@
+using System.Collections.Frozen;
+using System.Text;
+
+namespace AkkaKv.Client;
+
+/// <summary>
+/// What the client must know about commands. A test compares it with the server's COMMAND. For a command of a later release, the defaults
+/// are safe: it counts as a write, and if its first argument is not its key, the server redirects it.
+/// </summary>
+internal static class CommandTraits
+{
+    private static readonly FrozenSet<string> Reads = Set("""
+        bitcount bitfield_ro bitpos dbsize digest dump eval_ro evalsha_ro exists expiretime fcall_ro geodist geohash geopos georadius_ro
+        georadiusbymember_ro geosearch get getbit getrange hexists hexpiretime hget hgetall hkeys hlen hmget hpexpiretime hpttl hrandfield
+        hscan hstrlen httl hvals keys lcs lindex llen lolwut lpos lrange mget object pexpiretime pfcount pttl randomkey scan scard sdiff
+        sinter sintercard sismember smembers smismember sort_ro srandmember sscan strlen substr sunion touch ttl type xinfo xlen xpending
+        xrange xread xrevrange zcard zcount zdiff zinter zintercard zlexcount zmscore zrandmember zrange zrangebylex zrangebyscore zrank
+        zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion
+        cluster command echo info lastsave memory ping pubsub role time
+        """);
+
+    private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
+
+    private static readonly FrozenSet<string> WithoutKey = Set("""
+        acl backup bgrewriteaof bgsave client cluster command config dbsize debug echo flushall flushdb function info keys lastsave latency
+        lolwut member module ping publish pubsub randomkey readonly readwrite role save scan script shard slowlog stage swapdb time wait
+        waitaof
+        """);
+
+    private static readonly FrozenSet<string> WithKeySecond = Set("bitop memory object xgroup xinfo");
+
+    private static readonly FrozenSet<string> WithKeyCountFirst = Set("lmpop msetex sintercard zdiff zinter zintercard zmpop zunion");
+
+    private static readonly FrozenSet<string> WithKeyCountSecond = Set("blmpop bzmpop eval eval_ro evalsha evalsha_ro fcall fcall_ro");
+
+    private static readonly FrozenSet<string> WithStreams = Set("xread xreadgroup");
+
+    /// <summary>Returns true if a command changes no data, so that it can be sent again after an unknown outcome.</summary>
+    public static bool IsRead(string command) => Reads.Contains(command);
+
+    /// <summary>Returns true if a command may wait for other clients.</summary>
+    public static bool IsBlocking(string command, ReadOnlyMemory<byte>[] arguments) => WithStreams.Contains(command)
+        ? IndexOfOption("BLOCK", arguments) < IndexOfOption("STREAMS", arguments)
+        : Blocking.Contains(command);
+
+    /// <summary>Returns the index of the argument whose hash slot decides the shard; null if there is none.</summary>
+    public static int? IndexOfKey(string command, ReadOnlyMemory<byte>[] arguments)
+    {
+        int? index = WithoutKey.Contains(command) ? null
+            : WithKeySecond.Contains(command) ? 1
+            : WithKeyCountFirst.Contains(command) ? AfterCount(0)
+            : WithKeyCountSecond.Contains(command) ? AfterCount(1)
+            : WithStreams.Contains(command) ? IndexOfOption("STREAMS", arguments) + 1
+            : 0;
+
+        // Each shard has its own change stream.
+        return index < arguments.Length && !arguments[index.Value].Span.SequenceEqual("akkakv:changes"u8) ? index : null;
+
+        int? AfterCount(int at) => at < arguments.Length && arguments[at].Span.SequenceEqual("0"u8) ? null : at + 1;
+    }
+
+    /// <summary>Finds an option of XREAD or XREADGROUP, whatever the group is called. Returns the end if it is absent.</summary>
+    private static int IndexOfOption(string option, ReadOnlyMemory<byte>[] arguments)
+    {
+        var index = 0;
+        while (index < arguments.Length && !Ascii.EqualsIgnoreCase(arguments[index].Span, option))
+            index += Ascii.EqualsIgnoreCase(arguments[index].Span, "GROUP"u8) ? 3 : 1;
+        return index;
+    }
+
+    private static FrozenSet<string> Set(string names) => names.Split().ToFrozenSet(StringComparer.OrdinalIgnoreCase);
+}

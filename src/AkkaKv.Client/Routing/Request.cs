@@ -1,0 +1,42 @@
+using AkkaKv.Resp;
+using StackExchange.Redis;
+
+namespace AkkaKv.Client;
+
+/// <summary>A command with its arguments, and how it may be sent.</summary>
+internal sealed record Request
+{
+    /// <param name="arguments">They are copied, because a command may still be written after its call was cancelled.</param>
+    /// <param name="isRepeatable">True for a write that has the same effect if it is executed twice.</param>
+    public Request(string command, ReadOnlyMemory<byte>[] arguments, bool isRepeatable = false)
+    {
+        Command = command;
+        Arguments = Array.ConvertAll(arguments, static argument => (object)(RedisValue)argument.ToArray());
+        IsRead = CommandTraits.IsRead(command);
+        IsRepeatable = IsRead || isRepeatable;
+        IsBlocking = CommandTraits.IsBlocking(command, arguments);
+        if (CommandTraits.IndexOfKey(command, arguments) is { } index)
+            (Key, Slot) = (arguments[index].ToArray(), HashSlot.Of(arguments[index].Span));
+    }
+
+    public string Command { get; }
+
+    /// <summary>The arguments as StackExchange.Redis takes them.</summary>
+    public object[] Arguments { get; }
+
+    /// <summary>The first key; null if there is none.</summary>
+    public byte[]? Key { get; }
+
+    /// <summary>The slot that decides the shard; null for the servers of the connection string.</summary>
+    public int? Slot { get; init; }
+
+    public bool IsRead { get; }
+
+    /// <summary>True if the command may be sent again after an unknown outcome.</summary>
+    public bool IsRepeatable { get; }
+
+    public bool IsBlocking { get; }
+
+    /// <summary>True for the read of a watch, after which the server should report the key's next change.</summary>
+    public bool IsTracked { get; init; }
+}

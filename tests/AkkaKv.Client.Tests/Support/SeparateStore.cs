@@ -1,0 +1,68 @@
+using AkkaKv.Coordination;
+using AkkaKv.Hosting;
+
+namespace AkkaKv.Client.Tests;
+
+/// <summary>A cluster of three servers that requires TLS and a password. A test may stop the first server.</summary>
+public sealed class SeparateStore : IAsyncLifetime, IDisposable
+{
+    private readonly CertificateFolder _certificates = new();
+    private KeyValueStore[] _servers = [];
+    private TestNode[] _nodes = [];
+
+    public IKeyValueStore Store => _servers[^1];
+
+    private string Endpoints => string.Join(',', _servers[0].Options.Servers.Select(server => server.FormatAddress(server.ClientPort)));
+
+    public async Task InitializeAsync()
+    {
+        var (certificate, key) = _certificates.Write("server");
+        var tls = new TlsOptions { CertificateFile = certificate, KeyFile = key, Clients = true };
+        _servers =
+        [
+            .. TestNode.StorageOptions(_certificates.At("data"))
+                .Select(options => new KeyValueStore(options with { Tls = tls, Requirepass = "secret" })),
+        ];
+        _nodes = await Task.WhenAll(_servers.Select(server => TestNode.StartAsync(akka => akka.WithKeyValueStore(server))));
+        await Wait.UntilAsync(() => _servers.All(server => server.View.Status.Ready));
+    }
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
+        await Task.WhenAll(_servers.Select(server => server.WhenClosed));
+    }
+
+    public void Dispose() => _certificates.Dispose();
+
+    /// <summary>Returns options that list all servers. The default timeout is so long that no lease expires during a test.</summary>
+    public AkkaKvLeaseOptions LeaseOptions(string login = "password=secret", int heartbeatSeconds = 600, int operationSeconds = 60) => new()
+    {
+        ConnectionString = $"{Endpoints},ssl=true,{login}",
+        ConfigureConnection = options => options.TrustIssuer(_certificates.AuthorityFile),
+        HeartbeatTimeout = TimeSpan.FromSeconds(heartbeatSeconds),
+        HeartbeatInterval = TimeSpan.FromMilliseconds(300),
+        OperationTimeout = TimeSpan.FromSeconds(operationSeconds),
+    };
+
+    /// <param name="trustsServers">False to leave out the CA of the servers' certificate.</param>
+    public KeyValueClient NewClient(string login = "password=secret", bool trustsServers = true) => new(new KeyValueClientOptions
+    {
+        ConnectionString = $"{Endpoints},ssl=true,{login}",
+        ConfigureConnection = trustsServers ? options => options.TrustIssuer(_certificates.AuthorityFile) : null,
+        OperationTimeout = TimeSpan.FromSeconds(20),
+    });
+
+    public async Task<bool> HasTrackingClientAsync()
+    {
+        var running = _servers.Where(static server => !server.WhenClosed.IsCompleted);
+        var clients = await Task.WhenAll(running.Select(static server => server.ExecuteAsync("INFO", ["clients"])));
+        return clients.Any(static info => !$"{info}".Contains("tracking_clients:0", StringComparison.Ordinal));
+    }
+
+    /// <summary>Crashes the server that the leases use first.</summary>
+    public async Task CrashFirstServerAsync() => await _nodes[0].DisposeAsync();
+}
+
+[CollectionDefinition(nameof(WithSeparateStore))]
+public sealed class WithSeparateStore : ICollectionFixture<SeparateStore>;
