@@ -22,6 +22,9 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
     private readonly HashSet<string> _reported = [];
     private bool _hasPermitted;
 
+    /// <summary>False if the caller has made sure that the cluster does not exist at an address in <c>join</c>.</summary>
+    public bool AsksJoinAddresses { get; init; } = true;
+
     /// <returns>True if the cluster was created; false if it existed already.</returns>
     /// <exception cref="KeyValueStoreException">The cluster cannot be created. The message says why, and what to do.</exception>
     public async Task<bool> RunAsync(CancellationToken cancellation)
@@ -67,7 +70,7 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
         var others = named.Unasked.Select(static server => server.ClientAddress).Except(login.Servers);
         var listed = await AskAsync(others, cancellation).ConfigureAwait(false);
         var survey = new InitSurvey([.. named.Servers, .. listed.Servers], [.. named.Missing, .. listed.Missing]);
-        return isForced || survey.Missing.Count > 0 || survey.Stores.Any()
+        return isForced || !AsksJoinAddresses || survey.Missing.Count > 0 || survey.Stores.Any()
             ? survey
             : await AskJoinAddressesAsync(survey, cancellation).ConfigureAwait(false);
     }
@@ -82,7 +85,8 @@ internal sealed class StoreInitializer(JoinOptions login, bool isForced, TimeSpa
             : survey with { Unverified = [.. joined.Missing, .. claimed] };
     }
 
-    private async Task<InitSurvey> AskAsync(IEnumerable<DnsEndPoint> servers, CancellationToken cancellation, bool toleratesRefusal = false)
+    /// <param name="toleratesRefusal">Whether a server that refuses the login counts as missing, instead of causing an exception.</param>
+    public async Task<InitSurvey> AskAsync(IEnumerable<DnsEndPoint> servers, CancellationToken cancellation, bool toleratesRefusal = false)
     {
         var answers = await Task.WhenAll(servers.Select(AskOneAsync)).ConfigureAwait(false);
         return new InitSurvey([.. answers.OfType<SurveyedServer>()], [.. answers.OfType<string>()]);

@@ -295,9 +295,12 @@ public sealed record KeyValueStoreOptions
 
     /// <summary>The warning to log if the configured servers differ from the actual ones; otherwise null.</summary>
     internal string? StaleServersWarning =>
-        _servers.IsEmpty || _servers.Select(Describe).ToHashSet().SetEquals(Servers.Select(Describe))
+        _servers.IsEmpty || ListsOnlyItself || _servers.Select(Describe).ToHashSet().SetEquals(Servers.Select(Describe))
             ? null
             : "akkakv.servers differs from the cluster's current servers, which take precedence. 'akkakv member list' shows them";
+
+    /// <summary>Whether the configuration leaves the other servers to <see cref="Join"/>, so that it is not meant to list them.</summary>
+    private bool ListsOnlyItself => !Join.IsEmpty && _servers is [var only] && only.Id == ServerId;
 
     /// <summary>What <see cref="SettingsReader"/> found out about these options.</summary>
     internal SettingsSource Source { get; init; } = SettingsSource.Code;

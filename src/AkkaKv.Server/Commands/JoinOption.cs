@@ -24,6 +24,10 @@ internal sealed class JoinOption
     public JoinOptions Read(ParseResult parsed) =>
         _servers.Read(parsed) is [_, ..] servers ? ToJoinOptions(servers) : ToLogin(_servers.ReadLogin(parsed));
 
+    /// <summary>Returns other addresses with the same login.</summary>
+    public ImmutableArray<ServerAddress> WithLogin(ParseResult parsed, ImmutableArray<ServerAddress> servers) =>
+        servers.IsDefault ? [] : _servers.Read(parsed, servers);
+
     private static JoinOptions ToLogin(ServerAddress server) => new()
     {
         Servers = [],

@@ -1,6 +1,7 @@
 using System.Globalization;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Server.Commands.Scaling;
 using AkkaKv.Server.Hosting;
 
 namespace AkkaKv.Server.Commands;
@@ -22,21 +23,28 @@ internal static class ServeCommand
         """;
 
     /// <param name="join">The addresses of <c>--join</c>, if any, and the login for them or for the setting <c>join</c>.</param>
+    /// <param name="removed">Null without <c>--discard-removed</c>.</param>
     public static async Task<int> RunAsync(
-        string? config, int? server, string? data, bool discardDamaged, string? bindHost, JoinOptions join)
+        string? config, int? server, string? data, bool discardDamaged, string? bindHost, JoinOptions join, RemovedData? removed)
     {
         var hasJoinOption = !join.Servers.IsEmpty;
         var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption);
         options = options with { DiscardDamaged = discardDamaged };
         if (bindHost is not null)
             options = (options with { BindHost = bindHost }).ValidateSettings();
+        if (!hasJoinOption && options.Join.IsEmpty && removed is not null)
+            throw new ConfigurationProblemException("--discard-removed requires --join or the setting join, to find the cluster again");
+        removed?.Discard(options.ServerId, options.DataDirectory);
         if (!hasJoinOption && options.Join.IsEmpty)
             return await ServerRunner.RunAsync(StartingRoster.Apply(options)).ConfigureAwait(false);
 
         join = join with { Servers = hasJoinOption ? join.Servers : options.Join, OnProgress = Console.WriteLine };
         var joining = new ClusterJoin(options, join) { IsFromSetting = !hasJoinOption };
-        if (await joining.TryAsync(CancellationToken.None).ConfigureAwait(false) == JoinResult.Joined)
+        var result = await joining.TryAsync(CancellationToken.None).ConfigureAwait(false);
+        if (result == JoinResult.Joined)
             return await ServerRunner.RunAsync(StartingRoster.Apply(joining.Options)).ConfigureAwait(false);
+        if (result == JoinResult.NotAdded && removed is not null)
+            RemovedData.ForgetRoster(options.DataDirectory);
         return CanWaitAtOwnPorts(joining)
             ? await ServerRunner.RunAsync(joining.Options, joining).ConfigureAwait(false)
             : await ServerRunner.RunAsync(await joining.RunAsync(CancellationToken.None).ConfigureAwait(false)).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using AkkaKv.Hosting;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Members;
 using AkkaKv.Server.Commands.Recovery;
+using AkkaKv.Server.Commands.Scaling;
 using AkkaKv.Server.Commands.Shards;
 using AkkaKv.Storage;
 using AkkaKv.Transfer;
@@ -75,7 +76,7 @@ internal static class ServerCommandLine
     {
         CreateCluster(), CreateServe(), InitCommandLine.Create(), StatusCommandLine.Create(), CreateRestart(),
         BackupCommandLine.Create(), CreateRestore(), CreateImport(), CreateExport(), DoctorCommandLine.Create(), VerifyCommandLine.Create(),
-        CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), RecoverCommandLine.Create(),
+        CreateBench(), MemberCommandLine.Create(), ShardCommandLine.Create(), ScaleCommandLine.Create(), RecoverCommandLine.Create(),
     };
 
     private static Command CreateCluster()
@@ -114,17 +115,24 @@ internal static class ServerCommandLine
         };
         var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
         var discard = Flag("--discard-damaged", "Move damaged data aside, and resynchronize from the other servers.");
+        var discardRemoved = Flag(
+            "--discard-removed", "If this server was removed from its cluster, delete its data, and wait to be added again.");
+        var deployment = ServersOption.AsAddressList(new("--deployment")
+        {
+            Description = "Client addresses of shard 0. With them, --discard-removed also deletes the data of a shard that was removed.",
+        });
         var bindHost = Text(
             "--bind-host", "HOST",
             "The address that the ports bind, such as 0.0.0.0. Default: the bind-host setting, or the server's host.");
         var command = new Command("serve", "Runs one server in the foreground. Without a configuration, it runs alone on 127.0.0.1:7001.")
         {
-            config, server, data, discard, bindHost,
+            config, server, data, discard, discardRemoved, deployment, bindHost,
         };
         var join = new JoinOption();
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
             parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard), parsed.GetValue(bindHost),
-            join.Read(parsed)));
+            join.Read(parsed),
+            parsed.GetValue(discardRemoved) ? new RemovedData(join.WithLogin(parsed, parsed.GetValue(deployment)), Console.Out) : null));
         return join.AddTo(command);
     }
 

@@ -50,9 +50,14 @@ internal sealed class ServersOption
     }
 
     /// <param name="servers">The option that lists the addresses, with its name and description. It has no default.</param>
-    public ServersOption(Option<ImmutableArray<ServerAddress>> servers)
+    public ServersOption(Option<ImmutableArray<ServerAddress>> servers) => _servers = AsAddressList(servers);
+
+    /// <summary>False for <c>serve --join</c> and <c>init</c>, which keep trying anyway.</summary>
+    public bool HasConnectTimeout { get; init; }
+
+    /// <summary>Makes an option accept a list of client addresses, and returns it.</summary>
+    public static Option<ImmutableArray<ServerAddress>> AsAddressList(Option<ImmutableArray<ServerAddress>> servers)
     {
-        _servers = servers;
         servers.HelpName = "HOST:PORT,...";
         servers.Arity = ArgumentArity.ExactlyOne;
         servers.CustomParser = argument =>
@@ -61,15 +66,21 @@ internal sealed class ServersOption
                 argument.AddError($"{servers.Name}: invalid list '{argument.Tokens[0].Value}' (example: 127.0.0.1:7001,127.0.0.1:7002)");
             return list;
         };
+        return servers;
     }
-
-    /// <summary>False for <c>serve --join</c> and <c>init</c>, which keep trying anyway.</summary>
-    public bool HasConnectTimeout { get; init; }
 
     /// <summary>Adds the options to a subcommand.</summary>
     public Command AddTo(Command command)
     {
-        foreach (var option in new Option[] { _servers, _uri, _user, _password, _tls, _caFile, _certificate, _key })
+        command.Options.Add(_servers);
+        command.Options.Add(_uri);
+        return AddLoginTo(command);
+    }
+
+    /// <summary>Adds the options that <see cref="ReadLogin"/> needs.</summary>
+    public Command AddLoginTo(Command command)
+    {
+        foreach (var option in new Option[] { _user, _password, _tls, _caFile, _certificate, _key })
             command.Options.Add(option);
         if (HasConnectTimeout)
             command.Options.Add(_connectTimeout);
@@ -82,7 +93,8 @@ internal sealed class ServersOption
     /// <summary>Returns the TLS settings and credentials, for addresses that do not come from the command line.</summary>
     public ServerAddress ReadLogin(ParseResult parsed) => Read(parsed, ServerAddress.Local)[0];
 
-    private ImmutableArray<ServerAddress> Read(ParseResult parsed, ImmutableArray<ServerAddress> servers)
+    /// <summary>Returns other addresses with the TLS settings and credentials.</summary>
+    public ImmutableArray<ServerAddress> Read(ParseResult parsed, ImmutableArray<ServerAddress> servers)
     {
         var (user, password) = (parsed.GetValue(_user), parsed.GetValue(_password));
         var uri = parsed.GetValue(_uri);

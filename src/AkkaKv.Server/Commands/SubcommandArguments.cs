@@ -9,7 +9,7 @@ internal static class SubcommandArguments
     private static readonly string[] Subcommands =
     [
         "cluster", "serve", "status", "member", "shard", "restart", "backup", "restore", "recover", "import", "export", "doctor", "verify",
-        "bench", "init",
+        "bench", "init", "scale",
     ];
 
     private static readonly string[] ServerCommands = ["cluster", "restore", "member", "shard"];
@@ -19,7 +19,10 @@ internal static class SubcommandArguments
 
     /// <summary>The options of the console and the subcommands that take no value.</summary>
     private static readonly string[] Flags =
-        ["--tls", "--raw", "--json", "--csv", "--no-color", "-x", "--discard-damaged", "--force", "--users", "--follow", "--yes"];
+    [
+        "--tls", "--raw", "--json", "--csv", "--no-color", "-x", "--discard-damaged", "--discard-removed", "--force", "--users", "--follow",
+        "--yes", "--init",
+    ];
 
     /// <summary>Returns the arguments for <see cref="ServerCommandLine"/>, or null if they are for the console.</summary>
     public static string[]? Arrange(string[] args)

@@ -25,6 +25,9 @@ internal static class FileNames
     /// <summary>See <see cref="StorageReplacement"/>.</summary>
     public const string Recovering = "recovering";
 
+    /// <summary>Marks the storage of a removed server while its files are being deleted.</summary>
+    public const string Discarding = "discarding";
+
     /// <summary>See <see cref="DiskReserve"/>.</summary>
     public const string Reserve = "reserve";
 

@@ -37,14 +37,20 @@ internal sealed class AddressOptions
         .ToDictionary(static option => option.Name.TrimStart('-'), option => parsed.GetValue(option)!);
 
     /// <exception cref="ConfigurationProblemException">A required option is missing, or a value is invalid.</exception>
-    public ServerEndpoint Read(ParseResult parsed, int id)
+    public ServerEndpoint Read(ParseResult parsed, int id) => Parse(id, ReadText(parsed));
+
+    /// <summary>Returns the options as a <see cref="RosterAddress"/>, without checking their values.</summary>
+    /// <exception cref="ConfigurationProblemException">A required option is missing.</exception>
+    public string ReadText(ParseResult parsed)
     {
         if (_options.Take(RequiredCount).FirstOrDefault(option => parsed.GetValue(option) is null) is { } missing)
             throw new ConfigurationProblemException($"Option '{missing.Name}' is required.");
-        var pairs = ReadGiven(parsed).Select(static pair => $"{pair.Key}={pair.Value}");
-        return RosterAddress.Parse(id, string.Join(' ', pairs), out var problem)
-            ?? throw new ConfigurationProblemException($"Invalid address: {problem}");
+        return string.Join(' ', ReadGiven(parsed).Select(static pair => $"{pair.Key}={pair.Value}"));
     }
+
+    /// <exception cref="ConfigurationProblemException">A value is invalid.</exception>
+    public static ServerEndpoint Parse(int id, string address) =>
+        RosterAddress.Parse(id, address, out var problem) ?? throw new ConfigurationProblemException($"Invalid address: {problem}");
 
     private static Option<string?> Declare(string name, string description) =>
         new(name) { Description = description, HelpName = name.EndsWith("host", StringComparison.Ordinal) ? "HOST" : "PORT" };
