@@ -6,7 +6,7 @@
 x-server: &server
   image: akkakv:latest
   user: root # New Docker volumes belong to root.
-  restart: on-failure
+  restart: unless-stopped
   stop_grace_period: 30s
   healthcheck:
     # The image has no curl. The server binds its host name, not localhost.

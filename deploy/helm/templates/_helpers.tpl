@@ -1,0 +1,111 @@
+{{/* The prefix of all object names. */}}
+{{- define "akkakv.name" -}}
+{{ contains "akkakv" .Release.Name | ternary .Release.Name (printf "%s-akkakv" .Release.Name) }}
+{{- end }}
+
+{{/* The DNS domain of the pods. All shards share it, so that one wildcard certificate covers pods that are added later. */}}
+{{- define "akkakv.domain" -}}
+{{ include "akkakv.name" . }}-servers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end }}
+
+{{/* The client addresses of every server that a shard can have. They do not depend on replicas, so scaling restarts no pod. */}}
+{{- define "akkakv.addresses" -}}
+{{- $root := index . 0 }}{{ $shard := index . 1 -}}
+{{ range $id := untilStep 1 8 1 }}{{ if gt $id 1 }},{{ end -}}
+{{ include "akkakv.name" $root }}-{{ $shard }}-{{ $id }}.{{ include "akkakv.domain" $root }}:6379
+{{- end }}
+{{- end }}
+
+{{- define "akkakv.authSecret" -}}
+{{ .Values.auth.existingSecret | default (printf "%s-auth" (include "akkakv.name" .)) }}
+{{- end }}
+
+{{- define "akkakv.tlsSecret" -}}
+{{ .Values.tls.existingSecret | default (printf "%s-tls" (include "akkakv.name" .)) }}
+{{- end }}
+
+{{/* Selects all pods of the release. */}}
+{{- define "akkakv.selector" -}}
+app.kubernetes.io/name: akkakv
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "akkakv.serverSelector" -}}
+{{ include "akkakv.selector" . }}
+app.kubernetes.io/component: server
+{{- end }}
+
+{{- define "akkakv.shardSelector" -}}
+{{ include "akkakv.serverSelector" (index . 0) }}
+akkakv/shard: {{ index . 1 | quote }}
+{{- end }}
+
+{{/* The name, namespace and labels of an object. The arguments are the root context and the name's suffix. */}}
+{{- define "akkakv.metadata" -}}
+{{- $root := index . 0 -}}
+name: {{ include "akkakv.name" $root }}{{ index . 1 }}
+namespace: {{ $root.Release.Namespace | quote }}
+labels:
+  {{- include "akkakv.selector" $root | nindent 2 }}
+  app.kubernetes.io/managed-by: {{ $root.Release.Service }}
+{{- end }}
+
+{{/* The fields that the pods of servers and of Jobs share. */}}
+{{- define "akkakv.pod" -}}
+enableServiceLinks: false
+automountServiceAccountToken: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "akkakv.container" -}}
+image: {{ .Values.image | quote }}
+imagePullPolicy: {{ .Values.imagePullPolicy }}
+securityContext: {{ toJson .Values.securityContext }}
+{{- end }}
+
+{{- define "akkakv.password" -}}
+valueFrom:
+  secretKeyRef: { name: {{ include "akkakv.authSecret" . | quote }}, key: {{ .Values.auth.passwordKey | quote }} }
+{{- end }}
+
+{{/* The volumes of a Job, which gets the CA's certificate but no private key. */}}
+{{- define "akkakv.clientVolumes" -}}
+- name: tls
+  secret:
+    secretName: {{ include "akkakv.tlsSecret" . | quote }}
+    items: [{ key: ca.crt, path: ca.crt }]
+- { name: tmp, emptyDir: {} }
+{{- end }}
+
+{{- define "akkakv.mounts" -}}
+- { name: tls, mountPath: /etc/akkakv/tls, readOnly: true }
+- { name: tmp, mountPath: /tmp }
+{{- end }}
+
+{{- define "akkakv.tlsArguments" -}}
+{{ if .Values.tls.clients }}- --cacert=/etc/akkakv/tls/ca.crt{{ end }}
+{{- end }}
+
+{{/* The configuration of a shard's servers. The arguments are the root context and the shard. */}}
+{{- define "akkakv.configuration" -}}
+{{- $root := index . 0 }}{{ $shard := index . 1 -}}
+akkakv {
+  # Each server lists only itself. The Job creates the store on server 1, and adds the others as members.
+  servers = [
+    { id = ${AKKAKV_SERVER}, host = ${POD_HOST}, cluster-port = 4050, client-port = 6379, http-port = 8080, sentinel-port = 26379 }
+  ]
+  bootstrap = off
+  join = {{ include "akkakv.addresses" . | splitList "," | toJson }}
+  bind-host = "0.0.0.0"
+  redis-cluster = {{ gt $shard 0 | ternary "shard" ($root.Values.redisCluster | ternary "on" "off") }}
+  tls.clients = {{ $root.Values.tls.clients }}
+  {{- range $key, $value := $root.Values.settings }}
+  {{ $key }} = {{ toRawJson $value }}
+  {{- end }}
+}
+{{- end }}

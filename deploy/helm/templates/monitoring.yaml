@@ -1,0 +1,36 @@
+{{- if .Values.podMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  {{- include "akkakv.metadata" (list . "") | nindent 2 }}
+    {{- range $key, $value := .Values.podMonitor.labels }}
+    {{ $key }}: {{ quote $value }}
+    {{- end }}
+spec:
+  selector:
+    matchLabels:
+      {{- include "akkakv.serverSelector" . | nindent 6 }}
+  podMetricsEndpoints:
+    - port: http
+      relabelings:
+        # The alert rules and the dashboard expect one job for each shard, and an instance that survives a new pod address.
+        - sourceLabels: [__meta_kubernetes_pod_label_akkakv_shard]
+          targetLabel: job
+          replacement: {{ .Release.Namespace }}/{{ include "akkakv.name" . }}-$1
+        - sourceLabels: [__meta_kubernetes_pod_name]
+          targetLabel: instance
+{{- end }}
+{{- if .Values.prometheusRule.enabled }}
+{{- $rules := .Files.Get "alerts.yaml" | fromYaml }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  {{- include "akkakv.metadata" (list . "") | nindent 2 }}
+    {{- range $key, $value := .Values.prometheusRule.labels }}
+    {{ $key }}: {{ quote $value }}
+    {{- end }}
+spec:
+  groups:
+    {{- required "The chart's alerts.yaml must be a symbolic link to deploy/alerts.yaml, or a copy." $rules.groups | toYaml | nindent 4 }}
+{{- end }}

@@ -1,0 +1,186 @@
+"""Stands in for the scheduler, the kubelet and DNS: runs each pod of an API server as a local process, and reports its status.
+
+usage: kubelet.py API-URL CA-FILE TOKEN PROGRAM...    PROGRAM replaces the image's entry point.
+
+A pod gets a network namespace on the bridge "pods", and its volumes become directories, whose paths replace the mount paths in its
+arguments and environment. Users, limits, liveness probes and network policies are not applied.
+"""
+import base64
+import itertools
+import json
+import os
+import re
+import signal
+import ssl
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+URL, CA_FILE, TOKEN, *PROGRAM = sys.argv[1:]
+TLS = ssl.create_default_context(cafile=CA_FILE)
+RESTART_DELAY_SECONDS = 2
+numbers = itertools.count(2)
+
+
+def api(path, patch=None):
+    headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/merge-patch+json"}
+    body = patch and json.dumps(patch).encode()
+    request = urllib.request.Request(f"{URL}/api/v1/{path}", body, headers, method="PATCH" if patch else "GET")
+    with urllib.request.urlopen(request, context=TLS, timeout=30) as response:
+        return json.load(response)
+
+
+def ip(command):
+    subprocess.run(["ip", *command.split()], check=True)
+
+
+class Pod:
+    def __init__(self, pod):
+        self.metadata, self.spec = pod["metadata"], pod["spec"]
+        self.name, self.namespace = self.metadata["name"], self.metadata["namespace"]
+        [self.container] = self.spec["containers"]
+        self.process, self.restarts, self.restart_at, self.reported = None, -1, 0, None
+
+        # This fails while an object that the pod refers to is missing, and is tried again.
+        self.paths = {mount["mountPath"]: self.volume(mount["name"]) for mount in self.container["volumeMounts"]}
+        self.environment = {}
+        for variable in self.container["env"]:
+            self.environment[variable["name"]] = self.value(variable)
+
+        number = next(numbers)
+        self.address, self.link = f"10.77.{number // 256}.{number % 256}", f"pod{number}"
+        ip(f"netns add {self.name}")
+        ip(f"link add {self.link} master pods up type veth peer name eth0 netns {self.name}")
+        for command in (f"address add {self.address}/16 dev eth0", "link set eth0 up", "link set lo up"):
+            ip(f"-netns {self.name} {command}")
+
+    def read(self, kind, name):
+        data = api(f"namespaces/{self.namespace}/{kind}/{name}")["data"]
+        return {key: base64.b64decode(value).decode() if kind == "secrets" else value for key, value in data.items()}
+
+    def volume(self, name):
+        [volume] = [volume for volume in self.spec["volumes"] if volume["name"] == name]
+        owner, files = self.metadata, {}
+        if claim := volume.get("persistentVolumeClaim"):
+            owner = api(f"namespaces/{self.namespace}/persistentvolumeclaims/{claim['claimName']}")["metadata"]
+        elif config := volume.get("configMap"):
+            files = self.read("configmaps", config["name"])
+        elif secret := volume.get("secret"):
+            files = self.read("secrets", secret["secretName"])
+            files = {item["path"]: files[item["key"]] for item in secret.get("items", [])} or files
+        directory = Path("volumes", owner["uid"], name).absolute()
+        directory.mkdir(parents=True, exist_ok=True)
+        for file, text in files.items():
+            (directory / file).write_text(text)
+        return directory
+
+    def value(self, variable):
+        match variable.get("valueFrom"):
+            case None:
+                return self.expand(variable["value"])
+            case {"secretKeyRef": source}:
+                return self.read("secrets", source["name"])[source["key"]]
+            case {"configMapKeyRef": source}:
+                return self.read("configmaps", source["name"])[source["key"]]
+            case {"fieldRef": {"fieldPath": "metadata.name"}}:
+                return self.name
+            case {"fieldRef": {"fieldPath": path}}:
+                return self.metadata["labels"][re.fullmatch(r"metadata\.labels\['(.*)'\]", path)[1]]
+
+    def expand(self, text):
+        text = re.sub(r"\$\((\w+)\)", lambda reference: self.environment.get(reference[1], reference[0]), text)
+        return re.sub(f"(?:^|(?<==))({'|'.join(self.paths)})(?=/|$)", lambda mount: str(self.paths[mount[1]]), text)
+
+    def start(self):
+        command = ["ip", "netns", "exec", self.name, *PROGRAM, *map(self.expand, self.container["args"])]
+        inherited = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT")}
+        environment = inherited | {"TMPDIR": str(self.paths["/tmp"]), "HOME": str(self.paths["/tmp"])} | self.environment
+        with open(f"logs/{self.name}.log", "a") as log:
+            print(f"--- started at {time.strftime('%X')}", file=log, flush=True)
+            self.process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.restarts += 1
+
+    def probe(self):
+        if not (target := self.container.get("readinessProbe", {}).get("httpGet")):
+            return True
+        try:
+            urllib.request.urlopen(f"http://{self.address}:{target['port']}{target['path']}", timeout=1).close()
+            return True
+        except OSError:
+            return False
+
+    def sync(self):
+        restarts = self.spec["restartPolicy"] == "Always"
+        if self.process is None or (restarts and self.process.poll() is not None and time.monotonic() > self.restart_at):
+            self.start()
+        code = self.process.poll()
+        if code is None:
+            self.restart_at = time.monotonic() + RESTART_DELAY_SECONDS
+        self.is_ready = code is None and self.probe()
+        state = {"running": {}} if code is None else {"waiting": {}} if restarts else {"terminated": {"exitCode": code}}
+        container = {"name": self.container["name"], "image": self.container["image"], "imageID": "", "state": state}
+        status = {
+            "phase": "Running" if code is None or restarts else "Failed" if code else "Succeeded",
+            "conditions": [{"type": "Ready", "status": str(self.is_ready)}],
+            "containerStatuses": [container | {"ready": self.is_ready, "restartCount": self.restarts}],
+        }
+        if status != self.reported:
+            api(f"namespaces/{self.namespace}/pods/{self.name}/status", {"metadata": {"uid": self.metadata["uid"]}, "status": status})
+            self.reported = status
+
+    def remove(self):
+        try:
+            self.process.wait(self.spec["terminationGracePeriodSeconds"])
+        except subprocess.TimeoutExpired:
+            self.process.kill()
+        ip(f"link delete {self.link}")
+        ip(f"netns delete {self.name}")
+
+
+def host_names(pods):
+    for service in api("services")["items"]:
+        name, namespace, spec = service["metadata"]["name"], service["metadata"]["namespace"], service["spec"]
+        for pod in pods:
+            is_selected = pod.namespace == namespace and spec.get("selector", {None: None}).items() <= pod.metadata["labels"].items()
+            if is_selected and (pod.is_ready or spec.get("publishNotReadyAddresses")):
+                prefix = f"{pod.spec['hostname']}." if pod.spec.get("subdomain") == name else ""
+                yield f"{pod.address} {prefix}{name}.{namespace}.svc.cluster.local\n"
+
+
+def sync(pods):
+    listed = {pod["metadata"]["uid"]: pod for pod in api("pods")["items"] if "deletionTimestamp" not in pod["metadata"]}
+    gone = [pods.pop(uid) for uid in pods.keys() - listed.keys()]
+    for pod in gone:
+        pod.process.terminate()
+    for pod in gone:
+        pod.remove()
+    for uid, pod in listed.items():
+        try:
+            if uid not in pods:
+                pods[uid] = Pod(pod)
+            pods[uid].sync()
+        except urllib.error.HTTPError as error:
+            print(pod["metadata"]["name"], error.url, error.read(), flush=True)
+
+    # The file is a mount point, and is being read, so it is neither replaced nor truncated.
+    with open("/etc/hosts", "r+") as hosts:
+        hosts.write("".join(["127.0.0.1 localhost\n", *host_names(pods.values())]).ljust(4095) + "\n")
+
+
+def main():
+    pods = {}
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit())
+    try:
+        while True:
+            sync(pods)
+            time.sleep(0.3)
+    finally:
+        for pod in pods.values():
+            if pod.process:
+                pod.process.kill()
+
+
+main()
