@@ -1,44 +1,105 @@
-// A web application that embeds AkkaKv, so it needs no separate server. Three instances replicate the same keys.
+// Event-sourced shopping carts on Akka.Cluster.Sharding. Each instance embeds an AkkaKv server, so there is no separate database.
 //
 //   dotnet run --project src/AkkaKv.Sample -- hocon/cluster.conf 1        (and 2 and 3 in other terminals)
-//   curl -X PUT -d blue http://127.0.0.1:8001/color
-//   curl http://127.0.0.1:8003/color
-//   curl -N http://127.0.0.1:8002/color/changes
+//   curl -X PUT http://127.0.0.1:8001/carts/ada/tea
+//   curl http://127.0.0.1:8003/carts/ada
+//   curl -N 'http://127.0.0.1:8002/events?after=0'
 //
-// Redis clients can also connect, for example redis-cli -p 7001.
+// Kill any one instance, even with kill -9. Its carts get 503 for 10 to 15 seconds, and then continue on the others with every item
+// that was confirmed. Redis clients can also connect, for example redis-cli -p 7001.
 
 using System.Globalization;
-using System.Text;
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
 using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Remote.Hosting;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using AkkaKv.Coordination;
 using AkkaKv.Hosting;
 using AkkaKv.Hosting.Configuration;
+using AkkaKv.Persistence;
+using AkkaKv.Sample;
 
-var options = SettingsReader.Read(args[0]).For(int.Parse(args[1], CultureInfo.InvariantCulture));
+const string SystemName = "sample";
+
+// Akka.NET's defaults take most of a minute to replace a node. These times can be short, because the lease keeps a shard from starting
+// while it may still run elsewhere, and the journal refuses a second writer.
+const string FastFailover = """
+    akka.cluster {
+      split-brain-resolver { stable-after = 3s, down-all-when-unstable = off }
+      down-removal-margin = 1s
+      sharding.shard-failure-backoff = 1s
+    }
+    akka.persistence.journal.akkakv.circuit-breaker.reset-timeout = 2s
+    akka.persistence.snapshot-store.akkakv.circuit-breaker.reset-timeout = 2s
+    """;
+
+if (args is not [var file, var id])
+{
+    Console.Error.WriteLine("Usage: AkkaKv.Sample CONFIGURATION-FILE SERVER-ID");
+    return 2;
+}
+
+var options = SettingsReader.Read(file).For(int.Parse(id, CultureInfo.InvariantCulture));
+var lease = new AkkaKvLeaseOptions { HeartbeatTimeout = TimeSpan.FromSeconds(8) };
 var builder = WebApplication.CreateBuilder();
 builder.WebHost.UseUrls($"http://{options.Self.HttpAddress}");
-builder.Services.AddAkka("sample", akka => akka.WithKeyValueStore(options, onFatal: _ => Environment.ExitCode = 1));
+builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
+builder.Services.AddAkka(SystemName, akka => akka
+    .AddHocon(FastFailover, HoconAddMode.Prepend)
+    .WithRemoting(options.Self.Host, options.Self.ClusterPort)
+    // Every node is a server, so the majority that Akka.NET's split brain resolver keeps is also the majority that has the store.
+    .WithClustering(new ClusterOptions
+    {
+        SeedNodes = [.. options.Servers.Select(server => $"akka.tcp://{SystemName}@{server.FormatAddress(server.ClusterPort)}")],
+    })
+    .WithKeyValueStore(options, onFatal: _ => Environment.ExitCode = 1)
+    .WithAkkaKvLease(lease)
+    .WithAkkaKvPersistence()
+    .WithShardRegion<Cart>(
+        "carts",
+        cartId => Props.Create(() => new Cart(cartId)),
+        HashCodeMessageExtractor.Create(maxNumberOfShards: 30, message => (message as ICartCommand)?.CartId),
+        new ShardOptions
+        {
+            StateStoreMode = StateStoreMode.DData,
+            LeaseImplementation = lease,
+            LeaseRetryInterval = TimeSpan.FromSeconds(1),
+        }));
 builder.Services.AddKeyValueStore();
 
 var app = builder.Build();
 app.MapHealthChecks("/healthz");
+app.MapGet("/carts/{cart}", (string cart) => AskAsync(new GetItems(cart)));
+app.MapPut("/carts/{cart}/{item}", (string cart, string item) => AskAsync(new AddItem(cart, item)));
 
-app.MapGet("/{key}", async (string key, IKeyValueStore store, CancellationToken stop) =>
-    await store.GetAsync(key, stop) is { } value ? Results.Text(value) : Results.NotFound());
-
-app.MapPut("/{key}", async (string key, HttpRequest request, IKeyValueStore store, CancellationToken stop) =>
+// A client that passes the last offset that it has seen misses no event, and gets none twice, at whichever instance it continues.
+app.MapGet("/events", async (long? after, ActorSystem system, HttpResponse response, CancellationToken disconnected) =>
 {
-    using var body = new MemoryStream();
-    await request.Body.CopyToAsync(body, stop);
-    await store.PutAsync(key, body.ToArray(), cancellation: stop);
-});
-
-app.MapGet("/{key}/changes", async (string key, HttpResponse response, IKeyValueStore store, CancellationToken stop) =>
-{
-    await foreach (var value in store.WatchAsync(key, stop))
-    {
-        await response.WriteAsync($"{(value is null ? "(none)" : Encoding.UTF8.GetString(value))}\n", stop);
-        await response.Body.FlushAsync(stop);
-    }
+    using var stop = CancellationTokenSource.CreateLinkedTokenSource(disconnected, app.Lifetime.ApplicationStopping);
+    var events = system.ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier).AllEvents(Offset.Sequence(after ?? 0));
+    await response.Body.FlushAsync(stop.Token);
+    await events.Via(stop.Token.AsFlow<EventEnvelope>(cancelGracefully: true))
+        .Select(envelope => $"{envelope.Offset} {envelope.PersistenceId} {envelope.Event}\n")
+        .RunWith(Sink.ForEachAsync<string>(1, line => response.WriteAsync(line, CancellationToken.None)), system.Materializer());
 });
 
 app.Run();
+return Environment.ExitCode;
+
+async Task<IResult> AskAsync(ICartCommand command)
+{
+    try
+    {
+        var carts = app.Services.GetRequiredService<ActorRegistry>().Get<Cart>();
+        return Results.Json((await carts.Ask<CartItems>(command, TimeSpan.FromSeconds(3))).Items);
+    }
+    catch (Exception failure) when (failure is AskTimeoutException or MissingActorRegistryEntryException)
+    {
+        // The instance is starting, or the cart is moving. The item may have been added, and the client can safely ask again.
+        return Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
+    }
+}

@@ -1,38 +1,86 @@
+using System.Net.Http.Json;
+
 namespace AkkaKv.Sample.Tests;
 
-/// <summary>Runs the sample application as a process, because users copy its code.</summary>
-public sealed class SampleTests
+/// <summary>Runs the sample application as processes, because users copy its code.</summary>
+public sealed class SampleTests : IDisposable
 {
+    private static readonly string[] Carts = ["ada", "bob", "cy", "dee", "eve", "flo"];
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly HttpClient _http = new() { Timeout = Wait.Timeout };
+    private readonly int[][] _ports = [.. FreePorts.Take(12).Chunk(4)];
+    private readonly List<ChildProcess> _nodes = [];
+
     [Fact]
-    public async Task Sample_stores_values_and_streams_changes()
+    public async Task Carts_and_their_events_survive_the_kill_of_the_oldest_node()
     {
-        using var folder = new TemporaryFolder();
-        var ports = FreePorts.Take(4);
-        var config = folder.Write("sample.conf", $$"""
-            akkakv {
-              data-directory = "{{folder.Root}}"
-              servers = [{
-                id = 1, host = "127.0.0.1"
-                cluster-port = {{ports[0]}}, stream-port = {{ports[1]}}, client-port = {{ports[2]}}, http-port = {{ports[3]}}
-              }]
-            }
+        var servers = _ports.Select((port, i) => $$"""
+            { id = {{i + 1}}, host = "127.0.0.1"
+              cluster-port = {{port[0]}}, stream-port = {{port[1]}}, client-port = {{port[2]}}, http-port = {{port[3]}} }
             """);
-        using var sample = new ChildProcess([ServerBuild.DotNet, Path.Combine(AppContext.BaseDirectory, "AkkaKv.Sample.dll"), config, "1"]);
-        using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[3]}") };
-        await sample.EventuallyAsync(async () => await http.TryGetStringAsync(At("/healthz")) == "Healthy", "the sample is healthy");
+        var config = _folder.Write("sample.conf", $$"""
+            akkakv {
+              data-directory = "{{_folder.Root}}"
+              max-value-size = 1m
+              log-segment-size = 8m
+              servers = [{{string.Join(',', servers)}}]
+            }
 
+            # A loaded machine must not make the nodes down each other.
+            akka.cluster.failure-detector.acceptable-heartbeat-pause = 8s
+            """);
+        for (var id = 1; id <= 3; id++)
+            _nodes.Add(new([ServerBuild.DotNet, Path.Combine(AppContext.BaseDirectory, "AkkaKv.Sample.dll"), config, $"{id}"]));
+
+        // The first seed node founds the cluster, so it has the shard coordinator and the store's leader, and it gets the first shard.
+        await AddToAllAsync(node: 0, "tea");
+        await AddToAllAsync(node: 1, "tea");
+        await AddToAllAsync(node: 2, "milk");
         using var timeout = new CancellationTokenSource(Wait.Timeout);
-        using var changes = new StreamReader(await http.GetStreamAsync(At("/color/changes"), timeout.Token));
-        Assert.Equal("(none)", await changes.ReadLineAsync(timeout.Token));
-        using var blue = new StringContent("blue");
-        using var put = await http.PutAsync(At("/color"), blue, timeout.Token);
-        put.EnsureSuccessStatusCode();
+        using var events = new StreamReader(await _http.GetStreamAsync(At(2, "events"), timeout.Token));
 
-        Assert.Equal("blue", await http.GetStringAsync(At("/color"), timeout.Token));
-        Assert.Equal("blue", await changes.ReadLineAsync(timeout.Token));
-        sample.Kill();
-        Assert.DoesNotContain("Exception", sample.Output, StringComparison.Ordinal);
+        var interrupted = AddToAllAsync(node: 1, "rice");
+        _nodes[0].Kill();
+        await interrupted;
+        await AddToAllAsync(node: 2, "salt");
+
+        foreach (var cart in Carts)
+            Assert.Equal(["milk", "rice", "salt", "tea"], (await _http.GetFromJsonAsync<string[]>(At(1, $"carts/{cart}")))!);
+        string[] items = ["tea", "milk", "rice", "salt"];
+        for (var offset = 1; offset <= items.Length * Carts.Length; offset++)
+        {
+            var item = items[(offset - 1) / Carts.Length];
+            Assert.Matches($@"^{offset} cart-\w+ ItemAdded {{ Item = {item} }}$", await events.ReadLineAsync(timeout.Token));
+        }
     }
 
-    private static Uri At(string path) => new(path, UriKind.Relative);
+    public void Dispose()
+    {
+        _nodes.ForEach(node => node.Dispose());
+        _http.Dispose();
+        _folder.Dispose();
+    }
+
+    private Uri At(int node, string path) => new($"http://127.0.0.1:{_ports[node][3]}/{path}");
+
+    private Task AddToAllAsync(int node, string item) => Task.WhenAll(Carts.Select(cart =>
+        _nodes[node].EventuallyAsync(() => TryPutAsync(At(node, $"carts/{cart}/{item}")), $"{item} is in the cart of {cart}")));
+
+    private async Task<bool> TryPutAsync(Uri item)
+    {
+        try
+        {
+            using var response = await _http.PutAsync(item, null);
+            if (response.IsSuccessStatusCode)
+                return true;
+        }
+        catch (HttpRequestException)
+        {
+            // The node is not listening yet.
+        }
+
+        await Task.Delay(200);
+        return false;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.Loader;
 using System.Text.RegularExpressions;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
@@ -22,6 +23,7 @@ internal sealed partial record Snippet(string Code)
     private const string FragmentContext = """
         global using Akka.Actor; global using Akka.Cluster.Hosting; global using Akka.Cluster.Hosting.SBR; global using Akka.Hosting;
         global using Akka.Remote.Hosting; global using AkkaKv.Coordination; global using AkkaKv.Hosting; global using AkkaKv.Lua;
+        global using AkkaKv.Persistence;
         global using AkkaKv.Client; global using Microsoft.Extensions.Diagnostics.HealthChecks; global using StackExchange.Redis;
         global using LuaScript = AkkaKv.Lua.LuaScript; global using static Variables;
         static class Variables
@@ -58,7 +60,9 @@ internal sealed partial record Snippet(string Code)
         var result = compilation.Emit(image);
         Assert.True(result.Success, string.Join('\n', result.Diagnostics.Where(one => one.Severity == DiagnosticSeverity.Error)));
 
-        var program = Assembly.Load(image.ToArray());
+        // In the default context, Akka.NET can find the types of events and adapters by their names.
+        image.Position = 0;
+        var program = AssemblyLoadContext.Default.LoadFromStream(image);
         foreach (var field in program.GetTypes().Where(type => type.Name is "Console" or "Variables").SelectMany(type => type.GetFields()))
             field.SetValue(null, fields[field.Name]);
         return Task.Factory.StartNew(

@@ -38,7 +38,12 @@ public sealed partial class ProjectTests
         ],
         ["AkkaKv.Client"] = ["AkkaKv.Abstractions", "AkkaKv.Resp", Akka, "Microsoft.Extensions", "StackExchange.Redis"],
         ["AkkaKv.Coordination"] = ["AkkaKv.Client", "AkkaKv.Hosting"],
-        ["AkkaKv.Sample"] = ["AkkaKv.Abstractions", "AkkaKv.Hosting", Akka, "Microsoft.AspNetCore", "Microsoft.Extensions"],
+        ["AkkaKv.Persistence"] = ["AkkaKv.Abstractions", "AkkaKv.Client", Akka, "StackExchange.Redis"],
+        ["AkkaKv.Sample"] =
+        [
+            "AkkaKv.Abstractions", "AkkaKv.Client", "AkkaKv.Hosting", "AkkaKv.Persistence", Akka, "Microsoft.AspNetCore",
+            "Microsoft.Extensions",
+        ],
     };
 
     public static TheoryData<string> Projects => [.. AllowedReferences.Keys];

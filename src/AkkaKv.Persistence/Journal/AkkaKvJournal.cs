@@ -1,0 +1,80 @@
+using System.Collections.Immutable;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+
+namespace AkkaKv.Persistence;
+
+/// <summary>The journal plugin. Configuration files name this class, so its name must not change.</summary>
+internal sealed class AkkaKvJournal : AsyncWriteJournal
+{
+    private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
+    private readonly PersistenceIdQueue _queue = new();
+    private readonly JournalReader _reader;
+    private readonly JournalWriter _writer;
+    private readonly EvictionGuard _eviction;
+
+    public AkkaKvJournal(Config config)
+    {
+        var settings = PluginSettings.Read(_system, config);
+        var keys = new JournalKeys(settings.Name);
+        _reader = new JournalReader(settings.Store, keys);
+        _writer = new JournalWriter(_system, settings, keys);
+        _eviction = new EvictionGuard(settings.Store);
+    }
+
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
+        _eviction.CheckHealthAsync(_reader.ReadLastOffsetAsync, cancellationToken);
+
+    public override async Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
+        (await ReadHeadAfterWritesAsync(persistenceId, cancellationToken).ConfigureAwait(false)).HighestSequenceNr;
+
+    public override async Task ReplayMessagesAsync(
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
+        Action<IPersistentRepresentation> recoveryCallback)
+    {
+        var head = await _reader.ReadHeadAsync(persistenceId, CancellationToken.None).ConfigureAwait(false);
+        await foreach (var page in _reader.ReadPagesAsync(head, fromSequenceNr, toSequenceNr).ConfigureAwait(false))
+        {
+            foreach (var (_, sequenceNr, _, record) in page)
+            {
+                if (max-- <= 0)
+                    return;
+                recoveryCallback(new Persistent(
+                    record.Payload.Deserialize(_system), sequenceNr, persistenceId, record.Manifest, isDeleted: false, ActorRefs.NoSender,
+                    record.Writer, record.Timestamp));
+            }
+        }
+    }
+
+    /// <summary>Akka.NET takes an exception as a failure, after which the events may be stored, and a result as a rejection.</summary>
+    protected override async Task<IImmutableList<Exception?>> WriteMessagesAsync(
+        IEnumerable<AtomicWrite> messages, CancellationToken cancellationToken)
+    {
+        var writes = messages.ToList();
+        var rejections = new Exception?[writes.Count];
+        var groups = writes.Index().GroupBy(static write => write.Item.PersistenceId);
+        await Task.WhenAll(groups.Select(group => _queue.RunAsync(group.Key, () => AppendAsync(group)))).ConfigureAwait(false);
+        return ImmutableArray.Create(rejections);
+
+        async Task AppendAsync(IEnumerable<(int Index, AtomicWrite Item)> group)
+        {
+            await _eviction.RequireSafePolicyAsync(cancellationToken).ConfigureAwait(false);
+            var results = await _writer.AppendAsync([.. group.Select(static write => write.Item)], cancellationToken).ConfigureAwait(false);
+            foreach (var (write, result) in group.Zip(results))
+                rejections[write.Index] = result;
+        }
+    }
+
+    protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
+    {
+        var head = await ReadHeadAfterWritesAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+        await foreach (var page in _reader.ReadPagesAsync(head, 1, toSequenceNr, cancellationToken).ConfigureAwait(false))
+            await _writer.DeleteAsync(page, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<JournalHead> ReadHeadAfterWritesAsync(string persistenceId, CancellationToken cancellation) =>
+        _queue.RunAsync(persistenceId, () => _reader.ReadHeadAsync(persistenceId, cancellation));
+}

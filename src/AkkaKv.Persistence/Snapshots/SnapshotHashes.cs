@@ -1,0 +1,84 @@
+using AkkaKv.Hosting;
+
+namespace AkkaKv.Persistence;
+
+/// <summary>Reads and writes the hash of each persistence id's snapshots, in requests that are short whatever a snapshot's size.</summary>
+internal sealed class SnapshotHashes(ICommandExecutor store, string name)
+{
+    /// <summary>The size of a field's value. The store's <c>max-value-size</c> must not be lower.</summary>
+    private const int PartBytes = 64 * 1024;
+
+    /// <summary>The parts of one request. A request of more than 1 MiB would be a large command, which delays other writes.</summary>
+    private const int PartsPerRequest = 12;
+
+    private const int FieldsPerDeletion = 500;
+
+    public async Task<ListedSnapshot[]> ListAsync(string persistenceId, CancellationToken cancellation)
+    {
+        var fields = await store.ExecuteAsync("HKEYS", [Key(persistenceId)], cancellation).ConfigureAwait(false);
+        return
+        [
+            .. fields.AsList().Select(static field => field.ToString()).GroupBy(StoredSnapshot.OfField)
+                .Select(static group => new ListedSnapshot(group.Key, [.. group])),
+        ];
+    }
+
+    public async Task WriteAsync(
+        string persistenceId, long sequenceNr, long ticks, SerializedPayload payload, CancellationToken cancellation)
+    {
+        var data = Encode(payload);
+        var snapshot = new StoredSnapshot(sequenceNr, ticks, Guid.CreateVersion7(), ((data.Length - 1) / PartBytes) + 1);
+        foreach (var parts in RequestsOf(snapshot))
+        {
+            List<CommandArgument> arguments = [Key(persistenceId)];
+            foreach (var part in parts)
+            {
+                var rest = data[(part * PartBytes)..];
+                arguments.AddRange(snapshot.Field(part), rest[..Math.Min(rest.Length, PartBytes)]);
+            }
+
+            await store.ExecuteAsync("HSET", arguments, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns null if the snapshot has been deleted since it was listed.</summary>
+    public async Task<SerializedPayload?> ReadAsync(string persistenceId, StoredSnapshot snapshot, CancellationToken cancellation)
+    {
+        using var data = new MemoryStream();
+        foreach (var parts in RequestsOf(snapshot))
+        {
+            var values = await store.ExecuteAsync("HMGET", [Key(persistenceId), .. parts.Select(snapshot.Field)], cancellation)
+                .ConfigureAwait(false);
+            foreach (var value in values.AsList())
+            {
+                if (value.IsNull)
+                    return null;
+                data.Write(value.AsBytes());
+            }
+        }
+
+        data.Position = 0;
+        using var reader = new BinaryReader(data);
+        return SerializedPayload.Read(reader);
+    }
+
+    /// <summary>Deletes the oldest snapshot first, so that an interrupted deletion does not make an older one the latest.</summary>
+    public async Task DeleteAsync(string persistenceId, IEnumerable<ListedSnapshot> snapshots, CancellationToken cancellation)
+    {
+        var fields = snapshots.OrderBy(static listed => listed.Snapshot.SequenceNr).SelectMany(static listed => listed.Fields);
+        foreach (var chunk in fields.Chunk(FieldsPerDeletion))
+            await store.ExecuteAsync("HDEL", [Key(persistenceId), .. chunk], cancellation).ConfigureAwait(false);
+    }
+
+    private static IEnumerable<int[]> RequestsOf(StoredSnapshot snapshot) => Enumerable.Range(0, snapshot.PartCount).Chunk(PartsPerRequest);
+
+    private static ReadOnlyMemory<byte> Encode(SerializedPayload payload)
+    {
+        using var data = new MemoryStream();
+        using var writer = new BinaryWriter(data, CommandArgument.Utf8);
+        payload.Write(writer);
+        return data.GetBuffer().AsMemory(0, (int)data.Length);
+    }
+
+    private CommandArgument Key(string persistenceId) => CommandArgument.KeyInAnyShard($"akkakv:snapshots:{name}:{persistenceId}");
+}

@@ -1,0 +1,66 @@
+using System.Threading.Channels;
+using Akka;
+using Akka.Actor;
+using Akka.Hosting;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+
+namespace AkkaKv.Persistence.Tests;
+
+/// <summary>An application with persistent actors.</summary>
+internal sealed class TestApplication(IHost host)
+{
+    /// <summary>Only a test that shortens a timeout reaches it.</summary>
+    private const string Settings = """
+        akka.loglevel = OFF
+        akka.persistence.journal-plugin-fallback { circuit-breaker.call-timeout = 2m, recovery-event-timeout = 2m }
+        akka.persistence.snapshot-store-plugin-fallback.circuit-breaker.call-timeout = 2m
+        """;
+
+    private bool _isStopped;
+
+    public ActorSystem System { get; } = host.Services.GetRequiredService<ActorSystem>();
+
+    public AkkaKvReadJournal Queries => System.ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier);
+
+    public static async Task<TestApplication> StartAsync(Action<AkkaConfigurationBuilder> configure)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddAkka("shop", akka => configure(akka.AddHocon(Settings, HoconAddMode.Prepend))).AddHealthChecks();
+        var host = builder.Build();
+        await host.StartAsync();
+        return new TestApplication(host);
+    }
+
+    /// <summary>Starts an incarnation of a persistent actor.</summary>
+    public Recorder Spawn(string persistenceId = "a", string journal = "") => new(System, persistenceId, journal);
+
+    public Task<HealthReport> CheckHealthAsync() => host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+
+    public async Task<T[]> ToArrayAsync<T>(Source<T, NotUsed> query) =>
+        [.. await query.RunWith(Sink.Seq<T>(), System.Materializer()).WaitAsync(Wait.Timeout)];
+
+    public async Task<string> EventsAsync(Source<EventEnvelope, NotUsed> query) =>
+        string.Join(' ', await ToArrayAsync(query.Select(envelope => $"{envelope.Offset}={envelope.Event}")));
+
+    /// <summary>Starts a query, and returns a function that waits for its next element.</summary>
+    public Func<Task<T>> Follow<T>(Source<T, NotUsed> query)
+    {
+        var elements = Channel.CreateUnbounded<T>();
+        query.RunWith(ChannelSink.FromWriter(elements.Writer, isOwner: true), System.Materializer());
+        return () => elements.Reader.ReadAsync().AsTask().WaitAsync(Wait.Timeout);
+    }
+
+    public async Task StopAsync()
+    {
+        if (_isStopped)
+            return;
+        _isStopped = true;
+        await host.StopAsync();
+        host.Dispose();
+    }
+}
