@@ -51,6 +51,24 @@ groups:
           summary: AkkaKv cluster {{ $labels.job }} has been led by a standby for 10 minutes
           description: The leader returns to the cluster singleton's server once all servers are healthy. Run `akkakv doctor`.
 
+  # These expect a backup every day. Remove them for a store that needs no backups.
+  - name: akkakv-backups
+    rules:
+      - alert: AkkaKvBackupOld
+        expr: time() - (max by (job) (akkakv_last_backup_timestamp_seconds) > 0) > 26 * 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The last verified backup of AkkaKv cluster {{ $labels.job }} is {{ $value | humanizeDuration }} old
+          description: Check the output of the job that runs `akkakv backup`. See "Monitor backups" in docs/backup.md.
+      - alert: AkkaKvNoBackup
+        expr: max by (job) (akkakv_last_backup_timestamp_seconds) == 0
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: AkkaKv cluster {{ $labels.job }} has never recorded a backup
+          description: Schedule `akkakv backup`, or check the output of its job. See "Monitor backups" in docs/backup.md.
+
   # The leader's diagnosis, which every server exports. It covers a server that cannot be scraped. The label peer is the server's id.
   - name: akkakv-peers
     rules:

@@ -42,8 +42,22 @@ jobs:
           create-args: --channel conda-forge redis-server=8.8.0
       - run: .ci/differential --redis "$MAMBA_ROOT_PREFIX/envs/redis/bin/redis-server"
 
+  s3:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          environment-name: seaweedfs
+          create-args: --channel conda-forge seaweedfs=4.18
+      - run: PATH="$PATH:$MAMBA_ROOT_PREFIX/envs/seaweedfs/bin" .ci/s3
+
   packages:
-    needs: [ci, long, upgrade, differential]
+    needs: [ci, long, upgrade, differential, s3]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -57,7 +71,7 @@ jobs:
           NUGET_API_KEY: ${{ secrets.NUGET_API_KEY }}
 
   image:
-    needs: [ci, long, upgrade, differential]
+    needs: [ci, long, upgrade, differential, s3]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     permissions:

@@ -62,6 +62,7 @@ internal sealed record Rules
         HasUniqueScriptTime = true,
         OrdersAllMessages = true,
         HasPrimary = true,
+        HasBackupTime = true,
         TellsScriptsOfFullDisks = true,
         EstimatesRecords = true,
         OrdersSmallCollections = true,
@@ -175,6 +176,9 @@ internal sealed record Rules
 
     /// <summary>The leader chooses a primary (rule R33).</summary>
     public bool HasPrimary { get; private init; }
+
+    /// <summary>The state holds the time of the last verified backup.</summary>
+    public bool HasBackupTime { get; private init; }
 
     /// <summary>A script can be logged under <see cref="Operations.Shortage.Disk"/>. Otherwise full disks count as full memory.</summary>
     public bool TellsScriptsOfFullDisks { get; private init; }

@@ -34,7 +34,7 @@ public sealed partial class ProjectTests
         [
             "AkkaKv.Cli", "AkkaKv.Verification", "AkkaKv.Resp", "AkkaKv.Core", "AkkaKv.Storage", "AkkaKv.Actors", "AkkaKv.Gateway",
             "AkkaKv.Polling", "AkkaKv.Hosting", "AkkaKv.RespClient", "AkkaKv.Transfer", Akka, "Microsoft.AspNetCore",
-            "AkkaKv.Abstractions", "Microsoft.Extensions", "OpenTelemetry",
+            "AkkaKv.Abstractions", "Microsoft.Extensions", "OpenTelemetry", "AWSSDK",
         ],
         ["AkkaKv.Client"] = ["AkkaKv.Abstractions", "AkkaKv.Resp", Akka, "Microsoft.Extensions", "StackExchange.Redis"],
         ["AkkaKv.Coordination"] = ["AkkaKv.Client", "AkkaKv.Hosting"],

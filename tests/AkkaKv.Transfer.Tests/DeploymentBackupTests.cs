@@ -80,7 +80,8 @@ public sealed class DeploymentBackupTests
     {
         using var folder = new TemporaryFolder();
 
-        var failure = Assert.Throws<IOException>(() => BackupFile.Write(folder.At("backup"), static sink => sink(Second), true));
+        var backup = BackupLocation.Local(folder.At("backup"));
+        var failure = Assert.Throws<IOException>(() => backup.Write(static sink => sink(Second), true));
 
         Assert.Contains("of shard 1 alone (8192 of 16384 slots)", failure.Message);
         Assert.Empty(Directory.GetFiles(folder.At("")));

@@ -29,6 +29,7 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("last.index", "Last index in this replica's log.", m => m.Status.Last.Index.Value),
         Gauge("snapshot.index", "Index of the newest snapshot.", m => m.Status.Snapshot.Value),
         Gauge("snapshot.unreadable", "1 while the last snapshot failed its read-back.", m => m.Status.IsSnapshotUnreadable ? 1 : 0),
+        Gauge("last.backup.timestamp", "Unix time of the last verified backup; 0 if none.", m => m.State.Parts.BackupTime.Last / 1e3, "s"),
         Gauge("keys", "Number of keys.", m => m.State.Count),
         Gauge("data", "Memory used by the data.", m => m.State.MemoryBytes, "By"),
         Gauge("out.of.memory", "1 while max-memory is reached and writes are rejected.", m => m.Status.IsOutOfMemory ? 1 : 0),

@@ -13,7 +13,19 @@ internal static class BackupCommandLine
     public static Command Create()
     {
         var servers = new ServersOption();
-        var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
+        var file = FileArgument(
+            "The file or s3://BUCKET/KEY to write, or - for standard output. With a trailing slash, the backup is named by its time and "
+            + "added to the series there. An existing backup is never overwritten.");
+        var keep = new Option<int?>("--keep")
+        {
+            Description = "With a series: once the new backup is verified, delete all but the newest N of this store.",
+            HelpName = "N",
+        };
+        keep.Validators.Add(static parsed =>
+        {
+            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count >= 1))
+                parsed.AddError($"--keep must be at least 1, not '{token.Value}'");
+        });
         var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
         var until = Text(
             "--until", "TIME|INDEX|ID",
@@ -21,23 +33,33 @@ internal static class BackupCommandLine
             + "change stream (48212-0).");
         var from = Text("--from", "BACKUP", "With --data: an earlier backup to start from, if --until is before the server's snapshot.");
         var partial = AllowPartial();
-        var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file, without downtime.")
+        var command = new Command("backup", "Writes a point-in-time snapshot of all data to a file or to S3, without downtime.")
         {
-            file, data, until, from, partial,
+            file, keep, data, until, from, partial,
         };
         command.Validators.Add(parsed =>
         {
             if (parsed.GetResult(data) is null && (parsed.GetResult(until) ?? parsed.GetResult(from)) is { } orphan)
                 parsed.AddError($"{orphan.Option.Name} requires --data: running servers can back up only their current data");
+            var isSeries = parsed.GetResult(file)?.Tokens is [var token] && Path.EndsInDirectorySeparator(token.Value);
+            if (!isSeries && parsed.GetResult(keep) is not null)
+                parsed.AddError("--keep requires a series: end the directory or s3://BUCKET/PREFIX with a slash");
+            if (isSeries && (parsed.GetResult(data) is not null || parsed.GetResult(partial) is { Implicit: false }))
+                parsed.AddError("A series holds only whole backups of the current data: with --data or --allow-partial, name the file");
         });
         command.SetAction(parsed =>
         {
-            var target = parsed.GetValue(file)!;
-            var messages = target == StandardStreams.FileName ? Console.Error : Console.Out;
+            var target = BackupArgument.Parse(parsed.GetValue(file)!);
+            var messages = target.IsStandardStream ? Console.Error : Console.Out;
             if (parsed.GetValue(data) is { } directory)
-                PointInTimeBackup.Run(directory, parsed.GetValue(from), parsed.GetValue(until), target, messages);
+            {
+                var earlier = parsed.GetValue(from) is { } source ? BackupArgument.FindSource(source, messages) : null;
+                PointInTimeBackup.Run(directory, earlier, parsed.GetValue(until), target, messages);
+            }
             else
-                LiveBackup.Run(servers.Read(parsed), target, messages, parsed.GetValue(partial));
+            {
+                LiveBackup.Run(servers.Read(parsed), target, messages, parsed.GetValue(partial), parsed.GetValue(keep));
+            }
         });
         return servers.AddTo(command);
     }

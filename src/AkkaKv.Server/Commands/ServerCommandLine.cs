@@ -162,7 +162,7 @@ internal static class ServerCommandLine
     private static Command CreateRestore()
     {
         var (servers, force, ignoreClock) = (new ServersOption(), Force(), IgnoreClock());
-        var file = FileArgument("A file written by `backup`, or - for standard input.");
+        var file = FileArgument($"The backup: - for standard input, or {BackupArgument.SourceHelp}.");
         var users = Flag("--users", "Replace the users with those of the backup. This can revive revoked passwords.");
         var command = new Command("restore", "Replaces the data of a running cluster with that of a backup, all or nothing.")
         {
@@ -174,7 +174,7 @@ internal static class ServerCommandLine
             {
                 IgnoresClock = parsed.GetValue(ignoreClock),
             };
-            restore.Run(parsed.GetValue(file)!);
+            restore.Run(BackupArgument.FindSource(parsed.GetValue(file)!, Console.Out));
         });
         return servers.AddTo(command);
     }
@@ -211,15 +211,18 @@ internal static class ServerCommandLine
     {
         var servers = new ServersOption();
         var file = FileArgument("The file to write, or - for standard output. An existing file is never overwritten.");
-        var backup = Text("--from", "BACKUP", "Export a backup file instead of running servers.");
+        var backup = Text("--from", "BACKUP", $"Export a backup instead of running servers: {BackupArgument.SourceHelp}.");
         var partial = BackupCommandLine.AllowPartial();
         var command = new Command("export", "Writes all data as commands that `redis-cli --pipe` can send to any compatible server.")
         {
             file, backup, partial,
         };
         command.SetAction(parsed =>
-            new Exporter(servers.Read(parsed), parsed.GetValue(backup), Console.Error) { AllowsPartial = parsed.GetValue(partial) }
-                .Run(parsed.GetValue(file)!));
+        {
+            var source = parsed.GetValue(backup) is { } text ? BackupArgument.FindSource(text, Console.Error) : null;
+            new Exporter(servers.Read(parsed), source, Console.Error) { AllowsPartial = parsed.GetValue(partial) }
+                .Run(parsed.GetValue(file)!);
+        });
         return servers.AddTo(command);
     }
 

@@ -1,11 +1,12 @@
+using System.IO.Pipelines;
+using AkkaKv.Core;
 using AkkaKv.Core.State;
-using AkkaKv.Storage;
 
 namespace AkkaKv.Transfer;
 
 /// <summary>
-/// Reads and writes backups. A backup of one store is a snapshot of its state, in the format that servers use. For a deployment see
-/// <see cref="DeploymentBackupFormat"/>.
+/// Reads and verifies backups. A backup of one store is a snapshot of its state, in the format that servers use. For a deployment
+/// see <see cref="DeploymentBackupFormat"/>.
 /// </summary>
 internal static class BackupFile
 {
@@ -17,59 +18,13 @@ internal static class BackupFile
     /// <summary>Receives an item of a backup, and the time of its snapshot in Unix milliseconds.</summary>
     public delegate void TimedItemSink(int database, Item item, long timestamp);
 
-    /// <summary>Writes a backup. The file gets its name only after it is complete, synced and read back.</summary>
-    /// <param name="file">A path that does not exist yet, or "-" for standard output.</param>
-    /// <param name="produce">Passes the content to a sink, chunk by chunk.</param>
-    /// <param name="needsAllSlots">True to fail if the content is that of one shard among several.</param>
-    /// <returns>The states in the backup, without their items, and its length in bytes.</returns>
-    /// <exception cref="IOException">The file exists, its directory does not, or it does not read back.</exception>
-    /// <exception cref="StorageFailureException">The disk is full, or has failed.</exception>
-    public static (BackupContent Content, long Length) Write(string file, Action<ChunkSink> produce, bool needsAllSlots)
-    {
-        if (file == StandardStreams.FileName)
-            return WriteToStandardOutput(produce, needsAllSlots);
-        var (path, name) = (Path.GetFullPath(file), Path.GetFileName(file));
-        if (Path.Exists(path))
-            throw new IOException($"{file} exists and was not overwritten.");
-        var directory = Path.GetDirectoryName(path)!;
-        if (!Directory.Exists(directory))
-            throw new IOException($"{directory} does not exist.");
-
-        // FileStream does not report a failed fsync.
-        var (files, unfinished) = (LocalFiles.In(directory), $"{name}.unfinished");
-        try
-        {
-            using (var target = files.Create(unfinished))
-            {
-                var length = 0L;
-                produce(bytes =>
-                {
-                    target.Write(length, bytes);
-                    length += bytes.Length;
-                });
-                target.Sync();
-            }
-
-            BackupContent content;
-            using (var written = Open($"{path}.unfinished"))
-                content = Verify(written.Name, written, needsAllSlots);
-            files.Rename(unfinished, name);
-            files.SyncDirectory();
-            return (content, new FileInfo(path).Length);
-        }
-        finally
-        {
-            File.Delete($"{path}.unfinished");
-        }
-    }
-
     /// <summary>Passes each part of a backup to a reader.</summary>
     /// <param name="createReader">Receives the number of a part.</param>
     /// <exception cref="IOException">The file cannot be read, or is damaged.</exception>
-    public static BackupContent Read(string file, Func<int, SnapshotReader> createReader)
+    public static BackupContent Read(BackupLocation backup, Func<int, SnapshotReader> createReader)
     {
-        using var stream = Open(file);
-        return Read(file, stream, createReader, progress: null);
+        using var stream = backup.Open();
+        return Read(backup.Path, stream, createReader, progress: null);
     }
 
     /// <summary>Verifies the rest of an open backup, and streams its items. Scripts and functions are those of the first part.</summary>
@@ -90,60 +45,52 @@ internal static class BackupFile
         }
     }
 
-    /// <param name="file">A path, or "-" for standard input.</param>
-    public static FileStream Open(string file) => file == StandardStreams.FileName
-        ? StandardStreams.OpenInput()
-        : new(file, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-
-    /// <summary>
-    /// Writes a backup into a nameless file that only this process can read, and rewinds it. A server abandons a backup that pauses for a
-    /// slow consumer, so a pipe is fed from such a file.
-    /// </summary>
-    public static FileStream WriteTemporary(string directory, Action<ChunkSink> produce)
+    /// <summary>Reads only the id of the store, or of a deployment's first shard. Returns null if the file is not a backup.</summary>
+    public static ClusterId? ReadStoreId(BackupLocation backup)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var backup = new FileStream(Path.Combine(directory, $"akkakv-backup-{Guid.NewGuid():N}"), options);
-        try
+        const int IdOffset = SnapshotFormat.PreambleBytes + SnapshotFormat.BlockHeaderBytes;
+        const int IdEnd = IdOffset + 16;
+
+        using var content = backup.Open();
+        Span<byte> start = stackalloc byte[DeploymentBackupFormat.FirstPartOffset + IdEnd];
+        if (content.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) < start.Length)
+            return null;
+        if (DeploymentBackupFormat.IsPreamble(start[..SnapshotFormat.PreambleBytes], out _))
+            start = start[DeploymentBackupFormat.FirstPartOffset..];
+        return start.StartsWith(SnapshotFormat.Magic) ? new ClusterId(new Guid(start[IdOffset..IdEnd], bigEndian: true)) : null;
+    }
+
+    /// <summary>Passes a new backup on to a sink, and verifies it meanwhile on another thread.</summary>
+    /// <exception cref="IOException">The backup is invalid, so the sink must discard what it has received.</exception>
+    public static BackupContent VerifyInPassing(Action<ChunkSink> produce, ChunkSink sink, bool needsAllSlots)
+    {
+        var pipe = new Pipe(
+            new PipeOptions(pauseWriterThreshold: 4 * ReadBytes, resumeWriterThreshold: 2 * ReadBytes, minimumSegmentSize: ReadBytes));
+        var verification =
+            Task.Factory.StartNew(VerifyCopy, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        using (var copy = pipe.Writer.AsStream())
         {
-            File.Delete(backup.Name);
-            produce(backup.Write);
-            backup.Position = 0;
-            return backup;
+            produce(bytes =>
+            {
+                if (verification.IsFaulted)
+                    verification.GetAwaiter().GetResult();
+                copy.Write(bytes);
+                sink(bytes);
+            });
         }
-        catch
+
+        return verification.GetAwaiter().GetResult();
+
+        BackupContent VerifyCopy()
         {
-            backup.Dispose();
-            throw;
+            using var received = pipe.Reader.AsStream();
+            return Verify("The download", received, needsAllSlots);
         }
     }
 
-    /// <summary>Returns how messages name a backup that was written.</summary>
-    public static string NameOf(string file) => file == StandardStreams.FileName ? "Standard output" : file;
-
-    /// <summary>Verifies the backup first, because bytes that went to a pipe cannot be withdrawn.</summary>
-    private static (BackupContent, long) WriteToStandardOutput(Action<ChunkSink> produce, bool needsAllSlots)
-    {
-        if (!Console.IsOutputRedirected)
-            throw new IOException("A backup is binary data, and standard output is a terminal. Redirect it, or name a file.");
-        using var backup = WriteTemporary(Path.GetTempPath(), produce);
-        var content = Verify("The download", backup, needsAllSlots);
-        backup.Position = 0;
-        try
-        {
-            using var output = StandardStreams.OpenOutput();
-            backup.CopyTo(output, ReadBytes);
-        }
-        catch (IOException failure)
-        {
-            throw new IOException($"The backup on standard output is incomplete: {failure.Message}", failure);
-        }
-
-        return (content, backup.Length);
-    }
-
-    private static BackupContent Verify(string name, Stream backup, bool needsAllSlots)
+    /// <summary>Verifies that a backup that was just written could be restored.</summary>
+    /// <exception cref="IOException">It could not.</exception>
+    public static BackupContent Verify(string name, Stream backup, bool needsAllSlots)
     {
         var content = Read(name, backup, static _ => SnapshotReader.Verifying(), progress: null);
         return needsAllSlots && !content.HasAllSlots

@@ -16,6 +16,9 @@ namespace AkkaKv.Transfer;
 /// </summary>
 internal static class DeploymentBackupFormat
 {
+    /// <summary>Where the snapshot of the first part begins: after the header and that of the first frame.</summary>
+    public const int FirstPartOffset = SnapshotFormat.PreambleBytes + (3 * sizeof(int));
+
     /// <summary>Far above <see cref="SnapshotFormat.Version"/>, with which it shares its position.</summary>
     private const int Version = 1001;
     private const int PartialVersion = 1002;

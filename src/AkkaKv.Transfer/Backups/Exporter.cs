@@ -10,9 +10,9 @@ namespace AkkaKv.Transfer;
 /// one key in memory at a time.
 /// </summary>
 /// <param name="servers">The cluster that provides the snapshot.</param>
-/// <param name="backup">A backup file to read instead; null to ask the servers.</param>
+/// <param name="backup">A backup to read instead; null to ask the servers.</param>
 /// <param name="log">Receives progress and the summary.</param>
-internal sealed class Exporter(ImmutableArray<ServerAddress> servers, string? backup, TextWriter log)
+internal sealed class Exporter(ImmutableArray<ServerAddress> servers, BackupLocation? backup, TextWriter log)
 {
     private const string StandardOutput = StandardStreams.FileName;
 
@@ -27,18 +27,18 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, string? ba
         if (file != StandardOutput && Path.Exists(file))
             throw new IOException($"{file} exists and was not overwritten.");
         var directory = file == StandardOutput ? Path.GetTempPath() : Path.GetDirectoryName(Path.GetFullPath(file))!;
-        using var snapshot = backup is null ? Download(directory) : BackupFile.Open(backup);
+        using var snapshot = backup is null ? Download(directory) : backup.Open();
         var (keys, content) = file == StandardOutput ? ExportToStandardOutput(snapshot) : ExportToFile(snapshot, file);
         log.WriteLine($"Exported {keys} keys {content.Origin}. Load them with `redis-cli --pipe`.");
         LiveBackup.ReportMissing(content, log);
     }
 
-    private FileStream Download(string directory) => BackupFile.WriteTemporary(
+    private FileStream Download(string directory) => LocalBackupStorage.WriteTemporary(
         directory,
         sink => LiveBackup.Download(servers, sink, new ProgressReporter(log, "Downloading", ProgressReporter.Bytes), AllowsPartial));
 
     /// <summary>Verifies the snapshot first, because commands that went to a pipe cannot be withdrawn.</summary>
-    private (long Keys, BackupContent Content) ExportToStandardOutput(FileStream snapshot)
+    private (long Keys, BackupContent Content) ExportToStandardOutput(Stream snapshot)
     {
         if (snapshot.CanSeek)
         {
@@ -51,7 +51,7 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, string? ba
     }
 
     /// <summary>The file gets its name last, because a truncated export would replay without an error.</summary>
-    private (long Keys, BackupContent Content) ExportToFile(FileStream snapshot, string file)
+    private (long Keys, BackupContent Content) ExportToFile(Stream snapshot, string file)
     {
         var unfinished = $"{file}.unfinished";
         var output = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.Delete, bufferSize: 0);
@@ -75,7 +75,7 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, string? ba
         }
     }
 
-    private (long Keys, BackupContent Content) Export(FileStream snapshot, Stream output)
+    private (long Keys, BackupContent Content) Export(Stream snapshot, Stream output)
     {
         var writer = new CommandWriter(commands =>
         {
@@ -88,9 +88,9 @@ internal sealed class Exporter(ImmutableArray<ServerAddress> servers, string? ba
         return (exporter.Keys, content);
     }
 
-    private BackupContent Read(FileStream snapshot, BackupFile.TimedItemSink? onItem, string activity)
+    private BackupContent Read(Stream snapshot, BackupFile.TimedItemSink? onItem, string activity)
     {
         var progress = new ProgressReporter(log, activity, ProgressReporter.Bytes, snapshot.CanSeek ? snapshot.Length : 0);
-        return BackupFile.ReadItems(backup ?? "The downloaded snapshot", snapshot, onItem, progress);
+        return BackupFile.ReadItems(backup?.Path ?? "The downloaded snapshot", snapshot, onItem, progress);
     }
 }

@@ -5,7 +5,7 @@ using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
 
-/// <summary>Downloads a point-in-time snapshot of a running store, or one of each shard of a deployment, into a file.</summary>
+/// <summary>Downloads a point-in-time snapshot of a running store, or one of each shard of a deployment.</summary>
 internal static class LiveBackup
 {
     /// <summary>How long to try for snapshots between which no slot has changed its owner.</summary>
@@ -13,18 +13,37 @@ internal static class LiveBackup
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
+    /// <param name="target">The backup to write, or a series to add it to.</param>
+    /// <param name="keep">How many backups of a series stay; null for all.</param>
     /// <exception cref="ServerLostException">No server is reachable, or the connection was lost.</exception>
-    /// <exception cref="IOException">The server refuses the backup, or the file cannot be written.</exception>
-    public static void Run(ImmutableArray<ServerAddress> servers, string file, TextWriter output, bool allowsPartial = false)
+    /// <exception cref="IOException">The server refuses the backup, it cannot be written, or older ones cannot be deleted.</exception>
+    public static void Run(
+        ImmutableArray<ServerAddress> servers, BackupLocation target, TextWriter output, bool allowsPartial = false, int? keep = null)
     {
+        // The backup holds every write that was acknowledged before this time. The timestamp of an idle store's snapshot is much older.
+        var time = DateTimeOffset.UtcNow;
+        var series = target.IsSeries ? new BackupSeries(target) : null;
+        var backup = series?.At(time) ?? target;
         var progress = new ProgressReporter(output, "Backing up", ProgressReporter.Bytes);
         ServerAddress? server = null;
-        var (content, length) = BackupFile.Write(
-            file, sink => server = Download(servers, sink, progress, allowsPartial), needsAllSlots: !allowsPartial);
+        var (content, length) = backup.Write(sink => server = Download(servers, sink, progress, allowsPartial), !allowsPartial);
         output.WriteLine(
-            $"{BackupFile.NameOf(file)}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, "
+            $"{backup.TargetName}: all data {(server is null ? "" : $"of {server} ")}{content.Origin}, "
             + $"{TextFormat.Bytes(length)}, read back and verified.");
         ReportMissing(content, output);
+
+        // The reader of a pipe may yet fail to store the backup.
+        if (!backup.IsStandardStream)
+            BackupRecorder.Record(servers, content, time, output);
+        try
+        {
+            if (keep is { } count)
+                series?.Prune(backup, content.Parts[0].Cluster, count, output);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new IOException($"The new backup is good, but older ones were not deleted. {failure.Message}", failure);
+        }
     }
 
     /// <summary>Names the slots that a partial backup lacks.</summary>

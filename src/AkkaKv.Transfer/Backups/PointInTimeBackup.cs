@@ -17,12 +17,12 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
     /// <param name="directory">The server's data directory.</param>
     /// <param name="backup">The backup to start from; null for the server's snapshot.</param>
     /// <param name="until">A <see cref="RecoveryPoint"/>; null for the whole log.</param>
-    /// <param name="file">The backup file to write.</param>
+    /// <param name="target">The backup to write.</param>
     /// <param name="output">Receives the summary.</param>
     /// <exception cref="IOException">The file cannot be written, or the log does not cover the recovery point.</exception>
     /// <exception cref="StorageRefusedException">The directory is in use, or is not a data directory.</exception>
     /// <exception cref="DamagedDataException">The directory's data is damaged.</exception>
-    public static void Run(string directory, string? backup, string? until, string file, TextWriter output)
+    public static void Run(string directory, BackupLocation? backup, string? until, BackupLocation target, TextWriter output)
     {
         var end = RecoveryPoint.Parse(until);
         if (!Directory.Exists(directory))
@@ -35,7 +35,8 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
         if (!end.Reaches(state.AppliedIndex, state.Timestamp) || end.IsInsideLastEntryOf(state))
         {
             throw new IOException(
-                $"--until is before {backup ?? "the server's snapshot"}, which ends with {Describe(state.AppliedIndex, state.Timestamp)}. "
+                $"--until is before {backup?.Path ?? "the server's snapshot"}, which ends with "
+                + $"{Describe(state.AppliedIndex, state.Timestamp)}. "
                 + "Start from an earlier backup (--from), or try another server, whose snapshot may be older.");
         }
 
@@ -44,10 +45,10 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
         {
             if (view.Position.Index == LogIndex.Zero)
                 throw new IOException($"{directory} held no data yet at that time.");
-            var (written, _) = BackupFile.Write(file, sink => WriteSnapshot(view, sink), needsAllSlots: false);
+            var (written, _) = target.Write(sink => WriteSnapshot(view, sink), needsAllSlots: false);
             var scope = written.HasAllSlots ? "all data" : $"the data of shard {view.Shard!.Id} alone ({written.Slots.Count} slots)";
             output.WriteLine(
-                $"{BackupFile.NameOf(file)}: {scope} as of {Describe(view.Position.Index, view.Timestamp)}, read back and verified.");
+                $"{target.TargetName}: {scope} as of {Describe(view.Position.Index, view.Timestamp)}, read back and verified.");
         }
 
         output.WriteLine(
@@ -65,7 +66,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
         CultureInfo.InvariantCulture,
         $"entry {index} of {DateTimeOffset.FromUnixTimeMilliseconds(timestamp):yyyy-MM-dd'T'HH:mm:ss.fff'Z'}");
 
-    private KeyValueState LoadBase(string directory, string? backup)
+    private KeyValueState LoadBase(string directory, BackupLocation? backup)
     {
         if (backup is null)
             return storage.LoadSnapshot();
@@ -105,7 +106,7 @@ internal sealed class PointInTimeBackup(OfflineStorage storage)
             + "Try another server. The log-retention setting controls how much of the log is retained.");
     }
 
-    private static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)
+    public static void WriteSnapshot(PointInTimeView view, BackupFile.ChunkSink sink)
     {
         var (writer, chunk) = (new SnapshotWriter(view), new System.Buffers.ArrayBufferWriter<byte>());
         while (writer.WriteNext(chunk))

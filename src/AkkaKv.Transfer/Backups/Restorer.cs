@@ -30,12 +30,12 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
 
     /// <exception cref="ServerLostException">No server is reachable.</exception>
     /// <exception cref="IOException">The file cannot be read or is damaged, or the servers refuse the data.</exception>
-    public void Run(string file)
+    public void Run(BackupLocation source)
     {
-        using var content = BackupFile.Open(file);
+        using var content = source.Open();
 
         // A pipe can be read only once. Staging protects the store from its damage just as well, only later.
-        var verified = content.CanSeek ? Verify(file, content) : null;
+        var verified = content.CanSeek ? Verify(source.Path, content) : null;
         var map = DeploymentDiscovery.DiscoverReachable(servers);
         var isOneShard = verified is { HasAllSlots: false } && map.Shards.Length > 1;
         if (isOneShard)
@@ -52,7 +52,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         if (!isOneShard)
             staging.SetScriptLimit(isLong: true); // Servers of earlier releases run each library again, and that must succeed.
         var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
-        var backup = BackupFile.ReadItems(file, content, (database, item, _) =>
+        var backup = BackupFile.ReadItems(source.Path, content, (database, item, _) =>
         {
             if (!isOneShard || database != Databases.ScriptDatabase)
                 Stage(staging, database, item);
@@ -75,7 +75,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
     }
 
     /// <summary>Verifies the checksums of the backup, measures its data, and rewinds it.</summary>
-    private BackupContent Verify(string file, FileStream content)
+    private BackupContent Verify(string file, Stream content)
     {
         var progress = new ProgressReporter(output, "Verifying", ProgressReporter.Bytes, content.Length);
         var backup = BackupFile.ReadItems(file, content, (database, item, _) =>

@@ -6,9 +6,9 @@ using AkkaKv.Resp;
 namespace AkkaKv.Transfer;
 
 /// <summary>Copies the keys of some slots from a backup into the empty store that replaces a lost shard.</summary>
-internal sealed class ShardFilling(string file, ShardClient store, TextWriter output) : IDisposable
+internal sealed class ShardFilling(BackupLocation source, ShardClient store, TextWriter output) : IDisposable
 {
-    private readonly FileStream _content = BackupFile.Open(file);
+    private readonly Stream _content = source.Open();
 
     /// <summary>Verifies that the backup is whole, has the slots, and fits. It changes nothing.</summary>
     /// <param name="acceptsLoss">True if the backup may lack some of the slots.</param>
@@ -54,7 +54,7 @@ internal sealed class ShardFilling(string file, ShardClient store, TextWriter ou
     {
         _content.Position = 0;
         var progress = new ProgressReporter(output, activity, ProgressReporter.Bytes, _content.Length);
-        return BackupFile.ReadItems(file, _content, (database, item, _) =>
+        return BackupFile.ReadItems(source.Path, _content, (database, item, _) =>
         {
             if (database != Databases.ScriptDatabase && slots.Contains(HashSlot.Of(item.Key)))
                 onItem(database, item);

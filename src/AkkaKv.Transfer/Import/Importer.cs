@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.RespClient;
@@ -72,16 +71,7 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
                 topology.RequireUnchanged();
             });
 
-            // A second signal ends the process at once.
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            void OnSignal(PosixSignalContext context)
-            {
-                context.Cancel = !stop.IsCancellationRequested;
-                stop.Cancel();
-            }
-
-            using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal);
-            using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
+            using var stop = new StopSignal(cancellation);
             output.WriteLine($"Imported {staging.Commit(holdExpiry: true)} keys from {Describe(topology, source)}. Following its changes.");
             ApplyChanges(staging, topology, links, queue, stop.Token);
         }

@@ -13,7 +13,7 @@ public sealed class ExportTests : IDisposable
     {
         var (backup, commands) = (_folder.At("backup"), _folder.At("commands"));
         File.WriteAllText(backup, "not a backup at all");
-        var export = new Exporter([], backup, TextWriter.Null);
+        var export = new Exporter([], BackupLocation.Local(backup), TextWriter.Null);
 
         Assert.Contains("not a valid backup", Assert.Throws<IOException>(() => export.Run(commands)).Message, StringComparison.Ordinal);
         Assert.Equal([backup], Directory.GetFiles(_folder.At("")));

@@ -15,7 +15,7 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
         var server = await StartServerAsync();
         await server.ExpectAsync("SET first 1", "+OK");
         using var client = server.ConnectConsole();
-        LiveBackup.Run([server.ToAddress()], Folder.At("early"), Output);
+        LiveBackup.Run([server.ToAddress()], BackupAt("early"), Output);
         client.Execute("RPUSH", "list", "a", "b");
         var written = Milliseconds(client.Execute("TIME"));
         while (Milliseconds(client.Execute("TIME")) <= written + 1)
@@ -43,7 +43,7 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
 
         var before = $"{long.Parse(entry, CultureInfo.InvariantCulture) - 1}";
         Assert.Equal(2, CountKeysInBackup("by-entry", before));
-        Assert.Equal(2, CountKeysInBackup("from-backup", before, Folder.At("early")));
+        Assert.Equal(2, CountKeysInBackup("from-backup", before, "early"));
         var flushedAt = DateTimeOffset.FromUnixTimeMilliseconds(long.Parse(time, CultureInfo.InvariantCulture));
         Assert.Equal(2, CountKeysInBackup("by-time", (flushedAt - TimeSpan.FromMilliseconds(1)).ToString("O")));
         Assert.Equal([2, 2, 1], ids.Select(id => CountKeysInBackup(id, id)));
@@ -52,24 +52,24 @@ public sealed class PointInTimeBackupTests : ProcessTestBase
         Assert.Contains($"The change {tagged[0]} is excluded too: its entry has later changes, up to {tagged[1]}", $"{Output}");
         var foreign = $"{entry}-{(tagged[0].Contains("-100000", StringComparison.Ordinal) ? 100_001 : 100_000)}0000000000";
         Assert.Contains("another cluster", Assert.Throws<IOException>(() => CountKeysInBackup("foreign", foreign)).Message);
-        var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], Folder.At(ids[2])));
+        var inside = Assert.Throws<IOException>(() => CountKeysInBackup("inside", ids[0], ids[2]));
         Assert.Contains("--until is before ", inside.Message, StringComparison.Ordinal);
         Assert.Equal(2, CountKeysInBackup("all", null));
         Assert.Contains("This is the server's last entry.", Output.ToString(), StringComparison.Ordinal);
 
-        var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", Folder.At("early")));
+        var tooEarly = Assert.Throws<IOException>(() => CountKeysInBackup("too-early", "1", "early"));
         Assert.Contains("--until is before ", tooEarly.Message, StringComparison.Ordinal);
         Assert.Throws<IOException>(() => CountKeysInBackup("before-all", "1999-12-31"));
         Assert.Throws<IOException>(() => CountKeysInBackup("a-month", "1999-01"));
         Assert.Throws<IOException>(() => CountKeysInBackup("nonsense", "yesterday"));
         Assert.Throws<StorageRefusedException>(
-            () => PointInTimeBackup.Run(Folder.At("none"), null, null, Folder.At("none.backup"), Output));
+            () => PointInTimeBackup.Run(Folder.At("none"), null, null, BackupAt("none.backup"), Output));
         Assert.False(Directory.Exists(Folder.At("none")));
 
         long CountKeysInBackup(string name, string? until, string? from = null)
         {
-            PointInTimeBackup.Run(server.DataDirectory, from, until, Folder.At(name), Output);
-            return BackupFile.Read(Folder.At(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
+            PointInTimeBackup.Run(server.DataDirectory, from is null ? null : BackupAt(from), until, BackupAt(name), Output);
+            return BackupFile.Read(BackupAt(name), static _ => new SnapshotReader()).Parts[0].CountOf(0).Keys;
         }
     }
 

@@ -1,3 +1,5 @@
+using AkkaKv.Transfer;
+
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>The base class of tests that run the real program. It ends their processes and deletes their files.</summary>
@@ -26,6 +28,8 @@ public abstract class ProcessTestBase : IDisposable
         Assert.All(parts, part => Assert.True(output.Contains(part, StringComparison.Ordinal), $"'{part}' is not in:\n{output}"));
         return output;
     }
+
+    private protected BackupLocation BackupAt(string name) => BackupLocation.Local(Folder.At(name));
 
     private protected T Own<T>(T resource)
         where T : IDisposable

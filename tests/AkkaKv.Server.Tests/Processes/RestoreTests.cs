@@ -129,7 +129,7 @@ public sealed class RestoreTests : ProcessTestBase
         const string ReadTime = "local t = redis.call('TIME') redis.call('SET', 'k', 1) return t[1] * 1000000 + t[2]";
         await StartAsync(servers: 1);
         long ScriptTime() => long.Parse(Send(0, "EVAL", ReadTime, "0"), CultureInfo.InvariantCulture);
-        var state = BackupFile.Read(Backup(), static _ => new SnapshotReader()).Parts[0];
+        var state = BackupFile.Read(BackupLocation.Local(Backup()), static _ => new SnapshotReader()).Parts[0];
 
         state.Parts.ScriptClock.Last = ScriptTime() + 1_000_000;
         Restore(Write(state));
@@ -140,7 +140,8 @@ public sealed class RestoreTests : ProcessTestBase
         Assert.Contains("--ignore-clock", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("1", Send(0, "DBSIZE"));
 
-        new Restorer(_servers, replacesData: true, restoresUsers: false, TextWriter.Null) { IgnoresClock = true }.Run(Write(state));
+        new Restorer(_servers, replacesData: true, restoresUsers: false, TextWriter.Null) { IgnoresClock = true }
+            .Run(BackupLocation.Local(Write(state)));
         Assert.Equal("0", Send(0, "DBSIZE"));
     }
 
@@ -189,14 +190,14 @@ public sealed class RestoreTests : ProcessTestBase
 
     private string Backup()
     {
-        LiveBackup.Run(_servers, Folder.At("backup"), TextWriter.Null);
+        LiveBackup.Run(_servers, BackupAt("backup"), TextWriter.Null);
         return Folder.At("backup");
     }
 
     private string Restore(string file, bool restoresUsers = false)
     {
         using var output = new StringWriter();
-        new Restorer(_servers, replacesData: true, restoresUsers, output).Run(file);
+        new Restorer(_servers, replacesData: true, restoresUsers, output).Run(BackupLocation.Local(file));
         return output.ToString();
     }
 }

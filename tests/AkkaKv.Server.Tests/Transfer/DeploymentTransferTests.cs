@@ -1,3 +1,4 @@
+using System.Globalization;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.RespClient;
@@ -40,6 +41,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Restore("three", [_plain]);
         Restore("three", _shards);
         AssertThatExportsAgree();
+        AssertThatSeriesIsPrunedAndRecordedInEachShard();
 
         await ChangePlanAsync("SHARD REMOVE 2", _shards[..2]);
         Restore("three", _shards[..2]);
@@ -62,13 +64,13 @@ public sealed class DeploymentTransferTests : ProcessTestBase
             await shard.WaitUntilSettledAsync(shards.Length);
     }
 
-    private void Backup(TransferStore store, string name) => LiveBackup.Run([store.Address], Folder.At(name), TextWriter.Null);
+    private void Backup(TransferStore store, string name) => LiveBackup.Run([store.Address], BackupAt(name), TextWriter.Null);
 
     private void Restore(string name, TransferStore[] shards)
     {
         Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
         Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
-        new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(Folder.At(name));
+        new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(BackupAt(name));
         AssertContent(shards);
     }
 
@@ -135,7 +137,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     private void AssertThatExportsAgree()
     {
         new Exporter([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
-        new Exporter([], Folder.At("one"), TextWriter.Null).Run(Folder.At("plain export"));
+        new Exporter([], BackupAt("one"), TextWriter.Null).Run(Folder.At("plain export"));
         Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
 
         List<string> CommandsOf(string name)
@@ -151,6 +153,19 @@ public sealed class DeploymentTransferTests : ProcessTestBase
             $"{change.Database} {string.Join(' ', change.Command.Select(static argument => Convert.ToHexString(argument.Span)))}";
     }
 
+    private void AssertThatSeriesIsPrunedAndRecordedInEachShard()
+    {
+        var series = BackupLocation.Local(Directory.CreateDirectory(Folder.At("series")).FullName + "/");
+        LiveBackup.Run([_shards[1].Address], series, TextWriter.Null);
+        var started = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        LiveBackup.Run([_shards[2].Address], series, TextWriter.Null, keep: 1);
+
+        Assert.Single(Directory.GetFiles(series.Path));
+        Assert.All(_shards, shard => Assert.InRange(RecordedTimeOf(shard), started, long.MaxValue));
+    }
+
+    private static long RecordedTimeOf(TransferStore shard) => long.Parse(shard.Call("BACKUP RECORD 1"), CultureInfo.InvariantCulture);
+
     private async Task AssertThatPointInTimeBackupCoversOneShardAsync(int id)
     {
         var (shard, other) = (_shards[id], _shards[1 - id]);
@@ -160,12 +175,12 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Assert.False(File.Exists(Folder.At("incomplete")));
 
         using var output = new StringWriter();
-        PointInTimeBackup.Run(shard.Server.DataDirectory, Folder.At($"before {id}"), until: null, Folder.At($"shard {id}"), output);
+        PointInTimeBackup.Run(shard.Server.DataDirectory, BackupAt($"before {id}"), until: null, BackupAt($"shard {id}"), output);
         Assert.Contains($"shard {id} alone", output.ToString());
 
         shard.Server.Start();
         await shard.WaitUntilReadyAsync();
-        new Restorer([other.Address], replacesData: true, restoresUsers: false, output).Run(Folder.At($"shard {id}"));
+        new Restorer([other.Address], replacesData: true, restoresUsers: false, output).Run(BackupAt($"shard {id}"));
         AssertContent(_shards[..2]);
     }
 
@@ -173,7 +188,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     {
         using var output = new StringWriter();
         await _shards[1].Server.StopAsync();
-        LiveBackup.Run([_shards[0].Address], Folder.At("partial"), output, allowsPartial: true);
+        LiveBackup.Run([_shards[0].Address], BackupAt("partial"), output, allowsPartial: true);
         Assert.Matches("Missing: the slots .* of shard 1", output.ToString());
 
         await _plain.WaitUntilReadyAsync();

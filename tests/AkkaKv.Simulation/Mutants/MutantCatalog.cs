@@ -257,6 +257,15 @@ internal static class MutantCatalog
                 if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.ScriptClock.Last = 0;
             },
         },
+        new("snapshots do not store the time of the last backup", "(R24|I5): .* their time of the last backup")
+        {
+            AfterReplicaStep = static server =>
+            {
+                if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.BackupTime.Last = 0;
+            },
+            AdjustPlan = static plan => plan with { UsesAllCommands = true },
+            FirstSeed = 6,
+        },
         new("staged data is visible before the commit", "R26")
         {
             AfterReplicaStep = StagingMutants.PublishEarly,

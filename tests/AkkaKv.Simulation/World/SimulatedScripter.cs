@@ -165,7 +165,7 @@ internal sealed class SimulatedScripter(SimulatedCluster cluster, int home, Prng
     private void WriteAnyCommand(OperationWriter to)
     {
         _anyCommands ??= new RandomCommands(new Random((int)_firstProgram));
-        var command = _anyCommands.Next();
+        var command = _anyCommands.Next(_server!.Replica!.State.Level);
         var removesRestoredData = cluster.Plan.Restores && command.Any(static word => word is "FLUSHALL" or "FLUSHDB" or "SWAPDB");
         RandomCommands.Write(to, removesRestoredData ? ["DEL", "str1"] : command, database: 0);
     }

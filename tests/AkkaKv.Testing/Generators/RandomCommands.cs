@@ -8,8 +8,8 @@ namespace AkkaKv.Testing;
 
 /// <summary>
 /// Generates valid commands from the whole command table: those of the differential test, often with extreme numbers, and those that change
-/// users, functions, scripts and settings. An episode repeats a few commands of one data type with one extreme number, so that commands
-/// build on each other's results and counters overflow.
+/// users, functions, scripts, settings and the time of the last backup. An episode repeats a few commands of one data type with one
+/// extreme number, so that commands build on each other's results and counters overflow.
 /// </summary>
 /// <param name="onlyGroup">One of <see cref="GroupNames"/>; null for all.</param>
 internal sealed class RandomCommands(Random random, string? onlyGroup = null)
@@ -44,13 +44,14 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
     /// <summary>The groups of data commands, about one for each type.</summary>
     public static IEnumerable<string> GroupNames => Groups.Select(static group => group.Name);
 
-    /// <summary>Returns the next command that the current feature level accepts, as Latin-1 arguments.</summary>
-    public string[] Next()
+    /// <summary>Returns the next command that the current rules accept, as Latin-1 arguments.</summary>
+    /// <param name="level">Leaves out the commands that later feature levels have added.</param>
+    public string[] Next(int level = FeatureLevel.Current)
     {
         while (true)
         {
             var command = Draw();
-            if (Find(command) is { } operation && operation.Validate(
+            if (Find(command) is { } operation && operation.Level <= level && operation.Validate(
                 ArgumentsOf(command), Limits.KeyBytesMax, Limits.ValueBytesMax, Rules.Current) is null)
             {
                 return command;
@@ -116,6 +117,7 @@ internal sealed class RandomCommands(Random random, string? onlyGroup = null)
             19 => ["EVAL", script, "0"],
             20 => ["SCRIPT", "LIMIT", random.Pick(["SHORT", "LONG"])],
             21 => [random.Pick(["SCRIPT", "FUNCTION"]), "FLUSH"],
+            22 => ["BACKUP", "RECORD", random.Pick([$"{random.Next()}", $"{long.MaxValue}"])],
             _ => ["CONFIG", "SET", random.Pick(Settings), random.Pick(Extremes)],
         };
     }

@@ -19,7 +19,7 @@ internal static class OneOfEach
         "PEXPIRE key 5 NX", "EXPIREAT key 5", "PEXPIREAT key 5", "PERSIST key", "RENAME key value", "RENAMENX key value",
         "COPY key value REPLACE", "FLUSHALL", "FLUSHDB ASYNC", "EXPIREIFUNCHANGED key 9", "EVICTIFUNCHANGED key 9",
         "OPENSESSION 1 99", "CLOSESESSION 3",
-        "RAISELEVEL 2", "ACL SETUSER # name on", "ACL DELUSER # name", "ACL LOAD #", "CONFIG SET maxmemory 1gb",
+        "RAISELEVEL 2", "ACL SETUSER # name on", "ACL DELUSER # name", "ACL LOAD #", "CONFIG SET maxmemory 1gb", "BACKUP RECORD 5",
         "MGET key other", "STRLEN key", "GETRANGE key 0 -1", "SUBSTR key 0 1", "EXISTS key other", "TOUCH key", "TYPE key", "TTL key",
         "PTTL key", "EXPIRETIME key", "PEXPIRETIME key", "OBJECT ENCODING key", "MEMORY USAGE key",
         "SETBIT key 7 1", "GETBIT key 7", "BITCOUNT key 0 -1 BIT", "BITPOS key 1 0", "BITOP AND key other value",

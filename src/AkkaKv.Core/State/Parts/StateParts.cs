@@ -14,7 +14,7 @@ internal sealed class StateParts
         Settings = new SettingsPart(databases.UndoLog);
         Staging = new StagingState(databases);
         Shard = new ShardPart(Staging);
-        _all = [databases.Removals, Users, Settings, ScriptClock, Staging, Shard];
+        _all = [databases.Removals, Users, Settings, ScriptClock, BackupTime, Staging, Shard];
     }
 
     public UsersPart Users { get; }
@@ -22,6 +22,8 @@ internal sealed class StateParts
     public SettingsPart Settings { get; }
 
     public ScriptClock ScriptClock { get; } = new();
+
+    public BackupTime BackupTime { get; } = new();
 
     public StagingState Staging { get; }
 

@@ -17,6 +17,7 @@ namespace AkkaKv.Core.State;
 ///                                                                            before the sessions, if users were ever changed
 /// Settings   <see cref="ClusterSettings"/>, ASCII                            before the sessions, if any is not at its default (level 3)
 /// ScriptTime Unix microseconds i64                                           before the sessions, if a script has read TIME (level 6)
+/// BackupTime Unix milliseconds i64                                           before the sessions, if a backup was recorded (level 6)
 /// Staging    <see cref="Staging.StagingImage"/>                              before the sessions, if staging was ever used (level 3)
 /// Shard      <see cref="Sharding.ShardEncoder"/>                             after Staging, if the store is a shard (level 5)
 /// Pending    the bytes of an incomplete staged record                        after Staging, in order
@@ -95,4 +96,5 @@ internal enum SnapshotBlock : byte
     Settings = 17,
     Shard = 18,
     ScriptTime = 19,
+    BackupTime = 20,
 }

@@ -39,7 +39,7 @@ internal static class ShardCommandLine
     {
         var id = Id("The shard that is lost, or has new addresses.");
         var address = Address("Any server of the store, which is empty or has the shard's data.");
-        var from = Text("--from", "BACKUP", "Fill the empty store with the shard's keys from a backup.");
+        var from = Text("--from", "BACKUP", $"Fill the empty store with the shard's keys from a backup: {BackupArgument.SourceHelp}.");
         var empty = Flag("--empty", "Give up the shard's keys, or with --from those that the backup lacks.");
         var alsoLost = new Option<int[]>("--also-lost")
         {

@@ -12,7 +12,7 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
     /// <summary>A working link delivers the users and functions within seconds, or after a failover.</summary>
     private static readonly TimeSpan DefinitionsTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The backup that fills an empty store; null for none.</summary>
+    /// <summary>The <see cref="BackupArgument"/> that fills an empty store; null for none.</summary>
     public string? Backup { get; init; }
 
     /// <summary>True if the operator accepts that slots which no backup fills stay empty.</summary>
@@ -35,7 +35,9 @@ internal sealed class ShardReplacement(DeploymentClient deployment, int id, Shar
         var reference = ClusterFacts.Read(deployment.ClientOf(others[0].Id));
         if (AdmissionRules.FindIncompatible(reference, facts) is { } mismatch)
             throw new IOException($"{mismatch} Nothing was changed.");
-        using var filling = Backup is null || !IsBlank(facts.Report) ? null : new ShardFilling(Backup, store, output);
+        using var filling = Backup is null || !IsBlank(facts.Report)
+            ? null
+            : new ShardFilling(BackupArgument.FindSource(Backup, output), store, output);
         filling?.Verify(view.Directory.Slots.SlotsOf(id), AcceptsLoss, IgnoresClock);
 
         var known = facts.Report.State is { } state ? view.Directory.Merge(state.Directory) : view.Directory;

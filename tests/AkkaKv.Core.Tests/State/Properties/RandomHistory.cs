@@ -50,7 +50,7 @@ internal sealed class RandomHistory
                 case 1 or 2: RunTransaction(); break;
                 case 3: ContinueUpload(); break;
                 case 4 or 5 when Restores: ContinueRestore(); break;
-                default: Run(_commands.Next(), NextDatabase()); break;
+                default: Run(NextCommand(), NextDatabase()); break;
             }
         }
 
@@ -61,6 +61,8 @@ internal sealed class RandomHistory
     public static string CodeOf(KeyValueState state) => string.Join('\n',
         new byte[][] { [.. Libraries.All], [.. Libraries.Functions], [.. ScriptTables.Loaded], [.. ScriptTables.LongLimit] }
             .Select(table => state.Find(table, Databases.ScriptDatabase) is { } item ? SnapshotTests.Describe(item) : ""));
+
+    private string[] NextCommand() => _commands.Next(Steady.State.Level);
 
     private int NextDatabase() => _random.Next(12) == 0 ? _random.Pick(UsedDatabases) : 0;
 
@@ -92,7 +94,7 @@ internal sealed class RandomHistory
     private void RunTransaction()
     {
         var queued = new OperationWriter();
-        for (var i = _random.Next(4); i >= 0; i--) RandomCommands.Write(queued, _commands.Next(), NextDatabase());
+        for (var i = _random.Next(4); i >= 0; i--) RandomCommands.Write(queued, NextCommand(), NextDatabase());
         var since = new LogIndex(Math.Max(0, Steady.State.AppliedIndex.Value - _random.Next(30)));
         var database = _random.Pick(UsedDatabases);
         _last = "EXEC";
@@ -109,7 +111,7 @@ internal sealed class RandomHistory
         if (_upload is null)
         {
             var command = new OperationWriter();
-            RandomCommands.Write(command, _commands.Next() is [not "EVAL", ..] next ? next : ["DEL", "str1"], NextDatabase());
+            RandomCommands.Write(command, NextCommand() is [not "EVAL", ..] next ? next : ["DEL", "str1"], NextDatabase());
             _upload = (command.Written.ToArray(), 0);
         }
 

@@ -1,0 +1,29 @@
+using AkkaKv.Server.S3;
+using AkkaKv.Transfer;
+
+namespace AkkaKv.Server.Commands;
+
+/// <summary>Interprets what a command line names as a backup: a file, an S3 object, a series of either, or a standard stream.</summary>
+internal static class BackupArgument
+{
+    /// <summary>Completes the description of an argument that is read.</summary>
+    public const string SourceHelp = "a file or s3://BUCKET/KEY; with a trailing slash, the newest of a series";
+
+    /// <exception cref="AkkaKv.Hosting.ConfigurationProblemException">The address, or a setting for S3, is invalid.</exception>
+    public static BackupLocation Parse(string text) =>
+        S3Address.HasScheme(text) ? InS3(S3Address.Parse(text)) : BackupLocation.Local(text);
+
+    /// <summary>Returns the backup to read, which is the newest if the text names a series.</summary>
+    /// <exception cref="IOException">The series is empty, or cannot be listed.</exception>
+    public static BackupLocation FindSource(string text, TextWriter output)
+    {
+        if (Parse(text) is var location && !location.IsSeries)
+            return location;
+        var newest = new BackupSeries(location).FindNewest();
+        output.WriteLine($"The newest backup is {newest}.");
+        return newest;
+    }
+
+    /// <summary>A method of its own, so that the SDK is loaded only if it is used.</summary>
+    private static BackupLocation InS3(S3Address address) => new(new S3BackupStorage(S3Connection.FromEnvironment()), address.ToString());
+}

@@ -1,0 +1,143 @@
+using System.IO.Hashing;
+using AkkaKv.RespClient;
+using AkkaKv.Transfer;
+using Amazon.S3;
+using Amazon.S3.Model;
+
+namespace AkkaKv.Server.S3;
+
+/// <summary>
+/// Keeps backups as objects. An object cannot be renamed, so a backup is verified on its way, before the upload is completed. Reading it
+/// back then only has to show that the service returns the same bytes.
+/// </summary>
+internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
+{
+    private const int ReadBytes = 1024 * 1024;
+
+    /// <summary>Tests lower this, so that a small backup has several parts.</summary>
+    public int FirstPartBytes { get; init; } = S3Upload.FirstPartBytes;
+
+    public Stream Open(string path) => new S3Download(s3, S3Address.Parse(path), CancellationToken.None);
+
+    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    {
+        var address = S3Address.Parse(path);
+        if (Exists(address))
+            throw new IOException($"{path} exists and was not overwritten.");
+
+        using var stop = new StopSignal(CancellationToken.None);
+        var hash = new XxHash128();
+        var content = Upload(address, sink => BackupFile.VerifyInPassing(produce, sink, needsAllSlots), hash, stop.Token);
+        try
+        {
+            return (content, ReadBack(address, hash.GetCurrentHashAsUInt128(), stop.Token));
+        }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
+        {
+            throw new IOException($"{Describe(failure)} {CleanUp(() => Delete(path)) ?? "The object was deleted."}", failure);
+        }
+    }
+
+    /// <summary>Leaves out archived objects, which cannot be read.</summary>
+    public IEnumerable<string> List(string directory)
+    {
+        var address = S3Address.Parse(directory);
+        var request = new ListObjectsV2Request { BucketName = address.Bucket, Prefix = address.Key, Delimiter = "/" };
+        do
+        {
+            var page = s3.Run($"list {directory}", token => s3.Client.ListObjectsV2Async(request, token), CancellationToken.None);
+            foreach (var entry in page.S3Objects ?? [])
+            {
+                var isArchived = entry.StorageClass == S3StorageClass.Glacier || entry.StorageClass == S3StorageClass.DeepArchive;
+                if (!isArchived && entry.Key.StartsWith(address.Key, StringComparison.Ordinal))
+                    yield return entry.Key[address.Key.Length..];
+            }
+
+            request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
+        }
+        while (!string.IsNullOrEmpty(request.ContinuationToken));
+    }
+
+    public void Delete(string path)
+    {
+        var address = S3Address.Parse(path);
+        s3.Run($"delete {path}", token => s3.Client.DeleteObjectAsync(address.Bucket, address.Key, token), CancellationToken.None);
+    }
+
+    private static string Describe(Exception failure) =>
+        failure is OperationCanceledException ? "The backup was interrupted." : failure.Message;
+
+    /// <summary>Returns why a step has failed; null if it has succeeded.</summary>
+    private static string? CleanUp(Action step)
+    {
+        try
+        {
+            step();
+            return null;
+        }
+        catch (IOException failure)
+        {
+            return failure.Message;
+        }
+    }
+
+    /// <summary>Unlike HEAD, GET tells a missing object from a missing bucket.</summary>
+    private bool Exists(S3Address address)
+    {
+        try
+        {
+            new S3Download(s3, address, CancellationToken.None).Dispose();
+            return true;
+        }
+        catch (IOException failure) when (S3Connection.HasCode(failure, "NoSuchKey"))
+        {
+            return false;
+        }
+    }
+
+    private BackupContent Upload(
+        S3Address address, Func<BackupFile.ChunkSink, BackupContent> produce, XxHash128 hash, CancellationToken cancellation)
+    {
+        S3Upload? upload = null;
+        try
+        {
+            // The producer has a thread of its own, so that a frozen server cannot delay the abort.
+            upload = new S3Upload(s3, address, FirstPartBytes, cancellation);
+            var content = Task.Factory.StartNew(() => produce(Send), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .WaitAsync(cancellation).GetAwaiter().GetResult();
+            upload.Complete();
+            return content;
+        }
+        catch (Exception failure)
+        {
+            var leftover = upload is null ? null : CleanUp(upload.Abort);
+            if (failure is not (IOException or ServerLostException or OperationCanceledException))
+                throw;
+            var outcome = upload?.MayBeComplete == true ? $"If {address} exists, it has not been read back." : "No backup was written.";
+            var advice = leftover is null ? "" : $"\n{leftover} Its parts stay until a lifecycle rule of the bucket removes them.";
+            throw new IOException($"{Describe(failure)} {outcome}{advice}", failure);
+        }
+        finally
+        {
+            upload?.Dispose();
+        }
+
+        void Send(ReadOnlySpan<byte> bytes)
+        {
+            hash.Append(bytes);
+            upload!.Write(bytes);
+        }
+    }
+
+    /// <summary>Returns the length of the object.</summary>
+    private long ReadBack(S3Address address, UInt128 expected, CancellationToken cancellation)
+    {
+        using var stored = new S3Download(s3, address, cancellation);
+        var (hash, buffer) = (new XxHash128(), new byte[ReadBytes]);
+        while (stored.Read(buffer, 0, buffer.Length) is > 0 and var length)
+            hash.Append(buffer.AsSpan(0, length));
+        return hash.GetCurrentHashAsUInt128() == expected
+            ? stored.Length
+            : throw new IOException($"{address} does not read back as it was written.");
+    }
+}

@@ -1,0 +1,24 @@
+namespace AkkaKv.Transfer;
+
+/// <summary>
+/// A place that holds backups, such as the file system. A path is what the operator writes, and so names a backup in messages too. Failures
+/// throw <see cref="IOException"/>.
+/// </summary>
+internal interface IBackupStorage
+{
+    /// <summary>Opens a backup for reading. Only the stream of a pipe cannot seek.</summary>
+    Stream Open(string path);
+
+    /// <summary>Writes a backup and reads it back. A failure leaves nothing at the path.</summary>
+    /// <param name="path">A path that does not exist yet.</param>
+    /// <param name="produce">Passes the content to a sink, chunk by chunk.</param>
+    /// <param name="needsAllSlots">True to fail if the content is that of one shard among several.</param>
+    /// <returns>The states in the backup, without their items, and its length in bytes.</returns>
+    (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots);
+
+    /// <summary>Returns the names of the files in a directory, without those in its subdirectories.</summary>
+    /// <param name="directory">A path that ends with a slash.</param>
+    IEnumerable<string> List(string directory);
+
+    void Delete(string path);
+}

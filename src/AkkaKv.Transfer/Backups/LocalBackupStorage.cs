@@ -1,0 +1,107 @@
+using AkkaKv.Storage;
+
+namespace AkkaKv.Transfer;
+
+/// <summary>Keeps backups in files. The path "-" is standard input or output.</summary>
+internal sealed class LocalBackupStorage : IBackupStorage
+{
+    private const int CopyBytes = 1024 * 1024;
+
+    public static LocalBackupStorage Instance { get; } = new();
+
+    /// <summary>
+    /// Writes a backup into a nameless file that only this process can read, and rewinds it. A server abandons a backup that pauses for a
+    /// slow consumer, so a pipe is fed from such a file.
+    /// </summary>
+    public static FileStream WriteTemporary(string directory, Action<BackupFile.ChunkSink> produce)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.Delete };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        var backup = new FileStream(Path.Combine(directory, $"akkakv-backup-{Guid.NewGuid():N}"), options);
+        try
+        {
+            File.Delete(backup.Name);
+            produce(backup.Write);
+            backup.Position = 0;
+            return backup;
+        }
+        catch
+        {
+            backup.Dispose();
+            throw;
+        }
+    }
+
+    public Stream Open(string path) => path == StandardStreams.FileName
+        ? StandardStreams.OpenInput()
+        : new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
+
+    /// <summary>The file gets its name only after it is complete, synced and read back.</summary>
+    /// <exception cref="StorageFailureException">The disk is full, or has failed.</exception>
+    public (BackupContent Content, long Length) Write(string path, Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    {
+        if (path == StandardStreams.FileName)
+            return WriteToStandardOutput(produce, needsAllSlots);
+        var (file, name) = (Path.GetFullPath(path), Path.GetFileName(path));
+        if (Path.Exists(file))
+            throw new IOException($"{path} exists and was not overwritten.");
+        var directory = Path.GetDirectoryName(file)!;
+        if (!Directory.Exists(directory))
+            throw new IOException($"{directory} does not exist.");
+
+        // FileStream does not report a failed fsync.
+        var (files, unfinished) = (LocalFiles.In(directory), $"{name}.unfinished");
+        try
+        {
+            using (var target = files.Create(unfinished))
+            {
+                var length = 0L;
+                produce(bytes =>
+                {
+                    target.Write(length, bytes);
+                    length += bytes.Length;
+                });
+                target.Sync();
+            }
+
+            BackupContent content;
+            using (var written = Open($"{file}.unfinished"))
+                content = BackupFile.Verify($"{file}.unfinished", written, needsAllSlots);
+            files.Rename(unfinished, name);
+            files.SyncDirectory();
+            return (content, new FileInfo(file).Length);
+        }
+        finally
+        {
+            File.Delete($"{file}.unfinished");
+        }
+    }
+
+    public IEnumerable<string> List(string directory) => Directory.Exists(directory)
+        ? new DirectoryInfo(directory).EnumerateFiles().Select(static file => file.Name)
+        : throw new IOException($"{directory} does not exist.");
+
+    public void Delete(string path) => File.Delete(path);
+
+    /// <summary>Verifies the backup first, because bytes that went to a pipe cannot be withdrawn.</summary>
+    private static (BackupContent, long) WriteToStandardOutput(Action<BackupFile.ChunkSink> produce, bool needsAllSlots)
+    {
+        if (!Console.IsOutputRedirected)
+            throw new IOException("A backup is binary data, and standard output is a terminal. Redirect it, or name a file.");
+        using var backup = WriteTemporary(Path.GetTempPath(), produce);
+        var content = BackupFile.Verify("The download", backup, needsAllSlots);
+        backup.Position = 0;
+        try
+        {
+            using var output = StandardStreams.OpenOutput();
+            backup.CopyTo(output, CopyBytes);
+        }
+        catch (IOException failure)
+        {
+            throw new IOException($"The backup on standard output is incomplete: {failure.Message}", failure);
+        }
+
+        return (content, backup.Length);
+    }
+}
