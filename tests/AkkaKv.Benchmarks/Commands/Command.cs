@@ -1,6 +1,7 @@
 using AkkaKv.Benchmarks.Churn;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.NoisyNeighbor;
+using AkkaKv.Benchmarks.Persistence;
 using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Scale;
 using AkkaKv.Benchmarks.Shards;
@@ -24,6 +25,7 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
         new("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
         new("cache", CacheCommand.Help, CacheCommand.RunAsync),
+        new("persistence", PersistenceCommand.Help, PersistenceCommand.RunAsync),
         new("idle", IdleCommand.Help, IdleCommand.RunAsync),
         new("worst", NoisyNeighborCommand.Help, NoisyNeighborCommand.RunAsync),
         new("fuzz", FuzzCommand.Help, static (flags, _) => FuzzCommand.RunAsync(flags)),
