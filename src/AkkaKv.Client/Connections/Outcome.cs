@@ -13,8 +13,12 @@ internal abstract partial record Outcome
     [GeneratedRegex(@"^Key has MOVED to Endpoint (?:\w+/)?(?<address>\S+) and hashslot (?<slot>[0-9]{1,5})\b")]
     private static partial Regex Redirection { get; }
 
+    /// <summary>Matches the errors with which a server refuses a script before it runs.</summary>
+    [GeneratedRegex("command was not executed|^CLUSTERDOWN Hash slot not served|^TRYAGAIN the cluster is being upgraded")]
+    private static partial Regex Refusal { get; }
+
     /// <summary>Classifies an error reply.</summary>
-    public static Outcome OfError(string error)
+    public static Outcome OfError(string error, Request request)
     {
         if (Redirection.Match(error) is { Success: true } match && Topology.ParseAddress(match.Groups["address"].Value) is { } target
             && int.Parse(match.Groups["slot"].ValueSpan, CultureInfo.InvariantCulture) is < HashSlot.Count and var slot)
@@ -24,7 +28,9 @@ internal abstract partial record Outcome
 
         return ErrorReplies.KindOf(error) switch
         {
-            ErrorKind.Transient or ErrorKind.ClusterDown => new NotExecuted(error),
+            // A script can reply with any error, also after it has changed data.
+            ErrorKind.Transient or ErrorKind.ClusterDown when request.IsRepeatable || !request.IsScript || Refusal.IsMatch(error) =>
+                new NotExecuted(error),
             ErrorKind.Uncertain => new Unknown(error),
             _ => new Rejected(error),
         };

@@ -67,6 +67,10 @@ internal sealed class RemoteServer
         ServerConnection? connection;
         while (_idle.TryDequeue(out connection) && !connection.IsUsable)
             connection.Close();
+
+        // The shared connection limits the rate of attempts at a server that is down, however many commands wait for it.
+        if (connection is null && await WaitUntilOpenAsync(_shared.Get(), ConnectWait, cancellation).ConfigureAwait(false) is { } down)
+            return down;
         connection ??= _open();
         if (await WaitUntilOpenAsync(connection, ConnectWait, cancellation).ConfigureAwait(false) is { } failure)
         {

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Text;
 using AkkaKv.Hosting;
 using StackExchange.Redis;
@@ -44,7 +45,7 @@ internal sealed class ServerConnection
             // The server closes the connection after a request that it cannot read, such as one with an oversized value.
             if (error.Message.StartsWith("ERR Protocol error", StringComparison.Ordinal))
                 Close();
-            return Outcome.OfError(error.Message);
+            return Outcome.OfError(error.Message, request);
         }
         catch (RedisCommandException invalid)
         {
@@ -68,9 +69,13 @@ internal sealed class ServerConnection
     private static string Describe(Exception failure) =>
         failure.GetBaseException() is RedisConnectionException own ? $"{own.FailureType}" : failure.GetBaseException().Message;
 
-    /// <summary>A server that has not loaded its users yet replies LOADING to AUTH, and NOAUTH to the rest of the handshake.</summary>
+    /// <summary>
+    /// StackExchange.Redis reports two passing failures as a refused login: a connection that breaks during the TLS handshake, as at a load
+    /// balancer without a server, and the NOAUTH that follows when a server that has not loaded its users yet replies LOADING to AUTH.
+    /// </summary>
     private static bool IsLoginRefused(Exception failure, ConfigurationOptions options) =>
         failure is RedisConnectionException { FailureType: ConnectionFailureType.AuthenticationFailure }
+        && failure.GetBaseException() is not (IOException or SocketException)
         && (string.IsNullOrEmpty(options.Password) || !Describe(failure).StartsWith("NOAUTH", StringComparison.Ordinal));
 
     private static CommandReply Convert(RedisResult result) => result.IsNull ? CommandReply.Null : result.Resp2Type switch

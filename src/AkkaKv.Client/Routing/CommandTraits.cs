@@ -21,6 +21,8 @@ internal static class CommandTraits
 
     private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
 
+    private static readonly FrozenSet<string> Scripts = Set("eval eval_ro evalsha evalsha_ro fcall fcall_ro");
+
     private static readonly FrozenSet<string> WithoutKey = Set("""
         acl backup bgrewriteaof bgsave client cluster command config dbsize debug echo flushall flushdb function info keys lastsave latency
         lolwut member module ping publish pubsub randomkey readonly readwrite role save scan script shard slowlog stage swapdb time wait
@@ -37,6 +39,9 @@ internal static class CommandTraits
 
     /// <summary>Returns true if a command changes no data, so that it can be sent again after an unknown outcome.</summary>
     public static bool IsRead(string command) => Reads.Contains(command);
+
+    /// <summary>Returns true if a command runs the application's code, which chooses the reply.</summary>
+    public static bool IsScript(string command) => Scripts.Contains(command);
 
     /// <summary>Returns true if a command may wait for other clients.</summary>
     public static bool IsBlocking(string command, ReadOnlyMemory<byte>[] arguments) => WithStreams.Contains(command)

@@ -320,6 +320,18 @@ public abstract partial class StoreContract(IKeyValueStore store, KeyValueStore[
         Assert.Contains("akkakv_version", (await store.ExecuteAsync("INFO", ["server"])).AsString(), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("TRYAGAIN the order is locked")]
+    [InlineData("LOADING the catalog")]
+    public async Task Script_is_not_repeated_because_of_its_own_error(string error)
+    {
+        const string Script = "if redis.call('INCR', KEYS[1]) == 1 then return redis.error_reply(ARGV[1]) end";
+
+        var failure = await Assert.ThrowsAsync<KeyValueStoreException>(() => store.ExecuteAsync("EVAL", [Script, 1, "runs", error]));
+
+        Assert.Equal((error, "1"), (failure.Message, await store.GetStringAsync("runs")));
+    }
+
     [Fact]
     public async Task Error_inside_an_array_is_never_taken_for_a_value()
     {
