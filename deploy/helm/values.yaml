@@ -85,6 +85,25 @@ scale:
     requests: { cpu: 100m, memory: 128Mi }
     limits: { memory: 512Mi }
 
+# A CronJob that backs up all shards to S3.
+backup:
+  # Such as s3://bucket/prefix/, with the final slash. Empty for no CronJob.
+  target: ""
+  # In UTC.
+  schedule: "0 2 * * *"
+  # The number of backups that remain after a new one has been verified.
+  keep: 7
+  # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # An existing service account, for a cloud that grants access by workload identity.
+  serviceAccountName: ""
+  # Further variables, such as AWS_REGION and AWS_ENDPOINT_URL.
+  env: {}
+  deadlineSeconds: 43200
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+    limits: { memory: 1Gi }
+
 # These require the Prometheus Operator. The labels are those by which your Prometheus selects such objects.
 podMonitor:
   enabled: false

@@ -64,6 +64,10 @@ expect "alert rules" "$(grep -c 'alert:' "$root/deploy/alerts.yaml")" "$(grep -c
 
 kubectl create namespace store >/dev/null
 kubectl label namespace store pod-security.kubernetes.io/enforce=restricted >/dev/null
+refused "with the final slash" template akkakv "$chart" --kube-version 1.31 --set backup.target=s3://bucket/file
+helm template akkakv "$chart" --kube-version 1.31 --namespace store --show-only templates/backup.yaml \
+  --set backup.target=s3://bucket/prefix/,backup.existingSecret=s3,backup.serviceAccountName=backup,backup.env.AWS_REGION=local 2>helm.out |
+  kube create --dry-run=server --warnings-as-errors --filename - >/dev/null
 must release install akkakv "$chart" "${small[@]}" "${patiently[@]}"
 password=$(secret akkakv-auth password)
 secret akkakv-tls ca.crt >ca.crt

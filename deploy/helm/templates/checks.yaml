@@ -12,6 +12,10 @@
 {{- end }}
 {{- end }}
 
+{{- if and .Values.backup.target (not (regexMatch "^s3://[^/]+/(.*/)?$" .Values.backup.target)) }}
+{{- fail (printf "backup.target must have the form s3://bucket/prefix/, with the final slash, not %s." .Values.backup.target) }}
+{{- end }}
+
 {{- $steps := "First upgrade with redisCluster=true and shards=1, then switch all clients to their cluster mode, and then raise shards." }}
 {{- if and (gt (int .Values.shards) 1) (not .Values.redisCluster) }}
 {{- fail (printf "Several shards require redisCluster=true, and clients in cluster mode. For an existing release: %s" $steps) }}
