@@ -31,13 +31,13 @@ internal static class ConnectionOptions
                 nameof(connectionString));
         }
 
-        options.SetDefaultPorts();
         return options;
     }
 
     /// <summary>Overwrites the settings on which the client relies, in the application's options for one server.</summary>
     public static ConfigurationOptions Restrict(ConfigurationOptions options)
     {
+        options.SetDefaultPorts(); // Not earlier, because the application may switch on TLS, whose default port is another.
         options.CommandMap = Commands;
         options.Protocol = RedisProtocol.Resp2;
         options.AllowAdmin = true; // The server's ACLs decide.
