@@ -102,9 +102,16 @@ public sealed class KeyValueTestServer : IAsyncDisposable
         Store.PortGuard.Enforce();
         var config = AkkaConfigFactory.ForOwnCluster(Store.Options, application: AkkaConfigFactory.WithoutCluster);
         _system = ActorSystem.Create("AkkaKv", config);
-        var actors = ServerActors.Start(Store, _system);
-        actors.Leader.Tell(new LeaderActor.SingletonMoved(IsHere: true));
-        await actors.RequireGatewayAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            var actors = ServerActors.Start(Store, _system);
+            actors.Leader.Tell(new LeaderActor.SingletonMoved(IsHere: true));
+            await actors.RequireGatewayAsync().WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception) when (Store.Failure is not null)
+        {
+            // The first actor has failed, and has terminated the actor system while the others were starting. Its cause is thrown below.
+        }
 
         // The entry that enables the newer commands follows the one that makes the server ready.
         while (Store.Failure is null && !(Store.View.Status.Ready && Store.View.State.Level == FeatureLevel.Current))
