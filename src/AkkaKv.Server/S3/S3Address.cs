@@ -21,8 +21,10 @@ internal sealed record S3Address(string Bucket, string Key)
         }
 
         // HTTP clients and some servers normalize such paths, which would then name another object.
-        return $"/{key}".Contains("//", StringComparison.Ordinal) || key.Split('/').Any(static segment => segment is "." or "..")
-            ? throw new ConfigurationProblemException($"Invalid S3 address {text}: a key must not have an empty segment, '.' or '..'.")
+        return $"/{key}".Contains("//", StringComparison.Ordinal) || key.Contains('\\', StringComparison.Ordinal)
+            || key.Split('/').Any(static segment => segment is "." or "..")
+            ? throw new ConfigurationProblemException(
+                $"Invalid S3 address {text}: a key must not have a backslash, or a segment that is empty, '.' or '..'.")
             : new(bucket, key);
     }
 

@@ -34,7 +34,7 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            throw new IOException($"{Describe(failure)} {CleanUp(() => Delete(path)) ?? "The object was deleted."}", failure);
+            throw new IOException($"{Describe(failure)} {Attempt(() => Delete(path)) ?? "The object was deleted."}", failure);
         }
     }
 
@@ -65,10 +65,10 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
     }
 
     private static string Describe(Exception failure) =>
-        failure is OperationCanceledException ? "The backup was interrupted." : failure.Message;
+        failure is OperationCanceledException ? "The backup was interrupted." : $"{failure.Message.TrimEnd('.')}.";
 
     /// <summary>Returns why a step has failed; null if it has succeeded.</summary>
-    private static string? CleanUp(Action step)
+    private static string? Attempt(Action step)
     {
         try
         {
@@ -105,12 +105,12 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
             upload = new S3Upload(s3, address, FirstPartBytes, cancellation);
             var content = Task.Factory.StartNew(() => produce(Send), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .WaitAsync(cancellation).GetAwaiter().GetResult();
-            upload.Complete();
+            Complete(upload);
             return content;
         }
         catch (Exception failure)
         {
-            var leftover = upload is null ? null : CleanUp(upload.Abort);
+            var leftover = upload is null ? null : Attempt(upload.Abort);
             if (failure is not (IOException or ServerLostException or OperationCanceledException))
                 throw;
             var outcome = upload?.MayBeComplete == true ? $"If {address} exists, it has not been read back." : "No backup was written.";
@@ -126,6 +126,20 @@ internal sealed class S3BackupStorage(S3Connection s3) : IBackupStorage
         {
             hash.Append(bytes);
             upload!.Write(bytes);
+        }
+
+        void Complete(S3Upload sent)
+        {
+            try
+            {
+                sent.Complete();
+            }
+            catch (IOException) when (sent.MayBeComplete)
+            {
+                // The SDK repeats a request whose reply was lost, and the service may refuse that because the object now exists.
+                if (Attempt(() => ReadBack(address, hash.GetCurrentHashAsUInt128(), cancellation)) is not null)
+                    throw;
+            }
         }
     }
 

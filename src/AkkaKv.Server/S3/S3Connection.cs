@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using AkkaKv.Hosting;
 using Amazon.Runtime;
 using Amazon.S3;
@@ -96,7 +97,10 @@ internal sealed class S3Connection(IAmazonS3 client)
         return failure switch
         {
             AmazonS3Exception { ErrorCode: "NoSuchBucket" } => $"there is no such bucket at {Endpoint}. Create it first.",
-            AmazonS3Exception { ErrorCode: "NoSuchKey" } => "there is no such object.",
+
+            // SeaweedFS answers a request for a prefix with an ETag that the SDK cannot parse.
+            AmazonS3Exception { ErrorCode: "NoSuchKey" } or ArgumentOutOfRangeException { ParamName: "hex" } =>
+                "there is no such object. The address of a series ends with a slash.",
             AmazonS3Exception { StatusCode: HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized } denial =>
                 $"access denied ({denial.ErrorCode}: {denial.Message.TrimEnd('.')}). Check the credentials and their permissions.",
             AmazonS3Exception { StatusCode: HttpStatusCode.PreconditionFailed } => "another client has written the object meanwhile.",
@@ -104,6 +108,8 @@ internal sealed class S3Connection(IAmazonS3 client)
                 $"{failure.Message.TrimEnd('.')}. Set AWS_REGION to the region of the bucket.",
             AmazonServiceException { StatusCode: > 0 } refusal =>
                 $"{Endpoint} replied with {(int)refusal.StatusCode} {refusal.ErrorCode}: {refusal.Message.TrimEnd('.')}.",
+            HttpRequestException { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: AuthenticationException } =>
+                $"the TLS handshake with {Endpoint} has failed ({detail}). For a private CA, set SSL_CERT_FILE to its certificate.",
             HttpRequestException or SocketException or HttpIOException or { InnerException: HttpRequestException or SocketException } =>
                 $"{Endpoint} is unreachable, or the connection was lost ({detail}).",
             _ => failure.Message,

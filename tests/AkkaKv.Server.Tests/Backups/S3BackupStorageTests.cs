@@ -36,6 +36,15 @@ public sealed class S3BackupStorageTests : IDisposable
     }
 
     [Fact]
+    public void Upload_succeeds_if_only_the_reply_to_its_completion_was_lost()
+    {
+        // The SDK's second attempt finds the object of its first.
+        _s3.Intercept = (kind, _) => kind == "complete" && !_s3.Objects.TryAdd("key", Backup);
+
+        Assert.Equal(Backup.Length, _s3.At("key").Write(Backup));
+    }
+
+    [Fact]
     public void Service_without_conditional_writes_gets_the_backup_too()
     {
         _s3.Intercept = static (_, http) => http.Request.Headers["If-None-Match"] is not null && MockS3.Refuse(http, 501, "NotImplemented");
@@ -138,6 +147,7 @@ public sealed class S3BackupStorageTests : IDisposable
     [InlineData("s3://id:secret@bucket/key")]
     [InlineData("s3://bucket//")]
     [InlineData("s3://bucket/a/../b")]
+    [InlineData(@"s3://bucket/a\b/")]
     public void Invalid_address_is_refused_without_repeating_a_secret(string address) =>
         Assert.DoesNotContain("secret", Assert.Throws<ConfigurationProblemException>(() => S3Address.Parse(address)).Message);
 
