@@ -1,3 +1,4 @@
+using AkkaKv.Hosting;
 using AkkaKv.Server.S3;
 using AkkaKv.Transfer;
 
@@ -9,17 +10,27 @@ internal static class BackupArgument
     /// <summary>Completes the description of an argument that is read.</summary>
     public const string SourceHelp = "a file or s3://BUCKET/KEY; with a trailing slash, the newest of a series";
 
-    /// <exception cref="AkkaKv.Hosting.ConfigurationProblemException">The address, or a setting for S3, is invalid.</exception>
-    public static BackupLocation Parse(string text) =>
-        S3Address.HasScheme(text) ? InS3(S3Address.Parse(text)) : BackupLocation.Local(text);
+    /// <exception cref="ConfigurationProblemException">The address, or a setting for S3, is invalid.</exception>
+    /// <exception cref="IOException">A directory is named like a file.</exception>
+    public static BackupLocation Parse(string text)
+    {
+        if (S3Address.HasScheme(text))
+            return InS3(S3Address.Parse(text));
+        if (text.Length == 0)
+            throw new ConfigurationProblemException("The name of the backup is empty. Name a file, or s3://BUCKET/KEY.");
+        var local = BackupLocation.Local(text);
+        return local is { IsSeries: false, IsStandardStream: false } && Directory.Exists(text)
+            ? throw new IOException($"{text} is a directory. Name a file in it, or add a slash for the series of backups there.")
+            : local;
+    }
 
     /// <summary>Returns the backup to read, which is the newest if the text names a series.</summary>
-    /// <exception cref="IOException">The series is empty, or cannot be listed.</exception>
+    /// <exception cref="IOException">The series cannot be listed, or has no newest backup.</exception>
     public static BackupLocation FindSource(string text, TextWriter output)
     {
         if (Parse(text) is var location && !location.IsSeries)
             return location;
-        var newest = new BackupSeries(location).FindNewest();
+        var newest = new BackupSeries(location).FindNewest(DateTimeOffset.UtcNow);
         output.WriteLine($"The newest backup is {newest}.");
         return newest;
     }

@@ -7,7 +7,8 @@ namespace AkkaKv.Transfer;
 
 /// <summary>What a backup holds.</summary>
 /// <param name="Parts">The state of one store, or those of the shards of a deployment in the order of their ids.</param>
-internal sealed record BackupContent(IReadOnlyList<KeyValueState> Parts)
+/// <param name="HasKeys">False if all numbered databases are empty.</param>
+internal sealed record BackupContent(IReadOnlyList<KeyValueState> Parts, bool HasKeys)
 {
     /// <summary>The hash slots whose keys the backup holds. Only a partial backup, or one of a single shard, lacks any.</summary>
     public SlotSet Slots => Parts.Aggregate(SlotSet.Empty, static (all, part) => all.Union(part.Shard?.Owned ?? SlotSet.All));

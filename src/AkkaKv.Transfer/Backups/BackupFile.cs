@@ -106,7 +106,7 @@ internal static class BackupFile
             var preamble = buffer.AsSpan(0, SnapshotFormat.PreambleBytes);
             var length = content.ReadAtLeast(preamble, preamble.Length, throwOnEndOfStream: false);
             if (DeploymentBackupFormat.IsPreamble(preamble[..length], out var isPartial))
-                return new BackupContent(DeploymentBackupFormat.Read(content, isPartial, createReader, buffer, progress));
+                return DeploymentBackupFormat.Read(content, isPartial, createReader, buffer, progress);
 
             var reader = createReader(0);
             for (; length > 0; length = content.Read(buffer))
@@ -115,7 +115,7 @@ internal static class BackupFile
                 progress?.Add(length);
             }
 
-            return new BackupContent([reader.Complete()]);
+            return new BackupContent([reader.Complete()], reader.HasKeys);
         }
         catch (Exception damage) when (damage is SnapshotDamagedException or InvalidDataException or EndOfStreamException)
         {

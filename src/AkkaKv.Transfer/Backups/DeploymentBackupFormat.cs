@@ -45,11 +45,11 @@ internal static class DeploymentBackupFormat
         sink(bytes);
     }
 
-    /// <summary>Reads everything after the preamble, and returns the state of each part.</summary>
+    /// <summary>Reads everything after the preamble.</summary>
     /// <exception cref="InvalidDataException">The frames are malformed, or the parts are not those of a whole deployment.</exception>
     /// <exception cref="EndOfStreamException">The content ends inside a frame.</exception>
     /// <exception cref="SnapshotDamagedException">A part is damaged or incomplete.</exception>
-    public static List<KeyValueState> Read(
+    public static BackupContent Read(
         Stream content, bool isPartial, Func<int, SnapshotReader> createReader, byte[] buffer, ProgressReporter? progress)
     {
         if (ReadInt32(content) is not ({ } parts and > 0 and <= ShardDirectory.ShardsMax))
@@ -73,7 +73,7 @@ internal static class DeploymentBackupFormat
         var states = readers.ConvertAll(static reader => reader.Complete());
         return FindMismatch(states.ConvertAll(static state => state.Shard), isPartial ? SlotSet.All : null) is { } mismatch
             ? throw new InvalidDataException(mismatch)
-            : states;
+            : new BackupContent(states, readers.Exists(static reader => reader.HasKeys));
     }
 
     /// <summary>Returns why snapshots with these states do not hold every slot of one deployment exactly once; null if they do.</summary>

@@ -38,7 +38,7 @@ internal static class LiveBackup
         try
         {
             if (keep is { } count)
-                series?.Prune(backup, content.Parts[0].Cluster, count, output);
+                series?.Prune(backup, content, count, output);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

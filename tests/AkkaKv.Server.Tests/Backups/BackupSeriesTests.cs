@@ -1,4 +1,6 @@
 using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Backups;
@@ -23,7 +25,7 @@ public sealed class BackupSeriesTests : IDisposable
     {
         var directory = isInS3 ? _s3.At("daily/") : BackupLocation.Local(_folder.Root + "/");
         var (series, own) = (new BackupSeries(directory), SampleBackup.Of(Store));
-        Assert.Contains("holds no backup", Assert.Throws<IOException>(series.FindNewest).Message);
+        Assert.Contains("holds no backup", Assert.Throws<IOException>(() => series.FindNewest(Time(9))).Message);
         (string Name, byte[] Content)[] kept =
         [
             (NameOf(1), SampleBackup.Of(new ClusterId(Guid.NewGuid()))), (NameOf(2), new byte[100]), (NameOf(3), []),
@@ -39,13 +41,62 @@ public sealed class BackupSeriesTests : IDisposable
         }
 
         using var output = new StringWriter();
-        series.Prune(Day(8), Store, keep: 2, output);
+        series.Prune(series.At(Time(8)), ContentOf(own), keep: 2, output);
 
         Assert.Equal(kept.Select(static file => file.Name).Order(), directory.Storage.List(directory.Path).Order());
         Assert.Matches($"^Kept .*{NameOf(9)}.*\nDeleted .*{NameOf(5)}.\nDeleted .*{NameOf(6)}.\nKept 3 more", $"{output}");
-        Assert.Equal(Day(9), series.FindNewest());
+        Assert.Equal(series.At(Time(9)), series.FindNewest(Time(9)));
+    }
 
-        BackupLocation Day(int day) => series.At(new DateTimeOffset(2030, 1, day, 2, 0, 0, TimeSpan.FromHours(1)));
-        static string NameOf(int day) => $"akkakv-2030010{day}T010000.000Z.backup";
+    [Fact]
+    public void Backup_without_keys_deletes_nothing()
+    {
+        var series = SeriesOf(1, 2);
+
+        series.Prune(series.At(Time(2)), ContentOf(SampleBackup.Of(Store, database: Databases.ScriptDatabase)), keep: 1, TextWriter.Null);
+
+        Assert.Equal(2, _s3.Objects.Count);
+    }
+
+    [Fact]
+    public void Unreadable_backup_is_neither_counted_nor_deleted()
+    {
+        var series = SeriesOf(1, 2, 3, 4);
+        _s3.Intercept = static (_, http) =>
+            http.Request.RawUrl!.EndsWith(NameOf(3), StringComparison.Ordinal) && MockS3.Refuse(http, 403, "AccessDenied");
+        using var output = new StringWriter();
+
+        series.Prune(series.At(Time(4)), ContentOf(SampleBackup.Of(Store)), keep: 2, output);
+
+        Assert.Equal([NameOf(2), NameOf(3), NameOf(4)], _s3.Objects.Keys.Order());
+        Assert.Matches($"^Skipped .*{NameOf(3)}.*access denied", $"{output}");
+    }
+
+    [Fact]
+    public void Backup_from_the_future_is_not_taken_for_the_newest()
+    {
+        var series = SeriesOf(1, 2, 9);
+
+        var refusal = Assert.Throws<IOException>(() => series.FindNewest(Time(3)));
+
+        Assert.Matches($"{NameOf(9)} has a time in the future.*{NameOf(2)}", refusal.Message);
+        Assert.Equal(series.At(Time(9)), series.FindNewest(Time(9).AddMinutes(-5)));
+    }
+
+    [Fact]
+    public void Directory_without_a_slash_is_explained() =>
+        Assert.Contains("add a slash", Assert.Throws<IOException>(() => BackupArgument.Parse(_folder.Root)).Message);
+
+    private static DateTimeOffset Time(int day) => new(2030, 1, day, 2, 0, 0, TimeSpan.FromHours(1));
+
+    private static string NameOf(int day) => $"akkakv-2030010{day}T010000.000Z.backup";
+
+    private static BackupContent ContentOf(byte[] backup) => BackupFile.Verify("backup", new MemoryStream(backup), needsAllSlots: true);
+
+    private BackupSeries SeriesOf(params int[] days)
+    {
+        foreach (var day in days)
+            _s3.Objects[NameOf(day)] = SampleBackup.Of(Store);
+        return new BackupSeries(_s3.At(""));
     }
 }

@@ -8,12 +8,12 @@ namespace AkkaKv.Server.Tests.Backups;
 internal static class SampleBackup
 {
     /// <summary>Returns a backup of a store with one value of random bytes.</summary>
-    public static byte[] Of(ClusterId store, int valueBytes = 10)
+    public static byte[] Of(ClusterId store, int valueBytes = 10, int database = 0)
     {
         var (state, value) = (new KeyValueState(store), new byte[valueBytes]);
         new Random(1).NextBytes(value);
         state.Restore(new LogPosition(new Epoch(1, 0, 1), new LogIndex(1)), 1, StoreRegistry.Empty, 0, [], null);
-        state.OpenForRestore(0).TryRestore("key"u8.ToArray(), value, new LogIndex(1), Item.NoExpiry);
+        state.OpenForRestore(database).TryRestore("key"u8.ToArray(), value, new LogIndex(1), Item.NoExpiry);
 
         using var view = state.OpenView();
         var bytes = new ArrayBufferWriter<byte>();

@@ -24,6 +24,7 @@ public sealed class ServerCommandLineTests
     [InlineData("shard", "move", "0-16384", "1", "--servers", "127.0.0.1:1")]
     [InlineData("shard", "rebalance", "--rate", "1kb", "--servers", "127.0.0.1:1")]
     [InlineData("backup")]
+    [InlineData("backup", "", "--servers", "127.0.0.1:1")]
     [InlineData("backup", "file", "--keep", "1", "--servers", "127.0.0.1:1")]
     [InlineData("backup", "series/", "--keep", "0", "--servers", "127.0.0.1:1")]
     [InlineData("backup", "series/", "--allow-partial", "--servers", "127.0.0.1:1")]

@@ -40,6 +40,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     public bool IsComplete { get; private set; }
 
+    /// <summary>True once an item of a numbered database has been read.</summary>
+    public bool HasKeys { get; private set; }
+
     public KeyValueState State => _state!;
 
     public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
@@ -184,6 +187,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
     private void ReadItems(ReadOnlySpan<byte> payload)
     {
         if (_items!.Read(_database, payload) is { } problem) throw Damaged(problem);
+        HasKeys |= _database < Databases.ScriptDatabase;
     }
 
     private void ReadDatabase(ReadOnlySpan<byte> payload)

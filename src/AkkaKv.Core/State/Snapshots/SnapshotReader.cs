@@ -67,6 +67,9 @@ internal sealed class SnapshotReader
     /// <summary>See <see cref="KeyValueState.Shard"/>. It is known before the first item.</summary>
     internal ShardState? Shard => _offset > SnapshotFormat.PreambleBytes ? _assembler.State.Shard : null;
 
+    /// <inheritdoc cref="SnapshotAssembler.HasKeys"/>
+    internal bool HasKeys => _assembler.HasKeys;
+
     /// <summary>The number of bytes parsed so far.</summary>
     public long Length => _offset;
 
