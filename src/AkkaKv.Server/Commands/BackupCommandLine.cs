@@ -16,16 +16,8 @@ internal static class BackupCommandLine
         var file = FileArgument(
             "The file or s3://BUCKET/KEY to write, or - for standard output. With a trailing slash, the backup is named by its time and "
             + "added to the series there. An existing backup is never overwritten.");
-        var keep = new Option<int?>("--keep")
-        {
-            Description = "With a series: once the new backup is verified, delete all but the newest N of this store.",
-            HelpName = "N",
-        };
-        keep.Validators.Add(static parsed =>
-        {
-            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count >= 1))
-                parsed.AddError($"--keep must be at least 1, not '{token.Value}'");
-        });
+        var keep = Count(
+            "--keep", int.MaxValue, "With a series: once the new backup is verified, delete all but the newest N of this store.");
         var data = Data("Read a stopped server's data directory instead of running servers, for point-in-time recovery (see --until).");
         var until = Text(
             "--until", "TIME|INDEX|ID",

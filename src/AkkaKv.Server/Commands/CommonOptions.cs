@@ -16,6 +16,18 @@ internal static class CommonOptions
         return option;
     }
 
+    /// <summary>A positive number without a default.</summary>
+    public static Option<int?> Count(string name, int maximum, string description)
+    {
+        var option = new Option<int?>(name) { Description = description, HelpName = "N" };
+        option.Validators.Add(parsed =>
+        {
+            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count >= 1 && count <= maximum))
+                parsed.AddError($"{name} must be between 1 and {maximum}, not '{token.Value}'");
+        });
+        return option;
+    }
+
     /// <param name="helpName">What the help calls the value.</param>
     public static Option<string?> Text(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName };

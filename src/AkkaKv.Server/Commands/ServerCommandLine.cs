@@ -1,4 +1,5 @@
 using System.CommandLine;
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands.Members;
@@ -52,6 +53,11 @@ internal static class ServerCommandLine
             Console.Error.WriteLine(refused.Message);
             return ExitCode.BadConfiguration;
         }
+        catch (SoftwareTooOldException)
+        {
+            Console.Error.WriteLine("The data comes from a later release. Nothing is damaged: use the akkakv program of that release.");
+            return ExitCode.BadConfiguration;
+        }
         catch (DamagedDataException damaged)
         {
             Console.Error.WriteLine(damaged.Message);
@@ -83,17 +89,10 @@ internal static class ServerCommandLine
     {
         var config = Config("The configuration file. Default: three servers on this machine.");
         var data = Data("The directory in which each server gets a subdirectory. Default: the data-directory setting.");
-        var shards = new Option<int?>("--shards")
-        {
-            Description = $"Run a Redis Cluster of 1 to {LocalLayout.ShardsMax} shards, each with the configured servers on its own ports. "
-                + "Default: the shards that the data has.",
-            HelpName = "N",
-        };
-        shards.Validators.Add(static parsed =>
-        {
-            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count is >= 1 and <= LocalLayout.ShardsMax))
-                parsed.AddError($"--shards must be between 1 and {LocalLayout.ShardsMax}, not '{token.Value}'");
-        });
+        var shards = Count(
+            "--shards", LocalLayout.ShardsMax,
+            $"Run a Redis Cluster of 1 to {LocalLayout.ShardsMax} shards, each with the configured servers on its own ports. "
+            + "Default: the shards that the data has.");
         var user = Text(
             "--user", "NAME", $"The ACL user that joins the shards. Its password is {Credentials.PasswordVariable}, or else requirepass.");
         var command = new Command("cluster", "Starts all servers of a configuration on this machine, as separate processes.")

@@ -51,12 +51,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         using var staging = new DeploymentStaging(map, mode, isOneShard ? verified!.Slots : SlotSet.All);
         if (!isOneShard)
             staging.SetScriptLimit(isLong: true); // Servers of earlier releases run each library again, and that must succeed.
-        var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
-        var backup = BackupFile.ReadItems(source.Path, content, (database, item, _) =>
-        {
-            if (!isOneShard || database != Databases.ScriptDatabase)
-                Stage(staging, database, item);
-        }, progress);
+        var backup = Stage(source.Path, content, staging, includesCode: !isOneShard);
         if (!backup.HasAllSlots && map.Shards.Length > 1)
             throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
         if (verified is null)
@@ -123,9 +118,22 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
             ClockCheck.AwaitTimeOf(backup, shard.Servers, output);
     }
 
-    private void Stage(DeploymentStaging staging, int database, Item item)
+    private BackupContent Stage(string file, Stream content, DeploymentStaging staging, bool includesCode)
     {
-        _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptTables.LongLimit);
-        staging.Add(database, item);
+        var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
+        try
+        {
+            return BackupFile.ReadItems(file, content, (database, item, _) =>
+            {
+                if (database == Databases.ScriptDatabase && !includesCode)
+                    return;
+                _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptTables.LongLimit);
+                staging.Add(database, item);
+            }, progress);
+        }
+        catch (IOException failure) when (!failure.Message.Contains(StagingClient.Unchanged, StringComparison.Ordinal))
+        {
+            throw new IOException($"{failure.Message.TrimEnd('.')}. {StagingClient.Unchanged}", failure);
+        }
     }
 }

@@ -51,7 +51,13 @@ public sealed partial class OffsiteBackupTests : ProcessTestBase
         Assert.Matches($"was not recorded.*NOPERM.*\nDeleted s3://bucket/{first}", $"{Output}");
         Assert.Equal(2, s3.Objects.Count);
 
+        // A restore that loses its source after verifying it says what has become of the store.
         await server.ExpectAsync("SET color red", "+OK");
+        var downloads = 0;
+        s3.Intercept = (_, http) => ++downloads == 2 && MockS3.Refuse(http, 404, "NoSuchKey");
+        var restore = new Restorer([server.ToAddress()], replacesData: true, restoresUsers: false, Output);
+        Assert.EndsWith(StagingClient.Unchanged, Assert.Throws<IOException>(() => restore.Run(s3.At(s3.Objects.Keys.First()))).Message);
+
         await ServerBuild.Current.RunAsync(["restore", Series, "--force", "--servers", server.Address], environment: s3.Variables);
         using var client = server.ConnectConsole();
         Assert.Equal("green", client.Execute("GET", "color").Text);

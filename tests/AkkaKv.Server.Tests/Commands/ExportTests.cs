@@ -1,3 +1,7 @@
+using AkkaKv.Core;
+using AkkaKv.Core.State;
+using AkkaKv.Server.Commands;
+using AkkaKv.Server.Tests.Backups;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Commands;
@@ -21,5 +25,21 @@ public sealed class ExportTests : IDisposable
         File.WriteAllText(commands, "earlier");
         Assert.Contains("exists", Assert.Throws<IOException>(() => export.Run(commands)).Message, StringComparison.Ordinal);
         Assert.Equal("earlier", File.ReadAllText(commands));
+    }
+
+    [Fact]
+    public async Task Backup_of_a_later_release_exits_with_2()
+    {
+        var sample = SampleBackup.Of(new ClusterId(Guid.NewGuid()));
+        var headerEnd = SnapshotFormat.PreambleBytes + SnapshotFormat.BlockHeaderBytes + SnapshotFormat.BlockTrailerBytes
+            + BitConverter.ToInt32(sample, SnapshotFormat.PreambleBytes + 1);
+        byte[] later = [.. sample[..headerEnd], .. WithChecksum([(byte)SnapshotBlock.Level, 4, 0, 0, 0]), .. WithChecksum([99, 0, 0, 0])];
+        await File.WriteAllBytesAsync(_folder.At("backup"), later);
+
+        var exitCode = await ServerCommandLine.RunAsync(["export", _folder.At("commands"), "--from", _folder.At("backup")]);
+
+        Assert.Equal(ExitCode.BadConfiguration, exitCode);
+
+        byte[] WithChecksum(byte[] bytes) => [.. bytes, .. BitConverter.GetBytes(SnapshotFormat.Checksum(headerEnd, bytes))];
     }
 }
