@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using AkkaKv.Hosting;
 
 namespace AkkaKv.Client.Tests;
@@ -43,6 +44,27 @@ public sealed class UnavailableServerTests
         second.Reply = ":1";
 
         Assert.Equal(1, (await reply).AsInt64());
+    }
+
+    [Fact]
+    public async Task Keepalive_probes_end_a_silent_connection_after_ten_seconds()
+    {
+        using var server = new MockServer();
+        Socket? socket = null;
+        await using var client = new KeyValueClient(new KeyValueClientOptions
+        {
+            ConnectionString = server.Address,
+            ConfigureConnection = options => options.BeforeSocketConnect = (_, _, created) => socket ??= created,
+        });
+
+        await client.ExecuteAsync("INCR", ["akkakv:lease:key"]);
+
+        // Dropping packets requires root, so the test reads what the kernel has been told.
+        Assert.NotEqual(0, socket!.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive));
+        var probing = Option(SocketOptionName.TcpKeepAliveInterval) * Option(SocketOptionName.TcpKeepAliveRetryCount);
+        Assert.Equal(10, Option(SocketOptionName.TcpKeepAliveTime) + probing);
+
+        int Option(SocketOptionName name) => (int)socket.GetSocketOption(SocketOptionLevel.Tcp, name)!;
     }
 
     private static KeyValueClient ClientOf(string connectionString, TimeSpan? timeout = null) =>

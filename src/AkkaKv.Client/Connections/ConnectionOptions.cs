@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using StackExchange.Redis;
 
 namespace AkkaKv.Client;
@@ -5,6 +7,9 @@ namespace AkkaKv.Client;
 /// <summary>Configures StackExchange.Redis as a plain connection to one server, without its own routing and retries.</summary>
 internal static class ConnectionOptions
 {
+    /// <summary>A connection fails after this many seconds of silence and as many unanswered probes, one a second.</summary>
+    private const int KeepAliveSeconds = 5;
+
     /// <summary>
     /// With CLUSTER, StackExchange.Redis would connect to all other servers. With INFO or HELLO it would learn that a server counts as a
     /// replica, and refuse to write there. Its handshake therefore gets ECHO for INFO; without any, it would probe the role with a write.
@@ -49,6 +54,7 @@ internal static class ConnectionOptions
         options.ChannelPrefix = default;
         options.ConfigCheckSeconds = 0;
         options.IncludeDetailInExceptions = true; // Otherwise a redirection lacks its address.
+        options.BeforeSocketConnect = EnableKeepAlive + options.BeforeSocketConnect;
         return options;
     }
 
@@ -57,4 +63,18 @@ internal static class ConnectionOptions
         command.Equals("INFO", StringComparison.OrdinalIgnoreCase) ? "MONITOR"
         : command.Equals("CLUSTER", StringComparison.OrdinalIgnoreCase) ? "UNWATCH"
         : command;
+
+    /// <summary>
+    /// A blocked connection sends nothing. If a firewall forgets it, or the machine behind a load balancer vanishes, nothing else would
+    /// end its command, because the server answers on other connections. The system's default interval is two hours.
+    /// </summary>
+    private static void EnableKeepAlive(EndPoint address, ConnectionType type, Socket socket)
+    {
+        if (socket.ProtocolType != ProtocolType.Tcp)
+            return;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, KeepAliveSeconds);
+    }
 }
