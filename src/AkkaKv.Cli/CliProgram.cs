@@ -30,7 +30,10 @@ internal static class CliProgram
         }
 
         var credentials = Credentials.From(options.User, options.Password ?? host.Password);
-        var servers = options.Servers.Select(server => server with { Tls = options.Tls, Credentials = credentials }).ToList();
+        var timeout = TimeSpan.FromSeconds(ServerAddress.UsualConnectSeconds);
+        var servers = options.Servers
+            .Select(server => server with { Tls = options.Tls, Credentials = credentials, ConnectTimeout = timeout })
+            .ToList();
         using var connection = new RedirectingConnection(servers, options.Database);
         var style = options.Style ?? (host.OutputIsTerminal ? OutputStyle.Human : OutputStyle.Raw);
         var shell = new Shell(connection, host, style, hasColor: host.OutputIsTerminal && !options.NoColor && !host.NoColor);

@@ -6,6 +6,9 @@ namespace AkkaKv.RespClient;
 /// <summary>The client address of a server, with the settings needed to connect to it.</summary>
 internal sealed record ServerAddress(string Host, int Port)
 {
+    /// <summary>The <see cref="ConnectTimeout"/> of the console, and the default of the subcommands.</summary>
+    public const int UsualConnectSeconds = 10;
+
     /// <summary>The TLS settings; null for plain TCP.</summary>
     public Tls? Tls { get; init; }
 

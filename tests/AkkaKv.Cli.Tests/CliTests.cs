@@ -1,4 +1,7 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
+using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli.Tests;
 
@@ -71,6 +74,21 @@ public sealed class CliTests
         var (code, _, error) = Run(["--servers", address, "GET", "a"]);
         Assert.Equal(2, code);
         Assert.StartsWith("Could not connect to any server:", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Slow_TLS_handshake_is_waited_for_when_no_other_server_answers()
+    {
+        using var busy = new TcpListener(IPAddress.Loopback, 0);
+        busy.Start();
+        var console = Task.Run(() => Run(["--servers", $"{busy.LocalEndpoint}", "--tls", "GET", "a"]));
+
+        using (await busy.AcceptSocketAsync())
+            await Task.Delay(ServerRotation.ShortConnectTimeout * 1.25);
+
+        var (code, _, error) = await console;
+        Assert.Equal(2, code);
+        Assert.DoesNotContain(ServerRotation.TimedOut, error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ internal sealed class ServersOption
     {
         Description = "How long to wait for a busy server to accept a connection. Other servers are tried meanwhile.",
         HelpName = "SECONDS",
-        DefaultValueFactory = static _ => 10,
+        DefaultValueFactory = static _ => ServerAddress.UsualConnectSeconds,
         CustomParser = ParseSeconds,
     };
 
