@@ -12,6 +12,9 @@ internal sealed class Fixture(string root)
     /// <summary>Release 0.2.0.</summary>
     public const string SecondVersion = "375347b";
 
+    /// <summary>The fixtures of builds between releases, and of the working tree.</summary>
+    public static IEnumerable<string> Unreleased => ["d039320", "dcb6dba", "current"];
+
     public string Root => root;
 
     public string DataDirectory => Path.Combine(root, "data");

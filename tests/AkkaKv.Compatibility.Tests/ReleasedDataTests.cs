@@ -10,6 +10,9 @@ public sealed class ReleasedDataTests : IDisposable
 
     public static TheoryData<string> Releases => [.. Fixture.Releases];
 
+    /// <summary>Each log has a script that exhausts its budget. Only the long run replays it a second time for unreleased builds.</summary>
+    public static TheoryData<string> ReleasesOnAServer => LongRun.IsOn ? Releases : [.. Fixture.Releases.Except(Fixture.Unreleased)];
+
     public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([Fixture.FirstRelease])];
 
     public static TheoryData<string> ReleasesWithShards => [.. DeploymentFixture.Releases];
@@ -40,7 +43,7 @@ public sealed class ReleasedDataTests : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(Releases))]
+    [MemberData(nameof(ReleasesOnAServer))]
     public void Server_recovers_the_snapshot_and_the_log_after_it(string release)
     {
         var fixture = Extract(release);

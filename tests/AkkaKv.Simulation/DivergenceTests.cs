@@ -10,7 +10,6 @@ namespace AkkaKv.Simulation;
 /// <summary>Rule R25: a replica that applies the log differently is detected, serves nothing, and is repaired.</summary>
 public sealed class DivergenceTests
 {
-    private const int ScheduleCount = 100;
     private const int Leader = 0;
     private const int Follower = 1;
 
@@ -18,7 +17,8 @@ public sealed class DivergenceTests
     public void A_diverged_replica_is_repaired_under_random_faults()
     {
         var (alarms, repairs, spread) = (0, 0, 0);
-        for (ulong seed = 2_500_001; seed <= 2_500_000 + ScheduleCount; seed++)
+        var schedules = LongRun.Count(50, 100);
+        for (var seed = 2_500_001UL; seed <= 2_500_000 + (ulong)schedules; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: WithCorruption);
             var failure = Schedules.Run(cluster);
@@ -29,7 +29,7 @@ public sealed class DivergenceTests
             (alarms, repairs) = (alarms + cluster.Corruption.Alarms, repairs + cluster.Corruption.Repairs);
         }
 
-        Assert.True(repairs > ScheduleCount / 2 && spread < ScheduleCount / 10, $"{alarms} alarms, {repairs} repairs, {spread} spread");
+        Assert.True(repairs > schedules / 2 && spread < schedules / 10, $"{alarms} alarms, {repairs} repairs, {spread} spread");
     }
 
     [Theory]

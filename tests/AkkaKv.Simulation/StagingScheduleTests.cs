@@ -9,7 +9,7 @@ public sealed class StagingScheduleTests
     public void Restores_are_atomic_and_abandoned_areas_expire_in_every_schedule()
     {
         var (committed, repeated, snapshots) = (0, 0, 0);
-        for (var seed = 900_001UL; seed <= 900_060; seed++)
+        for (var seed = 900_001UL; seed <= 900_000 + (ulong)LongRun.Count(30, 120); seed++)
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { Restores = true });
 

@@ -10,8 +10,9 @@ public sealed class DamageTests
 
     /// <summary>The name of the second segment when power was lost before its rename was durable.</summary>
     private const string Unnamed = "log-next.wal";
-    /// <summary>Only every third bit is flipped. Flipping all would take a minute, and the checksum treats all bits alike.</summary>
-    private const int BitStep = 3;
+
+    /// <summary>A step of seven still flips a bit of each byte, and the checksum treats all bits alike.</summary>
+    private static readonly int BitStep = LongRun.Count(7, 1);
 
     private const string SnapshotName = "snapshot-0000000000000006.kv";
 

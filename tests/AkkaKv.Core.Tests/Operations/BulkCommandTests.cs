@@ -32,9 +32,12 @@ public sealed class BulkCommandTests
         for (var from = 0; from < 100_000; from += 10_000)
         {
             var numbers = Enumerable.Range(from, 10_000).ToArray();
-            _log.Do(["SADD", "s", .. numbers.Select(i => $"m{i}")]);
-            _log.Do(["HSET", "h", .. numbers.SelectMany(i => new[] { $"m{i}", "" })]);
-            _log.Do(["ZADD", "z", .. numbers.SelectMany(i => new[] { $"{i % 1000 / 1e6}", $"m{i}" })]);
+            _log.Do(command.Split(' ')[1] switch
+            {
+                "s" => ["SADD", "s", .. numbers.Select(i => $"m{i}")],
+                "h" => ["HSET", "h", .. numbers.SelectMany(i => new[] { $"m{i}", "" })],
+                _ => ["ZADD", "z", .. numbers.SelectMany(i => new[] { $"{i % 1000 / 1e6}", $"m{i}" })],
+            });
         }
 
         var elements = Enumerable.Range(0, Count * step).Select(i => i % step == 0 ? $"{name}{i / step * 5}" : "1");

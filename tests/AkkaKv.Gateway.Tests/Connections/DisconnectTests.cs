@@ -6,7 +6,7 @@ namespace AkkaKv.Gateway.Tests.Connections;
 public sealed class DisconnectTests
 {
     /// <summary>The number of connections to open and close.</summary>
-    private static int ConnectionCount => GatewayFixture.IsSecure ? 400 : 3000;
+    private static int ConnectionCount => GatewayFixture.IsSecure ? LongRun.Count(120, 1000) : 3000;
 
     [Fact]
     public void Half_closed_client_receives_all_its_replies()

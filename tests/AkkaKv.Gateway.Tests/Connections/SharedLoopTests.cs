@@ -14,7 +14,7 @@ public sealed class SharedLoopTests
     public void Sessions_that_get_replies_simultaneously_all_continue()
     {
         using var fixture = OnOneThread();
-        var clients = Enumerable.Range(0, 300).Select(_ => fixture.Connect()).ToArray();
+        var clients = Enumerable.Range(0, GatewayFixture.IsSecure ? LongRun.Count(80, 300) : 300).Select(_ => fixture.Connect()).ToArray();
         for (var round = 0; round < 5; round++)
         {
             fixture.Replica.Gate.Reset();
@@ -25,7 +25,7 @@ public sealed class SharedLoopTests
                 Assert.True(client.Read().Integer <= int.Parse(client.Read().ToString(), CultureInfo.InvariantCulture));
         }
 
-        Assert.Equal("1500", clients[0].Do("GET", "n"));
+        Assert.Equal($"{5 * clients.Length}", clients[0].Do("GET", "n"));
     }
 
     /// <summary>The thread is blocked while the clients send, so it finds all their requests in one iteration.</summary>

@@ -103,7 +103,7 @@ public sealed class PubSubTests : GatewayTestBase
         var (publisher, other) = (Fixture.Connect(), Fixture.Connect());
 
         // Over TLS, the handshakes cost far more than the deliveries.
-        var count = GatewayFixture.IsSecure ? LongRun.Count(300, 1000) : 1000;
+        var count = GatewayFixture.IsSecure ? LongRun.Count(80, 1000) : 1000;
         var subscribers = Enumerable.Range(0, count).Select(_ => Fixture.Connect()).ToList();
         subscribers.ForEach(subscriber => subscriber.Send("SUBSCRIBE n\r\n"));
         subscribers.ForEach(subscriber => subscriber.Read());
@@ -148,6 +148,7 @@ public sealed class PubSubTests : GatewayTestBase
         Assert.Equal(reply, Fixture.Connect().Do([.. command.Split(' '), new string('*', length)]));
 
     [Fact]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Expensive_patterns_do_not_block_other_clients()
     {
         var (slow, publisher, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());

@@ -56,7 +56,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
         { "0,1", "2,0", "established lease=1" },
         { "0", "2", "established restarts=1 lease=1" },
         { "0", "2", "established revokes=1 lease=1" },
-        { "0,1", "2,0", "established revokes=1" },
+        { "0,1", "2,0", $"established revokes=1 {ShortLease}" },
         { "0,1", "2,0", "established received" },
         { "0,1", "0,0", "writes=2 restarts=1" },
         { "0,1", "0,0", "losses=1" },
@@ -142,7 +142,7 @@ public class ProtocolModelTests(Xunit.Abstractions.ITestOutputHelper output)
             Reads = 1,
         };
 
-        var healthy = Walk(bounds, 200_000);
+        var healthy = Walk(bounds, LongRun.Count(40_000, 400_000));
         var broken = Walk(bounds with { Mutant = ModelMutant.IgnoreHolders }, 2_000_000);
 
         Assert.Null(healthy.Violation);

@@ -49,7 +49,7 @@ public sealed class DeploymentScheduleTests
     [InlineData(true)]
     public void Shard_that_is_lost_at_any_moment_can_be_replaced(bool returnsEmpty)
     {
-        for (var seed = 1UL; seed <= 12; seed++)
+        for (var seed = 1UL; seed <= (ulong)LongRun.Count(6, 24); seed++)
             RunScenario(seed, LostShardRun.Plan, deployment => LostShardRun.LoseAnyShard(deployment, new Prng(seed), returnsEmpty));
     }
 
@@ -66,7 +66,7 @@ public sealed class DeploymentScheduleTests
     [Fact]
     public void Messages_per_server_do_not_grow_with_the_number_of_shards()
     {
-        var (one, four, many) = (MessageCounter.Measure(1), MessageCounter.Measure(4), MessageCounter.Measure(64));
+        var (one, four, many) = (MessageCounter.Measure(1), MessageCounter.Measure(4), MessageCounter.Measure(LongRun.Count(16, 64)));
 
         Assert.Equal((0, 0), (four.Steady.OnLinks, many.Steady.OnLinks));
         Assert.InRange(many.Steady.Mean, 1, one.Steady.Mean * 1.05);

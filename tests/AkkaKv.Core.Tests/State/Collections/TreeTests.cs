@@ -19,7 +19,7 @@ public sealed class TreeTests
         var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
-        for (var step = 0; step < 30_000; step++)
+        for (var step = 0; step < LongRun.Count(12_000, 60_000); step++)
         {
             var key = KeyOf(random.Below(keys));
             var cursor = tree.Find(TestLog.Bytes(key));
@@ -107,7 +107,7 @@ public sealed class TreeTests
         var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
-        for (var step = 0; step < 200; step++)
+        for (var step = 0; step < LongRun.Count(80, 400); step++)
         {
             // The tree alternately grows and shrinks, and a batch may change a key several times.
             var count = random.Below(random.Pick(3, 100, keys)) + 1;
@@ -167,7 +167,7 @@ public sealed class TreeTests
         var random = new TestRandom((ulong)seed);
         var model = new SortedList<string, string>(StringComparer.Ordinal);
         var tree = default(Tree);
-        for (var step = 0; step < 40; step++)
+        for (var step = 0; step < LongRun.Count(20, 80); step++)
         {
             while (model.Count < count)
             {

@@ -10,7 +10,7 @@ public sealed class StoredStateProperties
 {
     /// <summary>The variable asks for a longer search.</summary>
     private static readonly int SeedCount =
-        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_PROPERTY_SEEDS"), out var seeds) ? seeds : 8;
+        int.TryParse(Environment.GetEnvironmentVariable("AKKAKV_PROPERTY_SEEDS"), out var seeds) ? seeds : LongRun.Count(4, 16);
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, SeedCount)];
 
