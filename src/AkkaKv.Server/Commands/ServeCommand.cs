@@ -34,11 +34,17 @@ internal static class ServeCommand
             options = (options with { BindHost = bindHost }).ValidateSettings();
         if (!hasJoinOption && options.Join.IsEmpty && removed is not null)
             throw new ConfigurationProblemException("--discard-removed requires --join or the setting join, to find the cluster again");
-        removed?.Discard(options.ServerId, options.DataDirectory);
         if (!hasJoinOption && options.Join.IsEmpty)
             return await ServerRunner.RunAsync(StartingRoster.Apply(options)).ConfigureAwait(false);
 
         join = join with { Servers = hasJoinOption ? join.Servers : options.Join, OnProgress = Console.WriteLine };
+        if (removed is not null)
+        {
+            await removed.DiscardAsync(
+                options.ServerId, options.DataDirectory, cluster => RemovedData.IsRunningAsync(join.WithDefaultsOf(options), cluster))
+                .ConfigureAwait(false);
+        }
+
         var joining = new ClusterJoin(options, join) { IsFromSetting = !hasJoinOption };
         var result = await joining.TryAsync(CancellationToken.None).ConfigureAwait(false);
         if (result == JoinResult.Joined)

@@ -115,7 +115,7 @@ internal static class ServerCommandLine
         var data = Data("This server's data directory. Default: a subdirectory of the data-directory setting, named after the id.");
         var discard = Flag("--discard-damaged", "Move damaged data aside, and resynchronize from the other servers.");
         var discardRemoved = Flag(
-            "--discard-removed", "If this server was removed from its cluster, delete its data, and wait to be added again.");
+            "--discard-removed", "If this server was removed and its cluster still runs, delete its data, and wait to be added again.");
         var deployment = ServersOption.AsAddressList(new("--deployment")
         {
             Description = "Client addresses of shard 0. With them, --discard-removed also deletes the data of a shard that was removed.",
@@ -127,6 +127,11 @@ internal static class ServerCommandLine
         {
             config, server, data, discard, discardRemoved, deployment, bindHost,
         };
+        command.Validators.Add(parsed =>
+        {
+            if (parsed.GetResult(deployment) is not null && parsed.GetResult(discardRemoved) is null or { Implicit: true })
+                parsed.AddError("--deployment has an effect only with --discard-removed");
+        });
         var join = new JoinOption();
         command.SetAction((parsed, _) => ServeCommand.RunAsync(
             parsed.GetValue(config), parsed.GetValue(server), parsed.GetValue(data), parsed.GetValue(discard), parsed.GetValue(bindHost),

@@ -13,6 +13,7 @@ public sealed class ServerCommandLineTests
     [InlineData("--config", "a.conf", "--server", "1", "--server", "2")]
     [InlineData("serve", "--config", "a.conf", "--server", "1", "--colour")]
     [InlineData("serve", "--config", "a.conf", "--server", "1", "cluster")]
+    [InlineData("serve", "--config", "a.conf", "--deployment", "127.0.0.1:1")]
     [InlineData("cluster", "--server", "1")]
     [InlineData("cluster", "--discard-damaged")]
     [InlineData("cluster", "--data")]

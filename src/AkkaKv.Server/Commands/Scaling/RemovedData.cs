@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Hosting;
@@ -11,12 +12,17 @@ using AkkaKv.Transfer;
 namespace AkkaKv.Server.Commands.Scaling;
 
 /// <summary>
-/// Empties the data directory of a server that was removed, or whose shard was, so that the server can be added again. Either removal is
-/// final, and is committed only once other servers have all the data.
+/// Deletes the storage of a server that was removed, or whose shard was, so that the server can be added again. Either removal is final.
+/// But the others may have lost their data since, so the storage goes only while they answer.
 /// </summary>
 /// <param name="deployment">Servers of shard 0, which knows the removed shards; empty if the server belongs to no other shard.</param>
 internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, TextWriter output)
 {
+    /// <summary>How long a removed server looks for its cluster. It outlasts a failover, which its removal may have caused.</summary>
+    private static readonly TimeSpan ClusterTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
+
     public static bool IsRemovedShard(ShardDirectory? directory, string cluster) =>
         directory?.Shards.Where(listing => $"{listing.Cluster}" == cluster).ToList() is [_, ..] listings
         && listings.TrueForAll(static listing => listing.IsRemoved);
@@ -31,15 +37,33 @@ internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, Text
             RosterFile.Delete(files);
     }
 
+    /// <summary>Returns whether a cluster has a ready server at one of the addresses.</summary>
+    public static async Task<bool> IsRunningAsync(JoinOptions join, ClusterId cluster)
+    {
+        var initializer = new StoreInitializer(join, isForced: false, ClusterTimeout);
+        var started = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(started) < ClusterTimeout)
+        {
+            var survey = await initializer.AskAsync(join.Servers, CancellationToken.None, toleratesRefusal: true).ConfigureAwait(false);
+            if (survey.Servers.Any(server => server.Listing.IsReady && server.Listing.Cluster == $"{cluster}"))
+                return true;
+            await Task.Delay(RetryInterval).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+
     /// <summary>Changes nothing without proof of a removal.</summary>
+    /// <param name="isRunning">Returns whether the server's former cluster still serves.</param>
     /// <exception cref="StorageRefusedException">Another process uses the directory.</exception>
-    public void Discard(int id, string directory)
+    /// <exception cref="IOException">The server was removed, but its cluster does not answer.</exception>
+    public async Task DiscardAsync(int id, string directory, Func<ClusterId, Task<bool>> isRunning)
     {
         if (!Directory.Exists(directory))
             return;
         var files = LocalFiles.In(directory, EventLoop.IsPortable);
         using var directoryLock = files.Lock(FileNames.Lock);
-        if (FindRemoval(id, files) is not { } reason)
+        if (await FindRemovalAsync(id, directory, files, isRunning).ConfigureAwait(false) is not { } reason)
             return;
 
         output.WriteLine($"Deleting the data in {directory}, because {reason}");
@@ -47,24 +71,33 @@ internal sealed class RemovedData(ImmutableArray<ServerAddress> deployment, Text
         files.SyncDirectory();
 
         // Without its identity, what an interruption leaves cannot pass for a server's storage.
-        foreach (var name in files.List().Except([FileNames.Lock, FileNames.Discarding]).OrderBy(static name => name != FileNames.Identity))
+        foreach (var name in files.List().Where(IsDiscarded).OrderBy(static name => name != FileNames.Identity))
             files.DeleteDurably(name, pause: null);
         files.DeleteDurably(FileNames.Discarding, pause: null);
     }
 
-    private string? FindRemoval(int id, IFileSystem files)
+    /// <summary>The directory may also hold an operator's files, such as a backup.</summary>
+    private static bool IsDiscarded(string name) =>
+        FileNames.IsPartOfStorage(name) || FileNames.IsTemporary(name) || name == FileNames.InsecureCluster;
+
+    private async Task<string?> FindRemovalAsync(int id, string directory, IFileSystem files, Func<ClusterId, Task<bool>> isRunning)
     {
         if (files.List().Contains(FileNames.Discarding))
             return "an earlier start has begun to delete it";
-        if (StartingRoster.ReadIdentity(files) is not { } identity)
+        if (StartingRoster.ReadIdentity(files) is not { ClusterId: var cluster } identity)
             return null;
+        if (cluster != ClusterId.None && IsRemovedShard(ReadDirectory(), $"{cluster}"))
+            return "its shard was removed from the deployment";
 
         // The directory may be that of another server, which is still a member.
-        if (RosterFile.Read(files) is { } roster && roster.IdOf(identity.Server) == id && roster.HasRemoved(id))
-            return $"server {id} was removed from the cluster";
-        return identity.ClusterId != ClusterId.None && IsRemovedShard(ReadDirectory(), $"{identity.ClusterId}")
-            ? "its shard was removed from the deployment"
-            : null;
+        if (RosterFile.Read(files) is not { } roster || roster.IdOf(identity.Server) != id || !roster.HasRemoved(id))
+            return null;
+        return cluster == ClusterId.None || await isRunning(cluster).ConfigureAwait(false)
+            ? $"server {id} was removed from the cluster"
+            : throw new IOException(
+                $"Server {id} was removed from cluster {cluster}, which has no ready server at the addresses in join. The data in "
+                + $"{directory} is kept, because it may be the last copy. Start that cluster. If it is lost, see `akkakv recover`, or "
+                + "empty the directory.");
     }
 
     /// <summary>Makes one attempt. All servers may be restarting, so a shard must be able to start without the others.</summary>

@@ -23,25 +23,45 @@ public sealed class RemovedDataTests : IDisposable
     [InlineData(2, 1, true, false)]
     [InlineData(3, 1, true, false)] // Server 3 was started on the directory of server 2.
     [InlineData(9, 2, true, false)]
-    public void Data_is_deleted_only_if_its_own_server_was_removed(int id, byte ordinal, bool isFinal, bool isDeleted)
+    public async Task Data_is_deleted_only_if_its_own_server_was_removed(int id, byte ordinal, bool isFinal, bool isDeleted)
     {
-        var files = LocalFiles.In(_folder.Root, false);
-        new StorageIdentity(new(ordinal), new(Guid.NewGuid()), new(Guid.NewGuid())).Write(files);
-        RosterFile.Write(files, isFinal ? Leaving.EnterJoint().LeaveJoint() : Leaving);
+        var files = WriteStorage(ordinal, isFinal);
 
-        new RemovedData([], TextWriter.Null).Discard(id, _folder.Root);
+        await DiscardAsync(id, isClusterRunning: true);
 
         Assert.Equal(isDeleted ? [FileNames.Lock] : [FileNames.Identity, FileNames.Lock, FileNames.Roster], files.List());
     }
 
     [Fact]
-    public void Interrupted_deletion_is_completed()
+    public async Task Data_is_kept_while_the_cluster_does_not_run()
     {
-        _folder.Write(FileNames.Discarding, "");
-        _folder.Write(FileNames.NextSegment, "entries");
+        var files = WriteStorage(ordinal: 2, isFinal: true);
 
-        new RemovedData([], TextWriter.Null).Discard(1, _folder.Root);
+        var refusal = await Assert.ThrowsAsync<IOException>(() => DiscardAsync(3, isClusterRunning: false));
 
-        Assert.Equal([FileNames.Lock], Directory.GetFiles(_folder.Root).Select(Path.GetFileName));
+        Assert.Contains("may be the last copy", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal([FileNames.Identity, FileNames.Lock, FileNames.Roster], files.List());
     }
+
+    [Fact]
+    public async Task Interrupted_deletion_is_completed_and_spares_other_files()
+    {
+        foreach (var name in new[] { FileNames.Discarding, FileNames.NextSegment, FileNames.Spare(1), "monday.backup" })
+            _folder.Write(name, "");
+
+        await DiscardAsync(1, isClusterRunning: false);
+
+        Assert.Equal([FileNames.Lock, "monday.backup"], LocalFiles.In(_folder.Root, false).List());
+    }
+
+    private IFileSystem WriteStorage(byte ordinal, bool isFinal)
+    {
+        var files = LocalFiles.In(_folder.Root, false);
+        new StorageIdentity(new(ordinal), new(Guid.NewGuid()), new(Guid.NewGuid())).Write(files);
+        RosterFile.Write(files, isFinal ? Leaving.EnterJoint().LeaveJoint() : Leaving);
+        return files;
+    }
+
+    private Task DiscardAsync(int id, bool isClusterRunning) =>
+        new RemovedData([], TextWriter.Null).DiscardAsync(id, _folder.Root, _ => Task.FromResult(isClusterRunning));
 }
