@@ -38,6 +38,17 @@ public sealed class ConfigurationFileTests
     }
 
     [Fact]
+    public void Helm_chart_has_the_version_of_the_program()
+    {
+        var version = XDocument.Load(Path.Combine(Repository.Root, "Directory.Build.props")).Descendants("Version").Single().Value;
+
+        var chart = File.ReadAllLines(Path.Combine(Repository.Root, "deploy", "helm", "Chart.yaml"));
+
+        Assert.Contains($"version: {version}", chart);
+        Assert.Contains($"appVersion: {version}", chart);
+    }
+
+    [Fact]
     public void Build_files_do_not_use_the_current_time() => RuleAssert.NoLineMatches(
         "Builds must be reproducible, so these lines may not use DateTime:", Repository.WithExtension(".csproj", ".props", ".targets"),
         static line => line.Contains("DateTime", StringComparison.Ordinal));
