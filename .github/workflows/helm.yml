@@ -1,4 +1,4 @@
-# Takes the Helm chart through tests/helm/scenario.sh on kind. The runner has Docker, kind, helm and kubectl.
+# Takes the Helm chart through tests/helm/scenario.sh on kind. The runner has Docker, kind and kubectl.
 name: helm
 
 on:
@@ -19,4 +19,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           global-json-file: global.json
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.2.0
       - run: tests/helm/kind

@@ -47,7 +47,7 @@ class Pod:
         # This fails while an object that the pod refers to is missing, and is tried again.
         self.paths = {mount["mountPath"]: self.volume(mount["name"]) for mount in self.container["volumeMounts"]}
         self.environment = {}
-        for variable in self.container["env"]:
+        for variable in self.container.get("env", []):
             self.environment[variable["name"]] = self.value(variable)
 
         number = next(numbers)
@@ -97,7 +97,8 @@ class Pod:
     def start(self):
         command = ["ip", "netns", "exec", self.name, *PROGRAM, *map(self.expand, self.container["args"])]
         inherited = {name: value for name, value in os.environ.items() if name in ("PATH", "DOTNET_ROOT")}
-        environment = inherited | {"TMPDIR": str(self.paths["/tmp"]), "HOME": str(self.paths["/tmp"])} | self.environment
+        temporary = str(self.paths.get("/tmp", "/tmp"))
+        environment = inherited | {"TMPDIR": temporary, "HOME": temporary} | self.environment
         with open(f"logs/{self.name}.log", "a") as log:
             print(f"--- started at {time.strftime('%X')}", file=log, flush=True)
             self.process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -144,7 +145,8 @@ def host_names(pods):
     for service in api("services")["items"]:
         name, namespace, spec = service["metadata"]["name"], service["metadata"]["namespace"], service["spec"]
         for pod in pods:
-            is_selected = pod.namespace == namespace and spec.get("selector", {None: None}).items() <= pod.metadata["labels"].items()
+            labels = pod.metadata.get("labels", {})
+            is_selected = pod.namespace == namespace and spec.get("selector", {None: None}).items() <= labels.items()
             if is_selected and (pod.is_ready or spec.get("publishNotReadyAddresses")):
                 prefix = f"{pod.spec['hostname']}." if pod.spec.get("subdomain") == name else ""
                 yield f"{pod.address} {prefix}{name}.{namespace}.svc.cluster.local\n"

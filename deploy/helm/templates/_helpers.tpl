@@ -24,6 +24,11 @@
 {{ .Values.tls.existingSecret | default (printf "%s-tls" (include "akkakv.name" .)) }}
 {{- end }}
 
+{{/* The values that decide whether a Job or a new server can talk to the running servers. */}}
+{{- define "akkakv.login" -}}
+{{ toJson (list .Values.auth .Values.tls.existingSecret .Values.tls.clients) }}
+{{- end }}
+
 {{/* Selects all pods of the release. */}}
 {{- define "akkakv.selector" -}}
 app.kubernetes.io/name: akkakv

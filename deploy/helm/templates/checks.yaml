@@ -25,6 +25,19 @@
 {{- if and (gt (int $.Values.shards) 1) (eq .redisCluster "false") }}
 {{- fail (printf "The servers do not run in cluster mode yet, and their clients would get MOVED errors. %s" $steps) }}
 {{- end }}
+{{- /* The old pods restart only once the new ones are ready, and those could not join them. */}}
+{{- $scales := or (ne .replicas (toString $.Values.replicas)) (ne .shards (toString $.Values.shards)) }}
+{{- if and $scales (ne .login (include "akkakv.login" $)) }}
+{{- fail (printf "Scale, and change auth or tls, in separate upgrades. The release has replicas=%s and shards=%s." .replicas .shards) }}
+{{- end }}
+{{- /* A growth continues after Helm has timed out. But --reuse-values takes the last successful revision, and would reverse it. */}}
+{{- if or (gt (int .replicas) (int $.Values.replicas)) (gt (int .shards) (int $.Values.shards)) }}
+{{- $record := lookup "v1" "Secret" $.Release.Namespace (printf "sh.helm.release.v1.%s.v%s" $.Release.Name .revision) }}
+{{- if eq (dig "metadata" "labels" "status" "" $record) "failed" }}
+{{- $growth := printf "The failed revision %s has set replicas=%s and shards=%s, and this upgrade has fewer." .revision .replicas .shards }}
+{{- fail (printf "%s Upgrade with those numbers first, or return to the former ones with `helm rollback`." $growth) }}
+{{- end }}
+{{- end }}
 {{- if ne .clusterDomain $.Values.clusterDomain }}
 {{- fail (printf "clusterDomain is part of the members' addresses, and must stay %s." .clusterDomain) }}
 {{- end }}

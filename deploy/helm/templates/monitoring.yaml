@@ -32,5 +32,13 @@ metadata:
     {{- end }}
 spec:
   groups:
-    {{- required "The chart's alerts.yaml must be a symbolic link to deploy/alerts.yaml, or a copy." $rules.groups | toYaml | nindent 4 }}
+    {{- range required "The chart's alerts.yaml must be a symbolic link to deploy/alerts.yaml, or a copy." $rules.groups }}
+    - name: {{ .name }}
+      rules:
+        {{- range .rules }}
+        {{- if or $.Values.backup.target (ne .alert "AkkaKvNoBackup") }}
+        {{- list . | toYaml | nindent 8 }}
+        {{- end }}
+        {{- end }}
+    {{- end }}
 {{- end }}

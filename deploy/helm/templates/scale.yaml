@@ -5,10 +5,12 @@ kind: ConfigMap
 metadata:
   {{- include "akkakv.metadata" (list . "-layout") | nindent 2 }}
 data:
+  revision: {{ quote .Release.Revision }}
   shards: {{ quote .Values.shards }}
   replicas: {{ quote .Values.replicas }}
   redisCluster: {{ quote .Values.redisCluster }}
   clusterDomain: {{ quote .Values.clusterDomain }}
+  login: {{ include "akkakv.login" . | quote }}
   storage: {{ toJson .Values.storage | quote }}
 ---
 # Removes members and shards before their pods go. If it fails, Helm leaves the pods as they are.
