@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Akka.Hosting;
 using Akka.Persistence.Query;
+using AkkaKv.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -34,6 +35,19 @@ public sealed partial class ConfigurationTests(SharedStore shared) : Persistence
         Assert.Equal("deleted", await actor.DeleteAsync(1));
         Assert.Equal("2=y", await app.EventsAsync(app.Queries.CurrentAllEvents(null)));
         Assert.DoesNotContain("hidden", app.System.Settings.Config.ToString(includeFallback: true), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("info")]
+    [InlineData("hset")]
+    [InlineData("xadd")]
+    public async Task Write_that_lacks_a_permission_fails_without_a_trace(string command)
+    {
+        await Store.ExecuteAsync("ACL", ["SETUSER", Name, "on", ">hidden", "~*", "+@all", $"-{command}"]);
+        var app = await StartAsync(login: $",user={Name},password=hidden");
+
+        Assert.Contains(command, await app.Spawn().PersistAsync("x"), StringComparison.OrdinalIgnoreCase);
+        Assert.Empty(await Store.ListKeysAsync(Key("")).ToArrayAsync());
     }
 
     [Fact]

@@ -14,13 +14,14 @@ public sealed class FormatTests(SharedStore shared) : PersistenceTest(shared)
     [Fact]
     public async Task Format_1_is_read_and_continued()
     {
-        await Store.ExecuteAsync("HSET", [Key("state"), "format", 1, "offset", 5, "id:a", $"3 {Event.Length} {Guid.Empty:N}"]);
-        await Store.ExecuteAsync("XADD", [Key("events:a"), "2-0", "o", 5, "e", Event]);
-        await Store.ExecuteAsync("XADD", [Key("all"), "5-0", "p", "a", "s", 2, "n", Event.Length]);
-        await Store.ExecuteAsync("XADD", [Key("tag:red"), "5-0", "p", "a", "s", 2, "n", Event.Length]);
-        await Store.ExecuteAsync("XADD", [Key("ids"), "4-0", "p", "a"]);
-        var field = $"1:1:9:{Guid.Empty:N}:2:";
-        await Store.ExecuteAsync("HSET", [$"akkakv:snapshots:{Name}:a", field + 0, Payload[..6], field + 1, Payload[6..]]);
+        await Store.ExecuteAsync("HSET", [Key("state"), "format", 1, "offset", 5, "id:a", $"3 {Event.Length} 77"]);
+        await Store.ExecuteAsync("XADD", [Key("events:a"), "2-77", "o", 5, "e", Event]);
+        await Store.ExecuteAsync("XADD", [Key("all"), "5-77", "p", "a", "s", 2, "n", Event.Length]);
+        await Store.ExecuteAsync("XADD", [Key("tag:red"), "5-77", "p", "a", "s", 2, "n", Event.Length]);
+        await Store.ExecuteAsync("XADD", [Key("ids"), "4-66", "p", "a"]);
+        var snapshot = $"1:0000000000000000001:0000000000000000009:{Guid.Empty:N}:2";
+        await Store.ExecuteAsync(
+            "HSET", [$"akkakv:snapshots:{Name}:a", "newest", snapshot, $"{snapshot}:0", Payload[..6], $"{snapshot}:1", Payload[6..]]);
         var app = await StartAsync();
 
         var actor = app.Spawn();
@@ -31,6 +32,8 @@ public sealed class FormatTests(SharedStore shared) : PersistenceTest(shared)
         Assert.Equal((Offset.Sequence(5), 7, "red"), (envelope.Offset, envelope.Timestamp, Assert.Single(envelope.Tags)));
         Assert.Equal("5=x 6=y", await app.EventsAsync(app.Queries.CurrentAllEvents(null)));
         Assert.Equal(["a"], await app.ToArrayAsync(app.Queries.CurrentPersistenceIds()));
+        Assert.Equal("deleted", await actor.DeleteAsync(2));
+        Assert.Equal(1, (await Store.ExecuteAsync("XLEN", [Key("all")])).AsInt64());
     }
 
     [Fact]
@@ -40,7 +43,7 @@ public sealed class FormatTests(SharedStore shared) : PersistenceTest(shared)
         var actor = app.Spawn();
         await actor.Recovery;
         await Store.ExecuteAsync("HSET", [Key("state"), "format", 2]);
-        await Store.ExecuteAsync("HSET", [$"akkakv:snapshots:{Name}:b", "2:other", ""]);
+        await Store.ExecuteAsync("HSET", [$"akkakv:snapshots:{Name}:b", "newest", "2:other"]);
 
         Assert.Contains("has format 2", await actor.PersistAsync("x"), StringComparison.Ordinal);
         await Assert.ThrowsAsync<InvalidDataException>(app.Spawn().RecoveredAsync);

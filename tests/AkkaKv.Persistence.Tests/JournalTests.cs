@@ -92,6 +92,7 @@ public sealed class JournalTests(SharedStore shared) : PersistenceTest(shared)
 
         Assert.Equal("failed 1: The adapter has a bug.", await app.Spawn().PersistAsync("x", "bug"));
         Assert.Equal("@0", await app.Spawn().RecoveredAsync());
+        Assert.Equal("rejected 1", await app.Spawn().PersistAsync("null"));
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using Akka;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
 
@@ -38,6 +39,46 @@ public sealed class QueryTests(SharedStore shared) : PersistenceTest(shared)
         Assert.Equal("", await app.EventsAsync(app.Queries.CurrentAllEvents(Offset.Sequence(1))));
         await Assert.ThrowsAsync<InvalidOperationException>(() => app.EventsAsync(app.Queries.AllEvents(Offset.Sequence(2))));
         Assert.Throws<ArgumentException>(() => app.Queries.AllEvents(Offset.TimeBasedUuid(Guid.Empty)));
+    }
+
+    /// <param name="written">The events after the restore, which end before, at or behind the queries' offset.</param>
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Restore_fails_the_live_queries_that_would_skip_events_and_the_actor(int written)
+    {
+        var (app, keys) = (await StartAsync(isInProcess: true), new[] { "state", "all", "events:a", "tag:red", "tag:blue" });
+        var actor = app.Spawn();
+        await actor.PersistAsync("kept#red#blue");
+        await Task.WhenAll(keys.Select(key => Store.ExecuteAsync("COPY", [Key(key), Key($"backup:{key}")])));
+        await actor.PersistAsync("lost#red");
+
+        // The queries poll, because a blocked one would notice only after seconds that nothing has been written.
+        var (pause, restored, paused) = (false, new TaskCompletionSource(), 0);
+        Network.OnCommand = async (command, deliver) =>
+        {
+            if (command == "XREAD" && Volatile.Read(ref pause) && Interlocked.Increment(ref paused) > 0)
+                await restored.Task;
+            return command == "XREAD" ? throw FaultyNetwork.NoReply() : await deliver();
+        };
+        Source<EventEnvelope, NotUsed>[] queries =
+            [app.Queries.AllEvents(null), app.Queries.EventsByTag("red", null), app.Queries.EventsByPersistenceId("a", 0, long.MaxValue)];
+        var (affected, unaffected) = (Array.ConvertAll(queries, app.Follow), app.Follow(app.Queries.EventsByTag("blue", null)));
+        foreach (var next in affected)
+            Assert.Equal(("kept", "lost"), ((await next()).Event, (await next()).Event));
+        Volatile.Write(ref pause, true);
+        await Wait.UntilAsync(() => paused == affected.Length + 1);
+
+        await Task.WhenAll(keys.Select(key => Store.ExecuteAsync("COPY", [Key($"backup:{key}"), Key(key), "REPLACE"])));
+        Assert.Contains("A restore has removed", await actor.PersistAsync("stale"), StringComparison.Ordinal);
+        await app.Spawn().PersistAsync([.. Enumerable.Repeat("next#red", written)]);
+        restored.SetResult();
+
+        foreach (var next in affected)
+            Assert.Contains("would skip events", (await Assert.ThrowsAnyAsync<Exception>(next)).ToString(), StringComparison.Ordinal);
+        await app.Spawn().PersistAsync("new#blue");
+        Assert.Equal(("kept", "new"), ((await unaffected()).Event, (await unaffected()).Event));
     }
 
     [Theory]

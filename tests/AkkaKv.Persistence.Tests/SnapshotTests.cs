@@ -25,7 +25,7 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
         var loaded = (byte[])(await LoadAsync())!.Snapshot;
         Assert.True(state.AsSpan().SequenceEqual(loaded));
         Assert.IsType<DeleteSnapshotsSuccess>(await AskAsync(new DeleteSnapshots("a", SnapshotSelectionCriteria.Latest)));
-        Assert.Equal(0, await CountFieldsAsync());
+        Assert.Equal(0, (await Store.ExecuteAsync("EXISTS", [$"akkakv:snapshots:{Name}:a"])).AsInt64());
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
         Assert.Null(await LoadAsync(new(12, Noon.AddMinutes(10), 11)));
 
         await AskAsync(new DeleteSnapshot(new("a", 12, Noon)));
-        Assert.Equal(4, await CountFieldsAsync());
+        Assert.Equal(4, await CountPartsAsync());
         await AskAsync(new DeleteSnapshot(new("a", 12, DateTime.MinValue)));
         await AskAsync(new DeleteSnapshots("a", new(11, DateTime.MaxValue, 10)));
         Assert.Equal("s9", (await LoadAsync())!.Snapshot);
@@ -55,20 +55,20 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
         _app = await StartAsync();
         await SaveAsync(1, "good");
         var (requests, cleanup) = (0, new TaskCompletionSource());
-        Network.OnCommand = async (command, deliver) =>
+        Network.OnWrite(async deliver =>
         {
-            if (command == "HDEL")
+            if (++requests > 2)
                 await cleanup.Task;
-            return command == "HSET" && ++requests == 2 ? throw KeyValueStoreException.FromError("OOM full") : await deliver();
-        };
+            return requests == 2 ? throw KeyValueStoreException.FromError("OOM full") : await deliver();
+        });
 
         Assert.IsType<SaveSnapshotFailure>(await SaveAsync(1, new byte[1_000_000], Noon.AddDays(1)));
 
-        Assert.True(await CountFieldsAsync() > 1);
+        Assert.True(await CountPartsAsync() > 1);
         Assert.Equal("good @1", await (await StartAsync()).Spawn().RecoveredAsync());
         cleanup.SetResult();
         Assert.Equal("good", (await LoadAsync())!.Snapshot);
-        Assert.Equal(1, await CountFieldsAsync());
+        Assert.Equal(1, await CountPartsAsync());
     }
 
     [Fact]
@@ -101,18 +101,24 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
 
         Assert.Equal("xy z @3", await _app.Spawn().RecoveredAsync());
 
+        // A restore can leave a snapshot that is newer than the events.
         await SaveAsync(5, "ahead");
-        Assert.Contains("its snapshot is newer than its events", await _app.Spawn().PersistAsync("gap"), StringComparison.Ordinal);
+        Assert.Equal("stored 6", await _app.Spawn().PersistAsync("next"));
+        Assert.Equal("ahead next @6", await _app.Spawn().RecoveredAsync());
     }
 
     [Fact]
-    public async Task Serializer_that_an_embedded_server_has_disabled_is_explained()
+    public async Task Saving_and_loading_the_newest_snapshot_list_no_others()
     {
-        _app = await StartAsync("akka.actor.serializers.json = \"AkkaKv.Actors.RefusingSerializer, AkkaKv.Actors\"");
+        _app = await StartAsync();
+        await SaveAsync(9, "s9");
+        await SaveAsync(10, "s10");
 
-        var failure = Assert.IsType<SaveSnapshotFailure>(await SaveAsync(1, "x"));
+        Assert.Equal("s10", (await LoadAsync())!.Snapshot);
+        Assert.DoesNotContain("HKEYS", Network.Commands);
 
-        Assert.Contains("Call WithRemoting and WithClustering", failure.Cause.Message, StringComparison.Ordinal);
+        await SaveAsync(2, "late", Noon.AddDays(1));
+        Assert.Equal("s10", (await LoadAsync())!.Snapshot);
     }
 
     private Task<object> AskAsync(object request) =>
@@ -124,5 +130,6 @@ public sealed class SnapshotTests(SharedStore shared) : PersistenceTest(shared)
     private async Task<SelectedSnapshot?> LoadAsync(SnapshotSelectionCriteria? criteria = null) => Assert.IsType<LoadSnapshotResult>(
         await AskAsync(new LoadSnapshot("a", criteria ?? SnapshotSelectionCriteria.Latest, long.MaxValue))).Snapshot;
 
-    private async Task<long> CountFieldsAsync() => (await Store.ExecuteAsync("HLEN", [$"akkakv:snapshots:{Name}:a"])).AsInt64();
+    private async Task<long> CountPartsAsync() =>
+        (await Store.ExecuteAsync("HKEYS", [$"akkakv:snapshots:{Name}:a"])).AsList().Count(field => field.AsString() != "newest");
 }

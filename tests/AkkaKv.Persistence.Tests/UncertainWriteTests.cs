@@ -65,25 +65,14 @@ public sealed class UncertainWriteTests(SharedStore shared) : PersistenceTest(sh
     }
 
     [Fact]
-    public async Task Command_without_a_reply_is_sent_again_before_the_timeout()
-    {
-        Network.OnCommand = (_, _) => Network.Commands.Count == 1
-            ? new TaskCompletionSource<CommandReply>().Task
-            : Task.FromResult(CommandReply.FromNumber(1));
-        var store = new PluginStore(() => Network.Before(Store), TimeSpan.FromSeconds(6));
-
-        Assert.Equal(1, (await store.ExecuteAsync("HSET", [])).AsInt64());
-    }
-
-    [Fact]
     public async Task Timeout_names_the_last_failure()
     {
         Network.OnCommand = (_, _) => throw FaultyNetwork.NoReply();
-        var store = new PluginStore(() => Network.Before(Store), TimeSpan.FromMilliseconds(200));
+        var store = new PluginStore(() => Network.Before(Store), TimeSpan.FromMilliseconds(200), new TaskCompletionSource().Task);
 
-        var timeout = await Assert.ThrowsAsync<TimeoutException>(() => store.ExecuteAsync("HSET", []));
+        var timeout = await Assert.ThrowsAsync<TimeoutException>(() => store.ExecuteAsync("INFO", ["memory"]));
 
-        Assert.Equal("The store did not confirm HSET within 00:00:00.2000000: UNCERTAIN the connection was lost", timeout.Message);
+        Assert.Equal("The store did not confirm INFO within 00:00:00.2000000: UNCERTAIN the connection was lost", timeout.Message);
     }
 
     [Fact]

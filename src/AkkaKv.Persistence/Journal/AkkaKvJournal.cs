@@ -28,8 +28,12 @@ internal sealed class AkkaKvJournal : AsyncWriteJournal
         _eviction.CheckHealthAsync(_reader.ReadLastOffsetAsync, cancellationToken);
 
     public override async Task<long> ReadHighestSequenceNrAsync(
-        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        (await ReadHeadAfterWritesAsync(persistenceId, cancellationToken).ConfigureAwait(false)).HighestSequenceNr;
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        var head = await ReadHeadAfterWritesAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+        _writer.OnRecovery(head, snapshotSequenceNr: fromSequenceNr);
+        return head.HighestSequenceNr;
+    }
 
     public override async Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
@@ -71,8 +75,8 @@ internal sealed class AkkaKvJournal : AsyncWriteJournal
     protected override async Task DeleteMessagesToAsync(string persistenceId, long toSequenceNr, CancellationToken cancellationToken)
     {
         var head = await ReadHeadAfterWritesAsync(persistenceId, cancellationToken).ConfigureAwait(false);
-        await foreach (var page in _reader.ReadPagesAsync(head, 1, toSequenceNr, cancellationToken).ConfigureAwait(false))
-            await _writer.DeleteAsync(page, cancellationToken).ConfigureAwait(false);
+        var oldest = _reader.ReadPagesAsync(head, 1, toSequenceNr, cancellationToken).SelectMany(static page => page);
+        await _writer.DeleteAsync(persistenceId, oldest, cancellationToken).ConfigureAwait(false);
     }
 
     private Task<JournalHead> ReadHeadAfterWritesAsync(string persistenceId, CancellationToken cancellation) =>

@@ -16,6 +16,8 @@ internal sealed record EventRecord(long Timestamp, string Writer, string Manifes
         var (payload, tags) = persistent.Payload is Tagged tagged
             ? (tagged.Payload, tagged.Tags.Order(StringComparer.Ordinal).ToArray())
             : (persistent.Payload, []);
+        if (payload is null)
+            throw new ArgumentException("An event adapter has returned null, which Akka.NET cannot replay.");
         var timestamp = persistent.Timestamp > 0 ? persistent.Timestamp : DateTime.UtcNow.Ticks;
         return new(timestamp, persistent.WriterGuid ?? "", persistent.Manifest ?? "", tags, SerializedPayload.Of(system, payload));
     }
@@ -46,4 +48,9 @@ internal sealed record EventRecord(long Timestamp, string Writer, string Manifes
 }
 
 /// <summary>An event that has been read from the journal, and is still serialized.</summary>
-internal sealed record StoredEvent(string PersistenceId, long SequenceNr, long Offset, EventRecord Record);
+/// <param name="IndexId">The id of the event's index entries, whose number is its offset.</param>
+internal sealed record StoredEvent(string PersistenceId, long SequenceNr, EntryId IndexId, EventRecord Record)
+{
+    public static StoredEvent Of(string persistenceId, StreamEntry entry) =>
+        new(persistenceId, entry.Id.Number, entry.Id with { Number = entry[0].AsInt64() }, EventRecord.Decode(entry[1].AsBytes()!));
+}

@@ -6,7 +6,7 @@ namespace AkkaKv.Persistence;
 /// <summary>Reads the state of a journal, and the events of a persistence id.</summary>
 internal sealed class JournalReader(ICommandExecutor store, JournalKeys keys)
 {
-    /// <summary>The most entries of one read. It bounds the time of a step of a deletion too.</summary>
+    /// <summary>The most entries of one read.</summary>
     public const int PageEntriesMax = 500;
 
     /// <summary>The most bytes of events that are read at once, unless one event is larger.</summary>
@@ -16,7 +16,7 @@ internal sealed class JournalReader(ICommandExecutor store, JournalKeys keys)
     public async Task<JournalHead> ReadHeadAsync(string persistenceId, CancellationToken cancellation)
     {
         var reply = await JournalScripts.ReadHead
-            .RunAsync(store, [keys.State, keys.Events(persistenceId), keys.All], [persistenceId], cancellation).ConfigureAwait(false);
+            .RunAsync(store, [keys.State, keys.All, keys.Events(persistenceId)], [persistenceId], cancellation).ConfigureAwait(false);
         var items = JournalScripts.ItemsOf(reply, keys);
         return new(persistenceId, items[1].AsInt64(), items[2].AsInt64());
     }
@@ -56,8 +56,7 @@ internal sealed class JournalReader(ICommandExecutor store, JournalKeys keys)
     {
         var entries = await StreamEntry.ReadAsync(store, keys.Events(persistenceId), first, last, countMax, cancellation)
             .ConfigureAwait(false);
-        return Array.ConvertAll(
-            entries, entry => new StoredEvent(persistenceId, entry.Id, entry[0].AsInt64(), EventRecord.Decode(entry[1].AsBytes()!)));
+        return Array.ConvertAll(entries, entry => StoredEvent.Of(persistenceId, entry));
     }
 }
 

@@ -11,65 +11,92 @@ internal static class JournalScripts
     /// <summary>The version of the stored layout.</summary>
     public const string Format = "1";
 
-    /// <summary>Reads the head of the persistence id ARGV[1]. KEYS begins with the state, its events and the index of all events.</summary>
+    /// <summary>KEYS begins with the state and the index of all events. The first result of <c>head</c> is a refusal, or nil.</summary>
     private const string Preamble = $$"""
-        local field = 'id:' .. ARGV[1]
-        local state = redis.call('HMGET', KEYS[1], 'format', 'offset', field)
+        local state = redis.call('HMGET', KEYS[1], 'format', 'offset')
         if state[1] and state[1] ~= '{{Format}}' then return {'format', state[1]} end
-        local highest, largest, token = string.match(state[3] or '0 0 -', '^(%d+) (%d+) (.*)$')
-        largest = tonumber(largest)
-        if not state[1] and redis.call('EXISTS', KEYS[3]) == 1 then return {'missing', KEYS[1]} end
-        if (largest > 0) ~= (redis.call('EXISTS', KEYS[2]) == 1) then return {'missing', KEYS[largest > 0 and 2 or 1]} end
+        if not state[1] and redis.call('EXISTS', KEYS[2]) == 1 then return {'missing', KEYS[1]} end
+        local function head(id, events)
+          local highest, largest, token = string.match(redis.call('HGET', KEYS[1], 'id:' .. id) or '0 0 -', '^(%d+) (%d+) (.*)$')
+          largest = tonumber(largest)
+          local exists = redis.call('XLEN', events) > 0 or redis.call('EXISTS', events) == 1
+          if (largest > 0) ~= exists then return {'missing', largest > 0 and events or KEYS[1]} end
+          return nil, highest, largest, token
+        end
 
         """;
 
-    /// <summary>Returns the highest sequence number and the size of the largest event.</summary>
-    public static readonly StoreScript ReadHead = new(Preamble + "return {'ok', highest, largest}", isReadOnly: true);
+    /// <summary>Returns the highest sequence number and the size of the largest event of ARGV[1], whose events are KEYS[3].</summary>
+    public static readonly StoreScript ReadHead = new(Preamble + """
+        local refusal, highest, largest = head(ARGV[1], KEYS[3])
+        return refusal or {'ok', highest, largest}
+        """, isReadOnly: true);
 
     /// <summary>
-    /// KEYS continues with the persistence ids and the tags. ARGV continues with the token of the write, the highest sequence number before
-    /// and after it, and the sequence number, the data and the tags of each event.
+    /// Stores requests, and returns the outcome of each. KEYS continues with the persistence ids, the events of each request, and the tags.
+    /// ARGV has the token and then the requests. Each is a persistence id, its highest sequence number before and after, the number of
+    /// events, and the sequence number, the data and the tags of each event.
     /// </summary>
     /// <remarks>
-    /// A script is not rolled back after an error, so none may follow the first change. XLEN fails for a key of another type. Full memory
-    /// or disks refuse the first change, the sizes are those of valid arguments, and the store does roll back a script that is too costly.
+    /// A script is not rolled back after an error, so none may follow the first change. XLEN fails for a key of another type, and the
+    /// permission for HSET is checked. Full memory or disks refuse the first change, the sizes are those of valid arguments, and the store
+    /// does roll back a script that is too costly.
     /// </remarks>
     public static readonly StoreScript Append = new(Preamble + $$"""
-        if token == ARGV[2] then return {'ok'} end
-        if highest ~= ARGV[3] then return {'conflict', highest} end
-        for i = 2, #KEYS do redis.call('XLEN', KEYS[i]) end
-        local offset = state[2] or '0'
-        for i = 5, #ARGV, 3 do
-          local number, size = ARGV[i], #ARGV[i + 1]
-          offset = string.format('%d', offset + 1)
-          redis.call('XADD', KEYS[2], number, 'o', offset, 'e', ARGV[i + 1])
-          redis.call('XADD', KEYS[3], offset, 'p', ARGV[1], 's', number, 'n', size)
-          for tag in string.gmatch(ARGV[i + 2], '%d+') do
-            redis.call('XADD', KEYS[tonumber(tag)], offset, 'p', ARGV[1], 's', number, 'n', size)
+        if not redis.acl_check_cmd('HSET', KEYS[1], '', '') then return redis.error_reply('NOPERM the user may not run HSET') end
+        local outcomes, accepted, stored, at = {'ok'}, {}, {'ok'}, 2
+        while at <= #ARGV do
+          local events = KEYS[3 + #outcomes]
+          local outcome, highest, largest, token = head(ARGV[at], events)
+          if not outcome and token ~= ARGV[1] then
+            if highest == ARGV[at + 1] then accepted[#accepted + 1] = {at, events, largest} else outcome = {'conflict', highest} end
           end
-          if largest == 0 then redis.call('XADD', KEYS[4], offset, 'p', ARGV[1]) end
-          if size > largest then largest = size end
+          outcomes[#outcomes + 1] = outcome or stored
+          at = at + 4 + 3 * ARGV[at + 3]
         end
-        redis.call('HSET', KEYS[1], 'format', '{{Format}}', 'offset', offset, field, ARGV[4] .. ' ' .. largest .. ' ' .. ARGV[2])
-        return {'ok'}
+        if #accepted == 0 then return outcomes end
+        redis.call('XLEN', KEYS[2])
+        redis.call('XLEN', KEYS[3])
+        for i = 3 + #outcomes, #KEYS do redis.call('XLEN', KEYS[i]) end
+        local offset, suffix, heads = tonumber(state[2] or 0), '-' .. ARGV[1], {}
+        for n, request in ipairs(accepted) do
+          local at, events, largest = request[1], request[2], request[3]
+          local id = ARGV[at]
+          for i = at + 4, at + 3 + 3 * ARGV[at + 3], 3 do
+            offset = offset + 1
+            local number, size, position = ARGV[i], #ARGV[i + 1], string.format('%d', offset)
+            local entry = position .. suffix
+            redis.call('XADD', events, number .. suffix, 'o', position, 'e', ARGV[i + 1])
+            redis.call('XADD', KEYS[2], entry, 'p', id, 's', number, 'n', size)
+            if ARGV[i + 2] ~= '' then
+              for tag in string.gmatch(ARGV[i + 2], '%d+') do
+                redis.call('XADD', KEYS[tonumber(tag)], entry, 'p', id, 's', number, 'n', size)
+              end
+            end
+            if largest == 0 then redis.call('XADD', KEYS[3], entry, 'p', id) end
+            if size > largest then largest = size end
+          end
+          heads[2 * n - 1], heads[2 * n] = 'id:' .. id, string.format('%s %d %s', ARGV[at + 2], largest, ARGV[1])
+        end
+        redis.call('HSET', KEYS[1], 'format', '{{Format}}', 'offset', string.format('%d', offset), unpack(heads))
+        return outcomes
         """);
 
     /// <summary>
-    /// KEYS has the events, the index of all events and the tags. ARGV has the lowest sequence number that remains, and the offset and the
-    /// tags of each deleted event. The script adds nothing, so it works in a full store.
+    /// KEYS has the events, the index of all events and the tags. ARGV has the lowest sequence number that remains, and for each index the
+    /// number of its deleted entries and their ids. The script adds nothing, so it works in a full store.
     /// </summary>
     public static readonly StoreScript Delete = new("""
-        for i = 2, #ARGV, 2 do
-          redis.call('XDEL', KEYS[2], ARGV[i])
-          for tag in string.gmatch(ARGV[i + 1], '%d+') do redis.call('XDEL', KEYS[tonumber(tag)], ARGV[i]) end
-        end
-        for i = 3, #KEYS do
-          if redis.call('XLEN', KEYS[i]) == 0 then redis.call('DEL', KEYS[i]) end
+        local at = 2
+        for i = 2, #KEYS do
+          redis.call('XDEL', KEYS[i], unpack(ARGV, at + 1, at + ARGV[at]))
+          if i > 2 and redis.call('XLEN', KEYS[i]) == 0 then redis.call('DEL', KEYS[i]) end
+          at = at + 1 + ARGV[at]
         end
         return redis.call('XTRIM', KEYS[1], 'MINID', ARGV[1])
         """);
 
-    /// <summary>Returns the items of the reply to a script that begins with <see cref="Preamble"/>.</summary>
+    /// <summary>Returns the items of an outcome, or of the reply to a script that begins with <see cref="Preamble"/>.</summary>
     /// <exception cref="InvalidDataException">The journal has another format, or has lost a key.</exception>
     public static IReadOnlyList<CommandReply> ItemsOf(CommandReply reply, JournalKeys keys)
     {

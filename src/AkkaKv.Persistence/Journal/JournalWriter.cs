@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
+using Akka.Event;
 using Akka.Persistence;
 using AkkaKv.Hosting;
 
@@ -7,52 +9,76 @@ namespace AkkaKv.Persistence;
 /// <summary>Appends and deletes the events of a journal.</summary>
 internal sealed class JournalWriter(ExtendedActorSystem system, PluginSettings settings, JournalKeys keys)
 {
-    /// <summary>Atomic writes are combined into one script up to this size. A larger one would delay other writes.</summary>
-    private const int RequestBytesMax = 256 * 1024;
+    /// <summary>The events that one script deletes, in a few milliseconds.</summary>
+    private const int EventsPerDeletion = 500;
 
-    /// <summary>Atomic writes are combined into one script up to this many events, which an ordinary command can store.</summary>
-    private const int RequestEventsMax = 500;
+    private readonly AppendBatcher _batcher = new(settings.Store, keys);
+
+    /// <summary>The persistence ids that have recovered from a snapshot that is newer than their events, and not written since.</summary>
+    private readonly ConcurrentDictionary<string, (long Highest, long Snapshot)> _gaps = [];
+
+    /// <summary>Lets an actor continue after its snapshot if a restore has left that newer than its events.</summary>
+    public void OnRecovery(JournalHead head, long snapshotSequenceNr)
+    {
+        if (snapshotSequenceNr <= head.HighestSequenceNr)
+            return;
+        _gaps[head.PersistenceId] = (head.HighestSequenceNr, snapshotSequenceNr);
+        system.Log.Warning(
+            "'{0}' recovers from a snapshot at sequence number {1}, but its events in the journal '{2}' end at {3}, as after a restore. "
+            + "Queries will lack the events in between.", head.PersistenceId, snapshotSequenceNr, keys.Name, head.HighestSequenceNr);
+    }
 
     /// <summary>Stores the atomic writes of one persistence id in order, and stops at the first that fails.</summary>
     /// <returns>For each write, the reason why it was rejected, or null if it was stored.</returns>
     public async Task<Exception?[]> AppendAsync(IReadOnlyList<AtomicWrite> writes, CancellationToken cancellation)
     {
         var rejections = new Exception?[writes.Count];
-        var request = new Request(writes[0]);
+        var request = NewRequest(writes[0]);
         foreach (var (index, write) in writes.Index())
         {
             (var events, rejections[index]) = Encode(write);
-            if (index > 0 && !request.CanTake(write, events))
+            if (index > 0 && (write.LowestSequenceNr != request.Last + 1 || !(request.Size + AppendSize.Of(events)).FitsOneScript))
             {
                 await SendAsync(request, cancellation).ConfigureAwait(false);
-                request = new Request(write);
+                request = NewRequest(write);
             }
 
-            // The actor does not reuse the sequence numbers of a rejected write, so they are recorded too.
-            request.Add(write, events);
+            request.Add(events, write.HighestSequenceNr);
         }
 
         await SendAsync(request, cancellation).ConfigureAwait(false);
         return rejections;
     }
 
-    /// <summary>Deletes the oldest events of a persistence id, together with their index entries.</summary>
-    public Task DeleteAsync(StoredEvent[] oldest, CancellationToken cancellation)
+    /// <summary>Deletes the oldest events of a persistence id in steps, together with their index entries.</summary>
+    public async Task DeleteAsync(string persistenceId, IAsyncEnumerable<StoredEvent> oldest, CancellationToken cancellation)
     {
-        var declared = new ScriptKeys(keys, [keys.Events(oldest[0].PersistenceId), keys.All]);
-        List<CommandArgument> arguments = [oldest[^1].SequenceNr + 1];
-        foreach (var stored in oldest)
-            arguments.AddRange(stored.Offset, declared.Declare(stored.Record.Tags));
-        return JournalScripts.Delete.RunAsync(settings.Store, declared.All, arguments, cancellation);
+        var references = oldest.Select(static stored => (stored.SequenceNr, Id: stored.IndexId.ToString(), stored.Record.Tags));
+        await foreach (var step in references.Chunk(EventsPerDeletion).ConfigureAwait(false))
+        {
+            List<CommandArgument> declared = [keys.Events(persistenceId), keys.All];
+            List<CommandArgument> arguments = [step[^1].SequenceNr + 1, step.Length, .. step.Select(static stored => stored.Id)];
+            foreach (var tagged in from stored in step from tag in stored.Tags group stored.Id by tag)
+            {
+                declared.Add(keys.Tag(tagged.Key));
+                arguments.AddRange([tagged.Count(), .. tagged]);
+            }
+
+            await JournalScripts.Delete.RunAsync(settings.Store, declared, arguments, cancellation).ConfigureAwait(false);
+        }
     }
 
-    private static long SizeOf(EncodedEvent[] events) => events.Sum(static encoded => (long)encoded.Data.Length);
+    private static InvalidOperationException Conflict(AppendRequest request, long highest) => new(
+        $"The journal refused sequence number {request.Expected + 1} of '{request.PersistenceId}', whose highest is {highest}. "
+        + (highest > request.Expected ? "Another incarnation of the actor has written events." : "A restore has removed its last events.")
+        + " Start the actor again, so that it recovers.");
 
-    private static InvalidOperationException Conflict(Request request, long highest) => new(
-        $"The journal refused sequence number {request.First} of '{request.PersistenceId}', whose highest is {highest}. "
-        + (highest >= request.First
-            ? "Another incarnation of the actor has written events. Start the actor again to recover them."
-            : "Start the actor again. If that does not help, its snapshot is newer than its events, as after a restore: delete it."));
+    private AppendRequest NewRequest(AtomicWrite first)
+    {
+        var previous = first.LowestSequenceNr - 1;
+        var expected = _gaps.TryRemove(first.PersistenceId, out var gap) && gap.Snapshot == previous ? gap.Highest : previous;
+        return new(first.PersistenceId, keys.Events(first.PersistenceId), expected);
+    }
 
     /// <summary>Returns the events of a write; or none, and the reason for its rejection.</summary>
     private (EncodedEvent[] Events, Exception? Rejection) Encode(AtomicWrite write)
@@ -72,49 +98,17 @@ internal sealed class JournalWriter(ExtendedActorSystem system, PluginSettings s
             return ([], failure);
         }
 
-        if (SizeOf(events) <= settings.WriteBytesMax)
+        var bytes = AppendSize.Of(events).Bytes;
+        if (bytes <= settings.WriteBytesMax)
             return (events, null);
         return ([], new ArgumentException(
-            $"The write has {SizeOf(events)} bytes, but max-write-size is {settings.WriteBytesMax}. Persist less at once, or raise it."));
+            $"The write has {bytes} bytes, but max-write-size is {settings.WriteBytesMax}. Persist less at once, or raise it."));
     }
 
-    private async Task SendAsync(Request request, CancellationToken cancellation)
+    private async Task SendAsync(AppendRequest request, CancellationToken cancellation)
     {
-        // By the token, the script recognizes a repetition of the write that it has stored last.
-        var token = Guid.NewGuid().ToString("N");
-        var declared = new ScriptKeys(keys, [keys.State, keys.Events(request.PersistenceId), keys.All, keys.Ids]);
-        List<CommandArgument> arguments = [request.PersistenceId, token, request.First - 1, request.Last];
-        foreach (var encoded in request.Events)
-            arguments.AddRange(encoded.SequenceNr, encoded.Data, declared.Declare(encoded.Tags));
-
-        var reply = await JournalScripts.Append.RunAsync(settings.Store, declared.All, arguments, cancellation).ConfigureAwait(false);
+        var reply = await _batcher.AppendAsync(request, cancellation).ConfigureAwait(false);
         if (JournalScripts.ItemsOf(reply, keys) is [var status, var highest] && status.AsString() == "conflict")
             throw Conflict(request, highest.AsInt64());
-    }
-
-    private sealed record EncodedEvent(long SequenceNr, byte[] Data, string[] Tags);
-
-    /// <summary>Consecutive atomic writes that one script stores.</summary>
-    private sealed class Request(AtomicWrite first)
-    {
-        private long _bytes;
-
-        public string PersistenceId => first.PersistenceId;
-
-        public long First => first.LowestSequenceNr;
-
-        public long Last { get; private set; }
-
-        public List<EncodedEvent> Events { get; } = [];
-
-        public bool CanTake(AtomicWrite write, EncodedEvent[] events) => write.LowestSequenceNr == Last + 1
-            && Events.Count + events.Length <= RequestEventsMax && _bytes + SizeOf(events) <= RequestBytesMax;
-
-        public void Add(AtomicWrite write, EncodedEvent[] events)
-        {
-            Last = write.HighestSequenceNr;
-            Events.AddRange(events);
-            _bytes += SizeOf(events);
-        }
     }
 }

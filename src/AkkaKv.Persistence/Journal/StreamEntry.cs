@@ -4,24 +4,31 @@ using AkkaKv.Hosting;
 namespace AkkaKv.Persistence;
 
 /// <summary>An entry of one of a journal's streams. Its fields have a fixed order.</summary>
-/// <param name="Id">The first part of the id, which is a sequence number or an offset. The second part is always 0.</param>
 /// <param name="Fields">The names and the values.</param>
-internal readonly record struct StreamEntry(long Id, IReadOnlyList<CommandReply> Fields)
+internal readonly record struct StreamEntry(EntryId Id, IReadOnlyList<CommandReply> Fields)
 {
     /// <summary>Returns the value of the field at a position.</summary>
     public CommandReply this[int position] => Fields[(2 * position) + 1];
 
-    /// <summary>Reads the first entries between two ids, both inclusive.</summary>
+    /// <summary>Reads the first entries between two numbers, both inclusive.</summary>
     public static async Task<StreamEntry[]> ReadAsync(
-        ICommandExecutor store, CommandArgument key, long first, long last, int countMax, CancellationToken cancellation)
+        ICommandExecutor store, CommandArgument key, long first, long last, int countMax, CancellationToken cancellation) =>
+        ListOf(await store.ExecuteAsync("XRANGE", [key, first, last, "COUNT", countMax], cancellation).ConfigureAwait(false));
+
+    public static StreamEntry[] ListOf(CommandReply entries) =>
+        [.. from entry in entries.AsList() select new StreamEntry(EntryId.Parse(entry.AsList()[0].ToString()), entry.AsList()[1].AsList())];
+}
+
+/// <summary>The id of a stream entry.</summary>
+/// <param name="Number">A sequence number or an offset.</param>
+/// <param name="Token">The token of the write. It distinguishes the entry from one that takes its number after a restore.</param>
+internal readonly record struct EntryId(long Number, ulong Token)
+{
+    public static EntryId Parse(ReadOnlySpan<char> text)
     {
-        var reply = await store.ExecuteAsync("XRANGE", [key, first, last, "COUNT", countMax], cancellation).ConfigureAwait(false);
-        return [.. reply.AsList().Select(static entry => Parse(entry.AsList()))];
+        var dash = text.IndexOf('-');
+        return new(long.Parse(text[..dash], CultureInfo.InvariantCulture), ulong.Parse(text[(dash + 1)..], CultureInfo.InvariantCulture));
     }
 
-    private static StreamEntry Parse(IReadOnlyList<CommandReply> entry)
-    {
-        var id = entry[0].ToString().AsSpan();
-        return new(long.Parse(id[..id.IndexOf('-')], CultureInfo.InvariantCulture), entry[1].AsList());
-    }
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Number}-{Token}");
 }

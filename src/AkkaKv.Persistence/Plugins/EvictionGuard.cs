@@ -31,28 +31,15 @@ internal sealed class EvictionGuard(ICommandExecutor store)
 
     private async Task CheckAsync(CancellationToken cancellation)
     {
-        var policy = await ReadPolicyAsync(cancellation).ConfigureAwait(false);
-        var isSafe = policy?.StartsWith("allkeys", StringComparison.Ordinal) != true;
-        _hasPassed = isSafe;
-        if (!isSafe)
+        var info = await store.ExecuteAsync("INFO", ["memory"], cancellation).ConfigureAwait(false);
+        var evicting = info.ToString().Split("\r\n")
+            .FirstOrDefault(static line => line.StartsWith(PolicyField + "allkeys", StringComparison.Ordinal));
+        _hasPassed = evicting is null;
+        if (evicting is not null)
         {
             throw new InvalidOperationException(
-                $"The store's max-memory-policy is {policy}, which would evict events and snapshots. Use noeviction or a volatile policy.");
-        }
-    }
-
-    /// <summary>Returns null if the user may not run INFO.</summary>
-    private async Task<string?> ReadPolicyAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            var info = await store.ExecuteAsync("INFO", ["memory"], cancellation).ConfigureAwait(false);
-            var line = info.AsString()?.Split("\r\n").FirstOrDefault(static line => line.StartsWith(PolicyField, StringComparison.Ordinal));
-            return line?[PolicyField.Length..];
-        }
-        catch (KeyValueStoreException failure) when (failure.Message.StartsWith("NOPERM", StringComparison.Ordinal))
-        {
-            return null;
+                $"The store's max-memory-policy is {evicting[PolicyField.Length..]}, which would evict events and snapshots. "
+                + "Use noeviction or a volatile policy.");
         }
     }
 }

@@ -36,7 +36,7 @@ internal sealed record PluginSettings(string Name, int WriteBytesMax, PluginStor
             ? setup.Value.Options.GetValueOrDefault(config.GetString(PersistenceSetup.Key, ""))
             : null;
         var connectionString = config.GetString("connection-string", options?.ConnectionString);
-        return new(name, (int)writeBytesMax, new PluginStore(Resolve, callTimeout * ShareOfCallTimeout));
+        return new(name, (int)writeBytesMax, new PluginStore(Resolve, callTimeout * ShareOfCallTimeout, system.WhenTerminated));
 
         ICommandExecutor Resolve()
         {

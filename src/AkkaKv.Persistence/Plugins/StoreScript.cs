@@ -6,13 +6,14 @@ using AkkaKv.Hosting;
 namespace AkkaKv.Persistence;
 
 /// <summary>A Lua script that is called by its hash, so that its source is not sent and logged with every write.</summary>
-/// <param name="source">The script.</param>
+/// <param name="source">The script, which must be idempotent.</param>
 /// <param name="isReadOnly">True for a script that need not go through the log.</param>
 [SuppressMessage("Security", "CA5350", Justification = "The Redis protocol identifies a script by its SHA-1.")]
 internal sealed class StoreScript(string source, bool isReadOnly = false)
 {
-    private readonly CommandArgument _source = source;
-    private readonly CommandArgument _hash = Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(source)));
+    private readonly CommandArgument _source = CommandArgument.RepeatableScript(source);
+    private readonly CommandArgument _hash =
+        CommandArgument.RepeatableScript(Convert.ToHexStringLower(SHA1.HashData(Encoding.UTF8.GetBytes(source))));
 
     public async Task<CommandReply> RunAsync(
         ICommandExecutor store, IReadOnlyList<CommandArgument> keys, IEnumerable<CommandArgument> arguments, CancellationToken cancellation)

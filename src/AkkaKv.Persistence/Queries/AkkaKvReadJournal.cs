@@ -82,7 +82,7 @@ public sealed class AkkaKvReadJournal :
 
     private IEnumerable<EventEnvelope> Adapt(StoredEvent stored)
     {
-        var (persistenceId, sequenceNr, offset, record) = stored;
+        var (persistenceId, sequenceNr, (offset, _), record) = stored;
         var payload = record.Payload.Deserialize(_system);
         return _adapters.Get(payload.GetType()).FromJournal(payload, record.Manifest).Events
             .Select(adapted => new EventEnvelope(new Sequence(offset), persistenceId, sequenceNr, adapted, record.Timestamp, record.Tags));

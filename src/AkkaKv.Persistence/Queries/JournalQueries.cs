@@ -33,20 +33,12 @@ internal sealed class JournalQueries(PluginStore store, JournalKeys keys)
     public async IAsyncEnumerable<StoredEvent> ByPersistenceIdAsync(
         string persistenceId, long first, long last, bool isLive, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        first = Math.Max(first, 1);
-        while (first <= last)
+        var position = new QueryPosition(store, keys, offset: 0);
+        await foreach (var page in ReadEventsAsync(persistenceId, Math.Max(first, 1), last, isLive, cancellation).ConfigureAwait(false))
         {
-            var head = await _reader.ReadHeadAsync(persistenceId, cancellation).ConfigureAwait(false);
-            await foreach (var page in _reader.ReadPagesAsync(head, first, last, cancellation).ConfigureAwait(false))
-            {
-                foreach (var stored in page)
-                    yield return stored;
-            }
-
-            if (!isLive || head.HighestSequenceNr >= last)
-                break;
-            first = Math.Max(first, head.HighestSequenceNr + 1);
-            await WaitForEntryAsync(keys.Events(persistenceId), first - 1, cancellation).ConfigureAwait(false);
+            await position.AdvanceAsync(page is [.., var newest] ? newest.IndexId : null, cancellation).ConfigureAwait(false);
+            foreach (var stored in page)
+                yield return stored;
         }
     }
 
@@ -58,83 +50,110 @@ internal sealed class JournalQueries(PluginStore store, JournalKeys keys)
         var index = tag is null ? keys.All : keys.Tag(tag);
         await foreach (var page in ReadIndexAsync(index, after, isLive, cancellation).ConfigureAwait(false))
         {
-            foreach (var ranges in Plan(page))
+            foreach (var group in Plan(page))
             {
                 // An event that has been deleted since its index entry was read is absent from its range.
-                var reads = ranges.Select(
-                    range => _reader.ReadAsync(range.PersistenceId, range.First, range.Last, page.Length, cancellation));
-                foreach (var stored in (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(static events => events))
+                var events = new List<StoredEvent[]>();
+                foreach (var ranges in group.Chunk(ConcurrentReadsMax))
+                {
+                    var reads = ranges.Select(
+                        range => _reader.ReadAsync(range.PersistenceId, range.First, range.Last, page.Length, cancellation));
+                    events.AddRange(await Task.WhenAll(reads).ConfigureAwait(false));
+                }
+
+                foreach (var stored in events.SelectMany(static range => range).OrderBy(static stored => stored.IndexId.Number))
                     yield return stored;
             }
         }
     }
 
-    /// <summary>Divides index entries into ranges of consecutive events, and those into groups that are read at the same time.</summary>
+    /// <summary>Divides index entries into groups that are held in memory together, and those into ranges of consecutive events.</summary>
     private static IEnumerable<List<EventRange>> Plan(StreamEntry[] references)
     {
-        var (ranges, bytes) = (new List<EventRange>(), 0L);
+        var (ranges, lastRanges, bytes) = (new List<EventRange>(), new Dictionary<string, int>(), 0L);
         foreach (var reference in references)
         {
             var (persistenceId, sequenceNr, size) = (reference[0].ToString(), reference[1].AsInt64(), reference[2].AsInt64());
-            if (ranges.Count == ConcurrentReadsMax || (ranges.Count > 0 && bytes + size > JournalReader.PageBytesMax))
+            if (ranges.Count > 0 && bytes + size > JournalReader.PageBytesMax)
             {
                 yield return ranges;
-                (ranges, bytes) = ([], 0);
+                (ranges, lastRanges, bytes) = ([], [], 0);
             }
 
-            if (ranges is [.., var previous] && previous.PersistenceId == persistenceId && previous.Last + 1 == sequenceNr)
-                ranges[^1] = previous with { Last = sequenceNr };
-            else
-                ranges.Add(new(persistenceId, sequenceNr, sequenceNr));
             bytes += size;
+            if (lastRanges.TryGetValue(persistenceId, out var at) && ranges[at].Last + 1 == sequenceNr)
+            {
+                ranges[at] = ranges[at] with { Last = sequenceNr };
+                continue;
+            }
+
+            lastRanges[persistenceId] = ranges.Count;
+            ranges.Add(new(persistenceId, sequenceNr, sequenceNr));
         }
 
         yield return ranges;
     }
 
-    private async IAsyncEnumerable<StreamEntry[]> ReadIndexAsync(
-        CommandArgument index, long after, bool isLive, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Yields pages of a persistence id's events, and an empty one whenever a live query has waited in vain.</summary>
+    private async IAsyncEnumerable<StoredEvent[]> ReadEventsAsync(
+        string persistenceId, long first, long last, bool isLive, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var lastOffset = await _reader.ReadLastOffsetAsync(cancellation).ConfigureAwait(false);
-        if (after > lastOffset)
+        while (first <= last)
         {
-            throw new InvalidOperationException(
-                $"The query would skip events: it begins after offset {after}, but the journal '{keys.Name}' ends at {lastOffset}. "
-                + "The offset is from another journal, or from before a restore.");
-        }
-
-        var end = isLive ? long.MaxValue : lastOffset;
-        while (after < end)
-        {
-            var page = await StreamEntry.ReadAsync(store, index, after + 1, end, JournalReader.PageEntriesMax, cancellation)
-                .ConfigureAwait(false);
-            if (page.Length > 0)
+            var head = await _reader.ReadHeadAsync(persistenceId, cancellation).ConfigureAwait(false);
+            await foreach (var page in _reader.ReadPagesAsync(head, first, last, cancellation).ConfigureAwait(false))
             {
-                after = page[^1].Id;
+                first = page[^1].SequenceNr + 1;
                 yield return page;
             }
 
-            if (page.Length == JournalReader.PageEntriesMax)
-                continue;
-            if (!isLive)
+            if (!isLive || head.HighestSequenceNr >= last)
                 break;
-            await WaitForEntryAsync(index, after, cancellation).ConfigureAwait(false);
+
+            // The size of the next events is unknown, so only one is read before the head is read again.
+            var next = await FollowAsync(keys.Events(persistenceId), first - 1, countMax: 1, cancellation).ConfigureAwait(false);
+            first = next is [var entry] ? entry.Id.Number + 1 : first;
+            yield return [.. from found in next where found.Id.Number <= last select StoredEvent.Of(persistenceId, found)];
         }
     }
 
-    /// <summary>Waits until a stream may have an entry after an id.</summary>
-    private async Task WaitForEntryAsync(CommandArgument key, long after, CancellationToken cancellation)
+    private async IAsyncEnumerable<StreamEntry[]> ReadIndexAsync(
+        CommandArgument index, long after, bool isLive, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        const int CountMax = JournalReader.PageEntriesMax;
+        var position = new QueryPosition(store, keys, after);
+        await position.AdvanceAsync(null, cancellation).ConfigureAwait(false);
+        var end = await _reader.ReadLastOffsetAsync(cancellation).ConfigureAwait(false);
+        while (isLive || position.Offset < end)
+        {
+            var page = await (isLive
+                ? FollowAsync(index, position.Offset, CountMax, cancellation)
+                : StreamEntry.ReadAsync(store, index, position.Offset + 1, end, CountMax, cancellation)).ConfigureAwait(false);
+            await position.AdvanceAsync(page is [.., var last] ? last.Id : null, cancellation).ConfigureAwait(false);
+            yield return page;
+            if (!isLive && page.Length < CountMax)
+                break;
+        }
+    }
+
+    /// <summary>Reads the first entries of a stream after a number. If there are none, it waits for them for a while.</summary>
+    private async Task<StreamEntry[]> FollowAsync(CommandArgument key, long after, int countMax, CancellationToken cancellation)
     {
         try
         {
             // Links between shards carry no blocking commands, so the key is passed as a local one.
-            await store.Direct.ExecuteAsync("XREAD", ["COUNT", 1, "BLOCK", BlockMilliseconds, "STREAMS", key.Bytes, after], cancellation)
-                .ConfigureAwait(false);
+            CommandArgument[] arguments =
+                ["COUNT", countMax, "BLOCK", BlockMilliseconds, "STREAMS", key.Bytes, new EntryId(after, ulong.MaxValue).ToString()];
+            var streams = await store.Direct.ExecuteAsync("XREAD", arguments, cancellation).ConfigureAwait(false);
+            return streams.AsList() is [var stream] ? StreamEntry.ListOf(stream.AsList()[1]) : [];
         }
         catch (KeyValueStoreException)
         {
-            // The journal is on another shard than the embedded server, or the store has a problem, which the next read reports.
-            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            // The journal is on another shard than the embedded server, or the store has a problem, which this read reports.
+            var entries = await StreamEntry.ReadAsync(store, key, after + 1, long.MaxValue, countMax, cancellation).ConfigureAwait(false);
+            if (entries.Length == 0)
+                await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+            return entries;
         }
     }
 

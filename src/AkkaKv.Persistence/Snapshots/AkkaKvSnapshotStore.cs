@@ -24,7 +24,7 @@ internal sealed class AkkaKvSnapshotStore : SnapshotStore
     }
 
     public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
-        _eviction.CheckHealthAsync(cancellation => _hashes.ListAsync("", cancellation), cancellationToken);
+        _eviction.CheckHealthAsync(cancellation => _hashes.FindNewestAsync("", cancellation), cancellationToken);
 
     protected override Task<SelectedSnapshot?> LoadAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
@@ -38,7 +38,9 @@ internal sealed class AkkaKvSnapshotStore : SnapshotStore
             await _eviction.RequireSafePolicyAsync(cancellationToken).ConfigureAwait(false);
 
             // The listing precedes the write, so that two concurrent saves cannot both delete the other.
-            var earlier = await _hashes.ListAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+            var newest = await _hashes.FindNewestAsync(persistenceId, cancellationToken).ConfigureAwait(false);
+            var replaces = newest?.SequenceNr >= sequenceNr;
+            var earlier = replaces ? await _hashes.ListAsync(persistenceId, cancellationToken).ConfigureAwait(false) : [];
             await _hashes.WriteAsync(persistenceId, sequenceNr, metadata.Timestamp.Ticks, payload, cancellationToken).ConfigureAwait(false);
             await _hashes.DeleteAsync(persistenceId, earlier.Where(listed => listed.Snapshot.SequenceNr == sequenceNr), cancellationToken)
                 .ConfigureAwait(false);
@@ -67,19 +69,22 @@ internal sealed class AkkaKvSnapshotStore : SnapshotStore
     private async Task<SelectedSnapshot?> LoadLatestAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellation)
     {
-        while (true)
+        var candidate = await _hashes.FindNewestAsync(persistenceId, cancellation).ConfigureAwait(false);
+        while (candidate is { } snapshot)
         {
-            var listing = await _hashes.ListAsync(persistenceId, cancellation).ConfigureAwait(false);
-            var match = listing.Where(listed => listed.IsComplete && listed.Snapshot.Matches(criteria))
-                .MaxBy(static listed => (listed.Snapshot.SequenceNr, listed.Snapshot.Ticks, listed.Snapshot.SaveId));
-            if (match?.Snapshot is not { } snapshot)
-                return null;
-            if (await _hashes.ReadAsync(persistenceId, snapshot, cancellation).ConfigureAwait(false) is { } payload)
+            if (snapshot.Matches(criteria)
+                && await _hashes.ReadAsync(persistenceId, snapshot, cancellation).ConfigureAwait(false) is { } payload)
             {
                 var metadata = new SnapshotMetadata(persistenceId, snapshot.SequenceNr, new DateTime(snapshot.Ticks, DateTimeKind.Utc));
                 return new SelectedSnapshot(metadata, payload.Deserialize(_system));
             }
+
+            var listing = await _hashes.ListAsync(persistenceId, cancellation).ConfigureAwait(false);
+            candidate = listing.Where(listed => listed.IsComplete && listed.Snapshot.Matches(criteria))
+                .MaxBy(static listed => listed.Snapshot.Name, StringComparer.Ordinal)?.Snapshot;
         }
+
+        return null;
     }
 
     private Task DeleteWhereAsync(string persistenceId, Func<ListedSnapshot, bool> isDeleted, CancellationToken cancellation) =>

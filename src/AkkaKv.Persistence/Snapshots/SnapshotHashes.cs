@@ -13,12 +13,33 @@ internal sealed class SnapshotHashes(ICommandExecutor store, string name)
 
     private const int FieldsPerDeletion = 500;
 
+    /// <summary>The field that names the newest snapshot whose save has begun. That may be incomplete, or may have been deleted.</summary>
+    private const string Newest = "newest";
+
+    /// <summary>ARGV has the name of the snapshot, and then fields and their values.</summary>
+    private static readonly StoreScript WriteParts = new($"""
+        local newest = redis.call('HGET', KEYS[1], '{Newest}') or ''
+        return redis.call('HSET', KEYS[1], '{Newest}', newest > ARGV[1] and newest or ARGV[1], unpack(ARGV, 2))
+        """);
+
+    private static readonly StoreScript DeleteParts = new($"""
+        redis.call('HDEL', KEYS[1], unpack(ARGV))
+        if redis.call('HLEN', KEYS[1]) == 1 then redis.call('HDEL', KEYS[1], '{Newest}') end
+        """);
+
+    /// <summary>Returns a snapshot that is at least as new as all that exist; null if none does.</summary>
+    public async Task<StoredSnapshot?> FindNewestAsync(string persistenceId, CancellationToken cancellation)
+    {
+        var name = await store.ExecuteAsync("HGET", [Key(persistenceId), Newest], cancellation).ConfigureAwait(false);
+        return name.IsNull ? null : StoredSnapshot.Parse(name.ToString());
+    }
+
     public async Task<ListedSnapshot[]> ListAsync(string persistenceId, CancellationToken cancellation)
     {
         var fields = await store.ExecuteAsync("HKEYS", [Key(persistenceId)], cancellation).ConfigureAwait(false);
         return
         [
-            .. fields.AsList().Select(static field => field.ToString()).GroupBy(StoredSnapshot.OfField)
+            .. fields.AsList().Select(static field => field.ToString()).Where(static field => field != Newest).GroupBy(StoredSnapshot.Parse)
                 .Select(static group => new ListedSnapshot(group.Key, [.. group])),
         ];
     }
@@ -30,18 +51,18 @@ internal sealed class SnapshotHashes(ICommandExecutor store, string name)
         var snapshot = new StoredSnapshot(sequenceNr, ticks, Guid.CreateVersion7(), ((data.Length - 1) / PartBytes) + 1);
         foreach (var parts in RequestsOf(snapshot))
         {
-            List<CommandArgument> arguments = [Key(persistenceId)];
+            List<CommandArgument> arguments = [snapshot.Name];
             foreach (var part in parts)
             {
                 var rest = data[(part * PartBytes)..];
                 arguments.AddRange(snapshot.Field(part), rest[..Math.Min(rest.Length, PartBytes)]);
             }
 
-            await store.ExecuteAsync("HSET", arguments, cancellation).ConfigureAwait(false);
+            await WriteParts.RunAsync(store, [Key(persistenceId)], arguments, cancellation).ConfigureAwait(false);
         }
     }
 
-    /// <summary>Returns null if the snapshot has been deleted since it was listed.</summary>
+    /// <summary>Returns null if a part of the snapshot is missing.</summary>
     public async Task<SerializedPayload?> ReadAsync(string persistenceId, StoredSnapshot snapshot, CancellationToken cancellation)
     {
         using var data = new MemoryStream();
@@ -67,7 +88,7 @@ internal sealed class SnapshotHashes(ICommandExecutor store, string name)
     {
         var fields = snapshots.OrderBy(static listed => listed.Snapshot.SequenceNr).SelectMany(static listed => listed.Fields);
         foreach (var chunk in fields.Chunk(FieldsPerDeletion))
-            await store.ExecuteAsync("HDEL", [Key(persistenceId), .. chunk], cancellation).ConfigureAwait(false);
+            await DeleteParts.RunAsync(store, [Key(persistenceId)], [.. chunk], cancellation).ConfigureAwait(false);
     }
 
     private static IEnumerable<int[]> RequestsOf(StoredSnapshot snapshot) => Enumerable.Range(0, snapshot.PartCount).Chunk(PartsPerRequest);

@@ -15,20 +15,21 @@ internal readonly record struct StoredSnapshot(long SequenceNr, long Ticks, Guid
 {
     private const string Format = "1";
 
-    /// <summary>Returns the snapshot to which a field belongs.</summary>
-    /// <exception cref="InvalidDataException">The field has another format.</exception>
-    public static StoredSnapshot OfField(string field)
+    /// <summary>The beginning of the names of its fields. Names sort by sequence number and then by time.</summary>
+    public string Name => string.Create(CultureInfo.InvariantCulture, $"{Format}:{SequenceNr:D19}:{Ticks:D19}:{SaveId:N}:{PartCount}");
+
+    /// <summary>Returns the snapshot that has a name or a field.</summary>
+    /// <exception cref="InvalidDataException">The text has another format.</exception>
+    public static StoredSnapshot Parse(string text)
     {
         var invariant = CultureInfo.InvariantCulture;
-        return field.Split(':') is [Format, var sequenceNr, var ticks, var saveId, var partCount, _]
+        return text.Split(':') is [Format, var sequenceNr, var ticks, var saveId, var partCount, ..]
             ? new(long.Parse(sequenceNr, invariant), long.Parse(ticks, invariant), Guid.Parse(saveId), int.Parse(partCount, invariant))
             : throw new InvalidDataException(
-                $"The snapshot field '{field}' does not have format {Format}, the only one that this release knows. "
-                + "Upgrade AkkaKv.Persistence.");
+                $"The snapshot '{text}' does not have format {Format}, the only one that this release knows. Upgrade AkkaKv.Persistence.");
     }
 
-    public CommandArgument Field(int part) =>
-        string.Create(CultureInfo.InvariantCulture, $"{Format}:{SequenceNr}:{Ticks}:{SaveId:N}:{PartCount}:{part}");
+    public CommandArgument Field(int part) => string.Create(CultureInfo.InvariantCulture, $"{Name}:{part}");
 
     public bool Matches(SnapshotSelectionCriteria criteria) =>
         SequenceNr >= criteria.MinSequenceNr && SequenceNr <= criteria.MaxSequenceNr

@@ -2,7 +2,7 @@ using Akka.Persistence.Journal;
 
 namespace AkkaKv.Persistence.Tests;
 
-/// <summary>Tags <c>x#red#blue</c> with red and blue and stores x, reads <c>x+y</c> as two events, and fails for <c>bug</c>.</summary>
+/// <summary>Tags <c>x#red#blue</c> and stores x, reads <c>x+y</c> as two events, and fails for <c>bug</c> and <c>null</c>.</summary>
 internal sealed class TestAdapter : IEventAdapter
 {
     public string Manifest(object evt) => evt is string text && text.Contains('+', StringComparison.Ordinal) ? "sum" : "";
@@ -10,6 +10,7 @@ internal sealed class TestAdapter : IEventAdapter
     public object ToJournal(object evt) => ((string)evt).Split('#') switch
     {
         ["bug"] => throw new InvalidOperationException("The adapter has a bug."),
+        ["null"] => null!,
         [var text, _, ..] and var parts => new Tagged(text, parts[1..]),
         _ => evt,
     };

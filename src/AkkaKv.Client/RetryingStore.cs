@@ -1,10 +1,10 @@
 using AkkaKv.Hosting;
 
-namespace AkkaKv.Coordination;
+namespace AkkaKv.Client;
 
 /// <summary>
-/// Repeats a command until the store replies or the caller cancels, which is safe for the commands of a lock. The split brain resolver
-/// downs its own side after one failed acquisition, so a failover of the store must not surface as a failure.
+/// Repeats an idempotent command until the store replies or the caller cancels. The split brain resolver downs its own side after one
+/// failed acquisition, and a persistent actor stops after one failed write, so a failover of the store must not surface as a failure.
 /// </summary>
 /// <param name="terminated">Ends all calls, so that an actor system that has terminated no longer renews its leases.</param>
 internal sealed class RetryingStore(ICommandExecutor store, Task terminated) : ICommandExecutor
