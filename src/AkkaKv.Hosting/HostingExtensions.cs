@@ -51,7 +51,7 @@ public static class HostingExtensions
             store.Open();
             return isGuest
                 ? AkkaConfigFactory.ForApplicationCluster(store.Options, application, store.MayLead)
-                : AkkaConfigFactory.ForOwnCluster(store.Options, application, store.MayLead);
+                : AkkaConfigFactory.ForOwnCluster(store.Options, StoredDataSerializer.AddTo(application, store.Options), store.MayLead);
         });
         return akka
             .WithExtension<StoreExtension.Provider>()

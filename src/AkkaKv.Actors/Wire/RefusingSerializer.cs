@@ -23,9 +23,10 @@ internal sealed class RefusingSerializer : SerializerWithStringManifest
         : this(system) => _ = settings;
 
     /// <summary>
-    /// The id of Akka.NET's JSON serializer. The ids of the other replaced serializers stay unregistered, so Akka.NET rejects them.
+    /// No other serializer's id, so that an application can enable one of the replaced serializers. The ids of the others stay
+    /// unregistered, so Akka.NET rejects them.
     /// </summary>
-    public override int Identifier => 1;
+    public override int Identifier => int.MinValue;
 
     /// <inheritdoc/>
     public override string Manifest(object o) => throw Refusal(o);

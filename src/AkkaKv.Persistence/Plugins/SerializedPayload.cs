@@ -1,25 +1,16 @@
-using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Serialization;
+using AkkaKv.Hosting;
 
 namespace AkkaKv.Persistence;
 
 /// <summary>An event or a snapshot, as the serializer that is bound to its type has written it. The encoding is a stored format.</summary>
 internal sealed record SerializedPayload(int SerializerId, string Manifest, byte[] Bytes)
 {
-    /// <summary>What AkkaKv.Hosting puts in the place of Akka.NET's serializers if the servers form the cluster.</summary>
-    private const string DisabledSerializer = "AkkaKv.Actors.RefusingSerializer";
-
     public static SerializedPayload Of(ExtendedActorSystem system, object payload) => Serialization.WithTransport(system, () =>
     {
+        using var scope = StoredDataScope.Enter();
         var serializer = system.Serialization.FindSerializerFor(payload);
-        if (serializer.GetType().FullName == DisabledSerializer)
-        {
-            throw new SerializationException(
-                $"{payload.GetType()} has no serializer: an embedded server disables Akka.NET's own unless the application forms the "
-                + "cluster. Call WithRemoting and WithClustering with seed nodes, or bind a serializer to the type.");
-        }
-
         return new SerializedPayload(
             serializer.Identifier, Serialization.ManifestFor(serializer, payload) ?? "", serializer.ToBinary(payload));
     });
@@ -35,5 +26,9 @@ internal sealed record SerializedPayload(int SerializerId, string Manifest, byte
         writer.Write(Bytes);
     }
 
-    public object Deserialize(ExtendedActorSystem system) => system.Serialization.Deserialize(Bytes, SerializerId, Manifest);
+    public object Deserialize(ExtendedActorSystem system)
+    {
+        using var scope = StoredDataScope.Enter();
+        return system.Serialization.Deserialize(Bytes, SerializerId, Manifest);
+    }
 }

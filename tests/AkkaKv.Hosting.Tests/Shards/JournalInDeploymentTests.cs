@@ -1,6 +1,8 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Query;
+using Akka.Serialization;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using AkkaKv.Persistence;
@@ -11,7 +13,6 @@ namespace AkkaKv.Hosting.Tests.Shards;
 public sealed class JournalInDeploymentTests
 {
     private const string Plugins = """
-        akka.actor.serializers.primitive = "Akka.Remote.Serialization.PrimitiveSerializers, Akka.Remote"
         akka.persistence {
           journal.plugin = akka.persistence.journal.akkakv
           journal.akkakv.class = "AkkaKv.Persistence.AkkaKvJournal, AkkaKv.Persistence"
@@ -47,12 +48,29 @@ public sealed class JournalInDeploymentTests
         var expected = Enumerable.Range(1, 2 * rounds).Select(offset => (long)offset);
         Assert.All(await Task.WhenAll(offsets).WaitAsync(Wait.Timeout), seen => Assert.Equal(expected, seen));
         Assert.Equal([rounds + 1, rounds + 1], await CountAsync(Spawn(1, "a"), Spawn(0, "b")));
+        AssertNetworkReachesNoMoreSerializers((ExtendedActorSystem)systems[0]);
 
         IActorRef Spawn(int shard, string id) => systems[shard].ActorOf(Props.Create(() => new Counter(id)));
     }
 
+    /// <summary>The servers form the cluster, and the events and snapshots have used Akka.NET's default serializers.</summary>
+    private static void AssertNetworkReachesNoMoreSerializers(ExtendedActorSystem system)
+    {
+        var others = system.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable()
+            .Where(serializer => Type.GetType(serializer.Value.GetString())!.Name is not ("RefusingSerializer" or "StoredDataSerializer"));
+        Assert.Equal(["akka-cluster", "akka-containers", "akka-singleton", "bytes"], others.Select(serializer => serializer.Key).Order());
+
+        byte[] json = [.. "\"x\""u8];
+        Assert.Throws<SerializationException>(() => system.Serialization.Deserialize(json, 1, ""));
+        using var scope = StoredDataScope.Enter();
+        Assert.Equal("x", system.Serialization.Deserialize(json, 1, ""));
+        Assert.Equal(new NewtonSoftJsonSerializer(system).Identifier, system.Serialization.FindSerializerFor(new Total(1)).Identifier);
+    }
+
     private static Task<int[]> CountAsync(params IActorRef[] counters) =>
         Task.WhenAll(counters.Select(counter => counter.Ask<int>("count", Wait.Timeout)));
+
+    private sealed record Total(int Count);
 
     private sealed class Counter : ReceivePersistentActor
     {
@@ -61,13 +79,13 @@ public sealed class JournalInDeploymentTests
         public Counter(string id)
         {
             PersistenceId = id;
-            Recover<SnapshotOffer>(offer => _count = (int)offer.Snapshot);
+            Recover<SnapshotOffer>(offer => _count = ((Total)offer.Snapshot).Count);
             Recover<string>(_ => _count++);
             Command<SaveSnapshotSuccess>(_ => { });
             Command<string>(command => Persist(command, _ =>
             {
                 if (++_count == 1)
-                    SaveSnapshot(_count);
+                    SaveSnapshot(new Total(_count));
                 Sender.Tell(_count);
             }));
         }
