@@ -69,7 +69,15 @@ internal static class PersistenceCommand
     private static async Task<string> MeasureAsync(string name, Config journal, TimeSpan warmUp, TimeSpan duration)
     {
         using var system = ActorSystem.Create("benchmark", journal.WithFallback(CommonSettings));
-        await WriteAsync(system, NewIds(Workloads[1]), eventsPerWrite: 1, warmUp).ConfigureAwait(false);
+        await RunWorkloadsAsync(system, warmUp / Workloads.Length).ConfigureAwait(false);
+        var rates = await RunWorkloadsAsync(system, duration).ConfigureAwait(false);
+        await system.Terminate().ConfigureAwait(false);
+        return $"| {name} | {string.Join(" | ", rates.Select(static rate => rate.ToString("N0", CultureInfo.InvariantCulture)))} |";
+    }
+
+    /// <summary>Returns the events per second of each workload, and of the recovery.</summary>
+    private static async Task<List<double>> RunWorkloadsAsync(ActorSystem system, TimeSpan duration)
+    {
         var (rates, ids) = (new List<double>(), Array.Empty<string>());
         foreach (var workload in Workloads)
         {
@@ -79,9 +87,7 @@ internal static class PersistenceCommand
 
         var start = Stopwatch.GetTimestamp();
         var recovered = await AskAllAsync(Spawn(system, ids), new Writer.Run(0, TimeSpan.Zero)).ConfigureAwait(false);
-        rates.Add(recovered / Stopwatch.GetElapsedTime(start).TotalSeconds);
-        await system.Terminate().ConfigureAwait(false);
-        return $"| {name} | {string.Join(" | ", rates.Select(static rate => rate.ToString("N0", CultureInfo.InvariantCulture)))} |";
+        return [.. rates, recovered / Stopwatch.GetElapsedTime(start).TotalSeconds];
     }
 
     /// <summary>Returns the events per second of new actors.</summary>
