@@ -49,15 +49,4 @@ internal static class ScaleCommandLine
         if (count > 1 && !layout.Pattern.Contains(placeholder, StringComparison.Ordinal))
             throw new ConfigurationProblemException($"The address must contain {placeholder}, as in --host 'kv-{{shard}}-{{id}}'.");
     }
-
-    private static Option<int?> Count(string name, int maximum, string description)
-    {
-        var option = new Option<int?>(name) { Description = description, HelpName = "N" };
-        option.Validators.Add(parsed =>
-        {
-            if (parsed.Tokens is [var token] && !(int.TryParse(token.Value, out var count) && count >= 1 && count <= maximum))
-                parsed.AddError($"{name} must be between 1 and {maximum}, not '{token.Value}'");
-        });
-        return option;
-    }
 }
