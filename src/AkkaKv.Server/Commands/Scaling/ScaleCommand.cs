@@ -11,12 +11,12 @@ namespace AkkaKv.Server.Commands.Scaling;
 /// whatever an interrupted one has begun.
 /// </summary>
 /// <param name="login">The credentials and TLS settings for all servers.</param>
-/// <param name="timeout">How long failed attempts are repeated after the last completed step.</param>
+/// <param name="timeout">How long failed attempts are repeated if none completes a step.</param>
 internal sealed class ScaleCommand(ScaleLayout layout, ServerAddress login, TimeSpan timeout, TextWriter output)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly ScaleProgress _progress = new(output);
+    private readonly ScaleProgress _progress = new(output, TimeProvider.System);
 
     /// <summary>Adds the members and shards that are missing, and then removes the others.</summary>
     /// <param name="mayInit">Whether to create the first store if no server has data.</param>
@@ -53,7 +53,7 @@ internal sealed class ScaleCommand(ScaleLayout layout, ServerAddress login, Time
             }
             catch (Exception obstacle) when (obstacle is IOException or ServerLostException or KeyValueStoreException)
             {
-                if (_progress.Stalled >= timeout)
+                if (_progress.RecordFailure() >= timeout)
                     throw new IOException($"Gave up after {timeout.TotalSeconds:0} s without progress. {obstacle.Message}", obstacle);
                 _progress.Waiting($"Waiting. {obstacle.Message}");
             }

@@ -1,31 +1,29 @@
-using System.Diagnostics;
-
 namespace AkkaKv.Server.Commands.Scaling;
 
-/// <summary>Prints what <c>scale</c> does and waits for, and knows for how long it has achieved nothing.</summary>
-internal sealed class ScaleProgress(TextWriter output)
+/// <summary>Prints what <c>scale</c> does and waits for, and knows for how long its attempts have been failing.</summary>
+internal sealed class ScaleProgress(TextWriter output, TimeProvider time)
 {
     /// <summary>The shortest time between two lines about a wait. The lag of a new server changes with every poll.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(1);
 
-    private long _achievedAt = Stopwatch.GetTimestamp();
+    private long? _failingSince;
     private long _reportedAt;
     private string? _reported;
 
-    /// <summary>The time since the last completed step.</summary>
-    public TimeSpan Stalled => Stopwatch.GetElapsedTime(_achievedAt);
+    /// <summary>Returns the time since the first failure after the last completed step. A long copy before it does not count.</summary>
+    public TimeSpan RecordFailure() => time.GetElapsedTime(_failingSince ??= time.GetTimestamp());
 
     public void Achieved(string step)
     {
-        _achievedAt = Stopwatch.GetTimestamp();
+        _failingSince = null;
         output.WriteLine(step);
     }
 
     public void Waiting(string? cause)
     {
-        if (cause is null || cause == _reported || Stopwatch.GetElapsedTime(_reportedAt) < ReportInterval)
+        if (cause is null || cause == _reported || time.GetElapsedTime(_reportedAt) < ReportInterval)
             return;
-        (_reported, _reportedAt) = (cause, Stopwatch.GetTimestamp());
+        (_reported, _reportedAt) = (cause, time.GetTimestamp());
         output.WriteLine(cause);
     }
 }
