@@ -82,9 +82,13 @@ app.MapGet("/events", async (long? after, ActorSystem system, HttpResponse respo
     using var stop = CancellationTokenSource.CreateLinkedTokenSource(disconnected, app.Lifetime.ApplicationStopping);
     var events = system.ReadJournalFor<AkkaKvReadJournal>(AkkaKvReadJournal.Identifier).AllEvents(Offset.Sequence(after ?? 0));
     await response.Body.FlushAsync(stop.Token);
-    await events.Via(stop.Token.AsFlow<EventEnvelope>(cancelGracefully: true))
+    var sending = events.Via(stop.Token.AsFlow<EventEnvelope>(cancelGracefully: true))
         .Select(envelope => $"{envelope.Offset} {envelope.PersistenceId} {envelope.Event}\n")
         .RunWith(Sink.ForEachAsync<string>(1, line => response.WriteAsync(line, CancellationToken.None)), system.Materializer());
+
+    // The stream's task may never complete if the actor system terminates first, and the request would then delay the shutdown.
+    if (await Task.WhenAny(sending, system.WhenTerminated) == sending)
+        await sending;
 });
 
 app.Run();
