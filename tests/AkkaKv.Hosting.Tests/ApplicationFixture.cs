@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Akka.Actor;
 using AkkaKv.Core;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -11,6 +12,8 @@ public sealed class ApplicationFixture : IAsyncLifetime
     private readonly EmbeddedServers _servers = new();
 
     public IKeyValueStore Store => _servers.Get<IKeyValueStore>(1);
+
+    public ActorSystem ActorSystem => _servers.Get<ActorSystem>(1);
 
     public HealthCheckService Health => _servers.Get<HealthCheckService>(1);
 

@@ -1,4 +1,6 @@
 using System.Text;
+using Akka.Streams;
+using AkkaKv.Actors;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -17,6 +19,17 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
 
         foreach (var call in calls)
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+    }
+
+    [Fact]
+    public void Cluster_port_reaches_only_the_serializers_of_the_server_program()
+    {
+        application.ActorSystem.Materializer();
+
+        var enabled = application.ActorSystem.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable()
+            .Where(serializer => Type.GetType(serializer.Value.GetString()) != typeof(RefusingSerializer));
+
+        Assert.Equal(["akka-cluster", "akka-containers", "akka-singleton", "bytes"], enabled.Select(serializer => serializer.Key).Order());
     }
 
     [Fact]

@@ -55,7 +55,8 @@ internal static class AkkaConfigFactory
     /// <summary>
     /// Returns the settings that cannot be overridden. <see cref="JoinActor"/> supplies the seed nodes. <c>min-nr-of-members</c> is 1 so
     /// that the first member is up immediately. Otherwise two joining members could each consider itself the oldest, and the singleton
-    /// manager of the one that yields would never start a singleton again.
+    /// manager of the one that yields would never start a singleton again. The serializer of stream references reads type names, and is
+    /// disabled here because Akka.Hosting adds it to the application's settings, which override <c>akka.conf</c>.
     /// </summary>
     private static Config Fixed(KeyValueStoreOptions options)
     {
@@ -73,6 +74,7 @@ internal static class AkkaConfigFactory
             }
             akka.cluster.seed-nodes = []
             akka.cluster.min-nr-of-members = 1
+            akka.actor.serializers.akka-stream-ref = "{{typeof(RefusingSerializer).FullName}}, AkkaKv.Actors"
             """));
     }
 

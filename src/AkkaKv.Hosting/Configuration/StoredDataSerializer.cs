@@ -20,12 +20,11 @@ internal sealed class StoredDataSerializer(ExtendedActorSystem system, Config se
         ("primitive", 17, "Akka.Remote.Serialization.PrimitiveSerializers, Akka.Remote"),
     ];
 
-    /// <summary>The serializers that Akka.Persistence and Akka.Streams add to the application's settings.</summary>
+    /// <summary>The serializers that Akka.Persistence adds to the application's settings.</summary>
     private static readonly (string Name, int Id, string Class)[] Added =
     [
         ("akka-persistence-message", 7, "Akka.Persistence.Serialization.PersistenceMessageSerializer, Akka.Persistence"),
         ("akka-persistence-snapshot", 8, "Akka.Persistence.Serialization.PersistenceSnapshotSerializer, Akka.Persistence"),
-        ("akka-stream-ref", 30, "Akka.Streams.Serialization.StreamRefSerializer, Akka.Streams"),
     ];
 
     private static readonly string[] PluginSections = ["akka.persistence.journal", "akka.persistence.snapshot-store"];
