@@ -95,6 +95,8 @@ backup:
   keep: 7
   # A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
   existingSecret: ""
+  # A Secret with ca.crt, for an endpoint whose certificate comes from a private CA.
+  caSecret: ""
   # An existing service account, for a cloud that grants access by workload identity.
   serviceAccountName: ""
   # Further variables, such as AWS_REGION and AWS_ENDPOINT_URL.

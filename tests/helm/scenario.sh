@@ -43,7 +43,8 @@ kubectl create namespace store >/dev/null
 kubectl label namespace store pod-security.kubernetes.io/enforce=restricted >/dev/null
 refused "with the final slash" template akkakv "$chart" --kube-version 1.31 --set backup.target=s3://bucket/file
 helm template akkakv "$chart" --kube-version 1.31 --namespace store --show-only templates/backup.yaml \
-  --set backup.target=s3://bucket/prefix/,backup.existingSecret=s3,backup.serviceAccountName=backup,backup.env.AWS_REGION=local 2>helm.out |
+  --set backup.target=s3://bucket/prefix/,backup.existingSecret=s3,backup.serviceAccountName=backup,backup.env.AWS_REGION=local \
+  --set backup.caSecret=authority 2>helm.out |
   kube create --dry-run=server --warnings-as-errors --filename - >/dev/null
 
 for scenario in ${SCENARIOS:-repair scale}; do source "$root/tests/helm/$scenario.sh"; done

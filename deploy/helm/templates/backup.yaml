@@ -35,6 +35,9 @@ spec:
               env:
                 - name: AKKAKV_AUTH
                   {{- include "akkakv.password" $ | nindent 18 }}
+                {{- if .caSecret }}
+                - { name: SSL_CERT_FILE, value: /etc/akkakv/s3/ca.crt }
+                {{- end }}
                 {{- range $name, $value := .env }}
                 - { name: {{ quote $name }}, value: {{ quote $value }} }
                 {{- end }}
@@ -45,7 +48,16 @@ spec:
               resources: {{ toJson .resources }}
               volumeMounts:
                 {{- include "akkakv.mounts" $ | nindent 16 }}
+                {{- if .caSecret }}
+                - { name: s3, mountPath: /etc/akkakv/s3, readOnly: true }
+                {{- end }}
           volumes:
             {{- include "akkakv.clientVolumes" $ | nindent 12 }}
+            {{- with .caSecret }}
+            - name: s3
+              secret:
+                secretName: {{ quote . }}
+                items: [{ key: ca.crt, path: ca.crt }]
+            {{- end }}
 {{- end }}
 {{- end }}
