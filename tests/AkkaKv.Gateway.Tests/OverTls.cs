@@ -7,7 +7,7 @@ internal static class OverTls
 {
     public const string When = "OverTls";
 
-    /// <summary>For tests that do not depend on how bytes are sent, buffered or delivered, or on how a connection ends.</summary>
+    /// <summary>For tests that do not depend on how bytes are sent and connections end, or that already repeat others.</summary>
     public const string InLongRun = "InLongRun";
 
     /// <summary>For a test that depends on the transport, in a class that is marked <see cref="InLongRun"/>.</summary>

@@ -8,7 +8,7 @@ public sealed class SeedTests
     private const int ScheduleCount = 1_400;
 
     /// <summary>Beyond this seed, only the long run has schedules without an upgrade. Few upgrades get as far as the new command.</summary>
-    private const ulong LastUsualSeed = 200;
+    private const ulong LastUsualSeed = 120;
 
     private const int TransfersOfSchedule = 4;
     private const int ScheduleCountOfScripts = 140;

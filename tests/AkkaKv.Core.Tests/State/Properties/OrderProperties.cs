@@ -30,7 +30,7 @@ public sealed class OrderProperties
     {
         _random = new TestRandom((ulong)names);
         var (model, ordered, unordered) = (new OrderModel(isSet), 0, 0);
-        for (var step = 1; step <= 1_500; step++)
+        for (var step = 1; step <= LongRun.Count(1_000, 3_000); step++)
         {
             var chosen = Enumerable.Range(0, _random.OneIn(3) ? 1 : 1 + _random.Below(2 + (names / 20)))
                 .Select(_ => NameOf(_random.Below(names), stringOdds)).ToList();
