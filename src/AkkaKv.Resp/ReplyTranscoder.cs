@@ -120,17 +120,28 @@ internal static class ReplyTranscoder
                 }
 
                 return 0;
+            case (byte)'?':
+                var protocols = writer.PerProtocol();
+                CopyIf(!protocols[0], ref replies, 1, writer);
+                CopyIf(protocols[^1], ref replies, 1, writer);
+                return 0;
             case (byte)'|':
                 // Attributes describe the reply that follows them. RESP2 has no attributes, so they are dropped there.
-                var lengthBefore = writer.Length;
                 if (writer.IsResp3)
                     writer.Attributes(count);
-                Copy(ref replies, 2L * count, writer);
-                if (!writer.IsResp3)
-                    writer.Truncate(lengthBefore);
+                CopyIf(writer.IsResp3, ref replies, 2L * count, writer);
                 return 1;
             default:
                 throw new FormatException("Invalid reply: unknown type.");
         }
+    }
+
+    /// <summary>Consumes replies, and writes them only if they are wanted.</summary>
+    private static void CopyIf(bool isWanted, scoped ref ReadOnlySpan<byte> replies, long count, ReplyWriter writer)
+    {
+        var lengthBefore = writer.Length;
+        Copy(ref replies, count, writer);
+        if (!isWanted)
+            writer.Truncate(lengthBefore);
     }
 }

@@ -221,6 +221,19 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
             Array(2);
     }
 
+    /// <summary>
+    /// Starts a reply whose structure differs between RESP2 and RESP3. The caller writes one reply for each returned value, which is true
+    /// for RESP3. A transcoded reply holds both, because its client's protocol is not known yet.
+    /// </summary>
+    public ReadOnlySpan<bool> PerProtocol()
+    {
+        ReadOnlySpan<bool> both = [false, true];
+        if (!IsTranscoded)
+            return both.Slice(IsResp3 ? 1 : 0, 1);
+        Header((byte)'?', both.Length);
+        return both;
+    }
+
     /// <summary>Writes a set header; <paramref name="count"/> elements must follow.</summary>
     public void Set(int count) => Header(IsResp3 ? (byte)'~' : (byte)'*', count);
 

@@ -41,7 +41,7 @@ internal static class RespDouble
     /// Writes the significant digits and returns their count. The value equals these digits times 10 to the power of
     /// <paramref name="zeros"/>.
     /// </summary>
-    private static int ExtractDigits(double value, Span<byte> digits, out int zeros)
+    public static int ExtractDigits(double value, Span<byte> digits, out int zeros)
     {
         Span<byte> text = stackalloc byte[CharsMax];
         value.TryFormat(text, out var length, "R", CultureInfo.InvariantCulture);

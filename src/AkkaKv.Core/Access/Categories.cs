@@ -26,5 +26,11 @@ internal enum Categories
     Connection = 1 << 18,
     Transaction = 1 << 19,
     Scripting = 1 << 20,
+    Json = 1 << 21,
+    Bloom = 1 << 22,
+    Cuckoo = 1 << 23,
+    Cms = 1 << 24,
+    TopK = 1 << 25,
+    TDigest = 1 << 26,
     All = -1,
 }

@@ -35,6 +35,9 @@ public enum KeyEvents
 
     /// <summary>A read found the key absent. This is not a change and never comes from the log.</summary>
     Missed = 1 << 12,
+
+    /// <summary>Events of the types that Redis implements in modules: JSON documents, filters and sketches.</summary>
+    Module = 1 << 13,
 }
 
 /// <summary>A keyspace event and its name, such as <c>set</c> or <c>lpush</c>.</summary>

@@ -38,6 +38,7 @@ public sealed record NotifiedEvents(string Text, KeyEvents Kinds, bool OfKeys, b
         'h' => KeyEvents.Hash,
         'z' => KeyEvents.SortedSet,
         't' => KeyEvents.Stream,
+        'd' => KeyEvents.Module,
         'x' => KeyEvents.Expired,
         'e' => KeyEvents.Evicted,
         'n' => KeyEvents.New,

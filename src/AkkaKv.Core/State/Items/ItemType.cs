@@ -9,4 +9,10 @@ public enum ItemType : byte
     SortedSet,
     Hash,
     Stream,
+    Json,
+    BloomFilter,
+    CuckooFilter,
+    CountMinSketch,
+    TopK,
+    TDigest,
 }

@@ -26,17 +26,6 @@ internal sealed class RdbScanner(InputBuffer input)
     /// <summary>Where consumed bytes are copied; null outside a value, and after the value has turned out too large.</summary>
     private ArrayBufferWriter<byte>? _target;
 
-    /// <summary>The opcodes with which a module tags each field that it saves.</summary>
-    private enum ModuleField : ulong
-    {
-        End,
-        Signed,
-        Unsigned,
-        Float,
-        Double,
-        String,
-    }
-
     /// <summary>Consumes a string or a collection. Returns false if it, or a string in it, is too large for the store.</summary>
     /// <param name="type">The type that the encoding stands for.</param>
     /// <param name="content">The encoded value, valid until the next capture.</param>
@@ -109,11 +98,9 @@ internal sealed class RdbScanner(InputBuffer input)
     /// <summary>Skips a module's id and data, and returns the name of the module's type.</summary>
     public string SkipModule()
     {
-        // The id holds nine characters of six bits each, followed by a version of ten bits.
-        const string Alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-        var id = ReadLength();
+        var id = new ModuleId(ReadLength());
         SkipModuleFields();
-        return string.Concat(Enumerable.Range(0, 9).Select(i => Alphabet[(int)(id >> (58 - (6 * i))) & 63]));
+        return id.Name;
     }
 
     /// <summary>Skips what modules have attached to the next key (Redis 8.6): a 4-byte class and its fields, for each class.</summary>
