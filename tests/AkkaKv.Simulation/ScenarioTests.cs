@@ -53,6 +53,7 @@ public sealed class ScenarioTests
         ["a store yields to an old roster"] = (BootstrapScenarios.RemovedWhileAMemberWasDown, GuardedPlan, "R15: a claim"),
         ["a server is seeded before it knows the roster"] =
             (BootstrapScenarios.StartedBeforeItIsAdded, GuardedPlan, "M9"),
+        ["a replay ends at the first commit index"] = (DiskScenarios.LateCommitAfterARollback, Plan.ForScenario(3), "R24: the messages"),
         ["a stalled transfer never ends"] =
             (static driver => DiskScenarios.TransferIsCutOff(driver, receiverDies: true), Plan.ForScenario(3), "R19: server 1"),
         ["writes do not wait for eviction"] = (CacheScenarios.WritersOutpaceEviction, CacheScenarios.Plan, "R23: the data"),
@@ -247,6 +248,9 @@ public sealed class ScenarioTests
     [Fact]
     public void Cluster_with_full_disks_elects_a_leader_and_recovers_through_deletions() =>
         Run(Mutant.None, DiskScenarios.FullCluster, Plan.ForScenario(3));
+
+    [Fact]
+    public void Replay_that_ends_at_an_outdated_commit_index_is_caught() => AssertCaught("a replay ends at the first commit index");
 
     [Fact]
     public void Sender_closes_the_snapshot_of_a_dead_receiver() => AssertCaught("a stalled transfer never ends");

@@ -61,6 +61,9 @@ internal class ProtocolRules
     /// </summary>
     public virtual long FirstReadId(long nonce) => nonce;
 
+    /// <summary>R24: a starting replica asks the leader where its replay ends. An announced commit index may be outdated.</summary>
+    public virtual bool ConfirmsEndOfReplay => true;
+
     /// <summary>R7: a read waits for every entry in the log that touches its key.</summary>
     public virtual LogIndex ReadIndexOf(LogIndex pending) => pending;
 

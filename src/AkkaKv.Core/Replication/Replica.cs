@@ -40,6 +40,7 @@ internal sealed class Replica : IReplicaView
     private readonly LeaderView _leader;
     private readonly LeaderWatch _watch;
     private readonly LogApplier _applier;
+    private readonly ReplayBoundary _replay;
     private readonly FollowerLog _follower;
     private readonly FetchResponder _fetches;
     private readonly SnapshotExchange _snapshots;
@@ -50,9 +51,6 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>The delegate for <see cref="OnEntryApplied"/>, cached so that applying does not allocate.</summary>
     private readonly Action _onEntryApplied;
-
-    /// <summary>Whether any leader has announced a commit index since this replica started.</summary>
-    private bool _hasLearnedCommit;
 
     /// <summary>Creates a replica from its recovered storage (rule R11).</summary>
     /// <param name="settings">The replication settings.</param>
@@ -93,6 +91,7 @@ internal sealed class Replica : IReplicaView
         _leader = new LeaderView(settings, clock, _acceptor);
         _watch = new LeaderWatch(settings, rules, clock);
         _applier = new LogApplier(settings, clock, _log, _leases, tracer, _forwarder, Ready, recovered.State);
+        _replay = new ReplayBoundary(settings, rules, _applier, Ready, nonce);
         _clients = new ClientService(
             Ready, _acceptor, _leader, _rosters, _contacts, _leases, _applier, _forwarder,
             new RequestAdmission(settings, rules, clock, _log, _applier, _leader, _memory, _forwarder),
@@ -104,7 +103,7 @@ internal sealed class Replica : IReplicaView
         _shutdown = new CleanShutdown(settings, Ready, _acceptor, _leader, _incarnation);
         _status = new StatusPublisher(
             settings, clock, _time, _acceptor, _leader, _log, _disk, _applier, _leases, _snapshots, _divergence, _rosters, _guard, _proven,
-            _memory, _clients);
+            _memory, _clients, _replay);
         _onEntryApplied = OnEntryApplied;
 
         RecoveredBytes = recovered.OmittedBytes;
@@ -213,7 +212,8 @@ internal sealed class Replica : IReplicaView
 
     /// <summary>The last entry that may be applied now.</summary>
     private LogIndex Committed => State.IsMetadataOnly || _divergence.Repair.IsFetching ? Applied
-        : LogIndex.Min(_rules.CommitUpTo(_leader.Commit, Matched), _applier.Entries.AvailableUpTo(Applied));
+        : LogIndex.Min(
+            LogIndex.Min(_rules.CommitUpTo(_leader.Commit, Matched), _replay.ApplyLimit), _applier.Entries.AvailableUpTo(Applied));
 
     /// <summary>R25: whether the state is diverged. Nothing is then served from it or derived from it for other servers.</summary>
     private bool IsDiverged => _divergence.Repair.IsDiverged;
@@ -324,6 +324,7 @@ internal sealed class Replica : IReplicaView
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
+        if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
@@ -662,7 +663,9 @@ internal sealed class Replica : IReplicaView
 
     private void OnReadIndexed(Message.ReadIndexed indexed)
     {
-        if (_acceptor.Accepts(indexed)) _clients.OnReadIndexed(indexed, _clock.Now);
+        if (!_acceptor.Accepts(indexed)) return;
+        if (_replay.TryConfirm(indexed)) _status.Publish(_clock.Now);
+        else _clients.OnReadIndexed(indexed, _clock.Now);
     }
 
     private void OnSnapshotChunk(ReplicaId from, Message.SnapshotChunk chunk)
@@ -733,9 +736,7 @@ internal sealed class Replica : IReplicaView
     private void LearnCommit(LogIndex commit)
     {
         _leader.OnCommit(commit);
-        if (commit == LogIndex.Zero || _hasLearnedCommit) return;
-        State.ReplayedUpTo = LogIndex.Max(State.ReplayedUpTo, commit);
-        _hasLearnedCommit = true;
+        _replay.OnCommit(commit);
     }
 
     /// <summary>Applies the next batch of committed entries, and serves the reads that waited for them.</summary>

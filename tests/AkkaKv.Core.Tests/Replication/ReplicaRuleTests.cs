@@ -213,6 +213,23 @@ public sealed partial class ReplicaRuleTests
         Assert.NotNull(read.Value);
     }
 
+    /// <summary>The recovered log may end with uncommitted entries, and the messages of those that replace them are new (R24).</summary>
+    [Fact]
+    public void Replay_ends_at_the_read_index_and_nothing_beyond_the_first_commit_is_applied_before_it()
+    {
+        var replica = Recover([.. Enumerable.Range(1, 4).Select(static index => Put(E1, index, "k"))], E1, incarnation: 2);
+        replica.Step(Leader, Heartbeat(E1, 1));
+        replica.Step(Leader, Replicate(E1, new LogPosition(E1, new LogIndex(4)), 1));
+        replica.Step(Leader, new Message.Advance(E1, new LogIndex(3)));
+        replica.Flush();
+        Assert.Equal((1, false), (replica.State.AppliedIndex.Value, replica.Status.Ready));
+
+        var request = replica.Ready.Send.Select(static outgoing => outgoing.Message).OfType<Message.ReadIndex>().Single();
+        replica.Step(Leader, new Message.ReadIndexed(E1, request.Id, new LogIndex(2)));
+        replica.Flush();
+        Assert.Equal((2, 3), (replica.State.ReplayedUpTo.Value, replica.State.AppliedIndex.Value));
+    }
+
     [Fact]
     public void Uninitialized_storage_promises_and_acknowledges_nothing()
     {
@@ -318,6 +335,8 @@ public sealed partial class ReplicaRuleTests
     {
         var read = new TestRead("k");
         replica.Step(Leader, Heartbeat(E1, 1));
+        replica.Flush();
+        replica.Ready.Clear();
         replica.Read(new ClientRead(ReadScope.Key, "k"u8.ToArray(), read));
         replica.Flush();
         return (replica, read, replica.Ready.Send.Select(static outgoing => outgoing.Message).OfType<Message.ReadIndex>().Single().Id);

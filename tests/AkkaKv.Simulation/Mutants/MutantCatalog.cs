@@ -203,6 +203,7 @@ internal static class MutantCatalog
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
             FirstSeed = 4,
         },
+        new("a replay ends at the first commit index") { Rules = static (_, _) => new MutantRules { TrustsFirstCommit = true } },
         new("commands before a large one are resubmitted with it", "R27")
         {
             Rules = static (_, _) => new MutantRules { ResubmitsExecutedCommands = true },

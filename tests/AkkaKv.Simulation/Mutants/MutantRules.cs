@@ -34,6 +34,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool ReusesReadIds { get; init; }
 
+    public bool TrustsFirstCommit { get; init; }
+
     public bool ResubmitsPausedRequests { get; init; }
 
     public bool LimitsTimeOfStaging { get; init; }
@@ -115,6 +117,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool RevokeForgetsAnchors => !RevokeKeepsAnchors;
 
     public override long FirstReadId(long nonce) => ReusesReadIds ? 0 : base.FirstReadId(nonce);
+
+    public override bool ConfirmsEndOfReplay => !TrustsFirstCommit;
 
     public override bool KnowsMarksUpTo(LogIndex readIndex, LogIndex received) =>
         TrustsMarksOfShortLog || base.KnowsMarksUpTo(readIndex, received);

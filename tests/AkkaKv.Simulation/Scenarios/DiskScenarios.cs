@@ -33,6 +33,36 @@ internal static class DiskScenarios
     }
 
     /// <summary>
+    /// Rule R24. A server delivers a script's message, and its disk is rolled back. After its restart it first receives an old commit
+    /// index, and then the script's entry from a new leader, which cannot detect the rollback.
+    /// </summary>
+    public static void LateCommitAfterARollback(ScenarioDriver driver)
+    {
+        const string Publish = "redis.call('publish', 'news', 'text')";
+        var delivered = (PublishRecorder)driver.Servers[1].Changes.Subscribers!;
+        driver.Begin(0);
+        driver.Filter = static sent => sent.IsTo(1) && sent.Message is Message.Advance ? Delivery.Duplicated : Delivery.Normal;
+        WriteEverywhere(driver, 0);
+        var (image, late) = (driver.Servers[1].Disk.Copy(), driver.Held[^1]);
+        driver.Filter = static _ => Delivery.Normal;
+        driver.PutByScript(0, Publish);
+        driver.RunUntil(() => delivered.Count == 1, "server 2 delivers the message");
+
+        driver.Servers[0].StopLeader(cleanly: true);
+        driver.Run(200);
+        driver.RollBackDisk(1, image);
+        driver.RunUntil(() => driver.Servers[1].Replica is not null, "server 2 has recovered");
+        driver.Deliver(late);
+        driver.Run(20);
+        driver.Lead(2);
+        driver.RunUntil(() => AllFollow(driver, leader: 2), "server 3 leads");
+
+        driver.PutByScript(2, Publish);
+        driver.RunUntil(() => delivered.Count == 2, "server 2 delivers a new message");
+        driver.Finish();
+    }
+
+    /// <summary>
     /// Hazard H33: a disk is lost and reseeded, and then rolled back to a copy from before the loss, under a leader that has never seen
     /// that storage. If <paramref name="leads"/> is true, the affected server tries to lead first.
     /// </summary>

@@ -143,6 +143,7 @@ internal static class LeaderScenarios
         driver.Get(1);
         driver.RunUntil(() => driver.Held.Count > 0, "the leader replies to the first incarnation");
         var late = driver.Held[0];
+        driver.Filter = static _ => Delivery.Normal;
         driver.Kill(1);
         driver.Servers[1].Start();
         driver.RunUntil(() => driver.Servers[1].Replica!.Status.Ready, "the second incarnation is ready");

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Replication;
 internal sealed class StatusPublisher(
     ReplicationSettings settings, IClock clock, ClusterClock time, Acceptor acceptor, LeaderView leader, ReplicaLog log, PersistQueue disk,
     LogApplier applier, LeaseHolder leases, SnapshotExchange snapshots, DivergenceMonitor divergence, RosterView rosters,
-    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients)
+    BootstrapGuard guard, ProvenMembers proven, MemoryGuard memory, ClientService clients, ReplayBoundary replay)
 {
     private volatile ReplicaStatus? _last;
     private Instant _dueAt;
@@ -58,7 +58,7 @@ internal sealed class StatusPublisher(
             Snapshot = snapshots.Latest,
             LeaseValid = leases.IsValid(now),
             Ready = leader.IsServing && leader.IsBarrierCommitted && !state.IsMetadataOnly && !divergence.Repair.IsDiverged
-                && acceptor.Mode == StoreMode.Voter && isCaughtUp && !guard.HasYielded,
+                && acceptor.Mode == StoreMode.Voter && replay.IsKnown && isCaughtUp && !guard.HasYielded,
             HasLargeCommands = hasLargeCommands || clients.HasLargeCommands,
             WaitsForEviction = clients.Admission.WaitsForEviction,
             Divergence = divergence.Repair.Divergence,
