@@ -123,6 +123,8 @@ internal sealed class JournalQueries(PluginStore store, JournalKeys keys)
         const int CountMax = JournalReader.PageEntriesMax;
         var position = new QueryPosition(store, keys, after);
         await position.AdvanceAsync(null, cancellation).ConfigureAwait(false);
+
+        // A live query has no end, but this read also verifies the format of the journal.
         var end = await _reader.ReadLastOffsetAsync(cancellation).ConfigureAwait(false);
         while (isLive || position.Offset < end)
         {
