@@ -31,7 +31,7 @@ internal static class ClockCheck
         var needed = DateTimeOffset.FromUnixTimeMilliseconds((scriptTime / 1000) + 1);
         if (needed - now > WaitMax)
         {
-            throw new IOException(
+            throw new StoreUnchangedException(
                 $"The store's time is {now:u}, but scripts in the backup have read the time {needed:u}, so fencing tokens would repeat. "
                 + $"{StagingClient.Unchanged} Correct the servers' clocks, or add --ignore-clock if the backup's time is the wrong one.");
         }

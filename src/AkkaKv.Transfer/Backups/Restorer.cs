@@ -53,7 +53,11 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
             staging.SetScriptLimit(isLong: true); // Servers of earlier releases run each library again, and that must succeed.
         var backup = Stage(source.Path, content, staging, includesCode: !isOneShard);
         if (!backup.HasAllSlots && map.Shards.Length > 1)
-            throw new IOException($"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
+        {
+            throw new StoreUnchangedException(
+                $"The backup of a single shard must be a regular file, not a pipe. {StagingClient.Unchanged}");
+        }
+
         if (verified is null)
             AwaitTimeOf(backup, map);
         if (!isOneShard)
@@ -89,8 +93,8 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
     {
         var subject = $"The backup holds the data {backup.Origin}";
         if (restoresUsers)
-            throw new IOException($"{subject}, but --users would affect all shards. {StagingClient.Unchanged}");
-        return map.Shards.FirstOrDefault(shard => shard.Slots.Equals(backup.Slots)) ?? throw new IOException(
+            throw new StoreUnchangedException($"{subject}, but --users would affect all shards. {StagingClient.Unchanged}");
+        return map.Shards.FirstOrDefault(shard => shard.Slots.Equals(backup.Slots)) ?? throw new StoreUnchangedException(
             $"{subject}, and no shard owns exactly these slots. {StagingClient.Unchanged} Restore it into a store without shards, or "
             + "use it with `akkakv shard replace --from`.");
     }
@@ -105,7 +109,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
         if (max == 0 || used + needed <= MemoryGuard.MaxForRestore(max, used))
             return;
-        throw new IOException(needed > max
+        throw new StoreUnchangedException(needed > max
             ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but max-memory is {TextFormat.Bytes(max)}. "
                 + $"{StagingClient.Unchanged} Raise max-memory."
             : $"The backup needs {TextFormat.Bytes(needed)}{where} beside the {TextFormat.Bytes(used)} in use, but max-memory is "
@@ -131,9 +135,9 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
                 staging.Add(database, item);
             }, progress);
         }
-        catch (IOException failure) when (!failure.Message.Contains(StagingClient.Unchanged, StringComparison.Ordinal))
+        catch (IOException failure) when (failure is not StoreUnchangedException)
         {
-            throw new IOException($"{failure.Message.TrimEnd('.')}. {StagingClient.Unchanged}", failure);
+            throw new StoreUnchangedException($"{failure.Message.TrimEnd('.')}. {StagingClient.Unchanged}", failure);
         }
     }
 }

@@ -17,19 +17,19 @@ internal sealed class ShardFilling(BackupLocation source, ShardClient store, Tex
     public void Verify(SlotSet slots, bool acceptsLoss, bool ignoresClock)
     {
         if (!_content.CanSeek)
-            throw new IOException($"--from needs a regular file, not a pipe. {StagingClient.Unchanged}");
+            throw new StoreUnchangedException($"--from needs a regular file, not a pipe. {StagingClient.Unchanged}");
         var needed = 0L;
         var backup = Read("Verifying", slots, (_, item) => needed += item.MemoryBytes);
         if (!acceptsLoss && slots.Except(backup.Slots) is { IsEmpty: false } missing)
         {
-            throw new IOException(
+            throw new StoreUnchangedException(
                 $"The backup holds the data {backup.Origin}, and lacks the slots {TextFormat.Ranges(missing)}. "
                 + $"{StagingClient.Unchanged} Use another backup, or add --empty to give up their keys.");
         }
 
         if (store.ReadMemory() is { Max: > 0 and var max } && needed > max)
         {
-            throw new IOException(
+            throw new StoreUnchangedException(
                 $"The shard's keys need {TextFormat.Bytes(needed)}, but max-memory is {TextFormat.Bytes(max)}. "
                 + $"{StagingClient.Unchanged} Raise max-memory.");
         }

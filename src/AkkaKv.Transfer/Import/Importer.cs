@@ -122,9 +122,9 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
             sink.ThrowIfRejected();
             return sink;
         }
-        catch (IOException failure) when (!failure.Message.Contains(StagingClient.Unchanged, StringComparison.Ordinal))
+        catch (IOException failure) when (failure is not StoreUnchangedException)
         {
-            throw new IOException($"{failure.Message}\n{StagingClient.Unchanged}", failure);
+            throw new StoreUnchangedException($"{failure.Message}\n{StagingClient.Unchanged}", failure);
         }
     }
 

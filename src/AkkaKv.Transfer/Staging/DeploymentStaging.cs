@@ -81,7 +81,8 @@ internal sealed class DeploymentStaging : IDisposable
             || owned.Sum(static slots => slots.Count) != expected.Count
             || !owned.Aggregate(static (all, slots) => all.Union(slots)).Equals(expected))
         {
-            throw new IOException($"Slots are moving between shards. {StagingClient.Unchanged} Wait until `shard list` shows no move.");
+            throw new StoreUnchangedException(
+                $"Slots are moving between shards. {StagingClient.Unchanged} Wait until `shard list` shows no move.");
         }
 
         return Map with { Shards = [.. Map.Shards.Zip(owned, static (shard, slots) => shard with { Slots = slots })] };
@@ -104,8 +105,7 @@ internal sealed class DeploymentStaging : IDisposable
                 InShard(position, shard => keys += commit(_areas[shard]));
                 committed.Insert(0, Map.Shards[position].Id);
             }
-            catch (IOException failure) when (
-                position < _areas.Count - 1 || !failure.Message.Contains(StagingClient.Unchanged, StringComparison.Ordinal))
+            catch (IOException failure) when (position < _areas.Count - 1 || failure is not StoreUnchangedException)
             {
                 failures.Insert(0, failure.Message.Replace(StagingClient.Unchanged, "It has its old data.", StringComparison.Ordinal));
             }
@@ -157,7 +157,8 @@ internal sealed class DeploymentStaging : IDisposable
         }
         catch (IOException failure) when (Map.Shards.Length > 1)
         {
-            throw new IOException($"Shard {Map.Shards[shard].Id}: {failure.Message}", failure);
+            var message = $"Shard {Map.Shards[shard].Id}: {failure.Message}";
+            throw failure is StoreUnchangedException ? new StoreUnchangedException(message, failure) : new IOException(message, failure);
         }
     }
 }

@@ -83,9 +83,9 @@ internal sealed class StagingClient : IDisposable
         foreach (var argument in command)
             arguments.Add(argument.Span);
         var operation = OperationTable.Find(arguments.Arguments)
-            ?? throw new IOException($"The command '{Arg.Text(command[0])}' is not supported. {Unchanged}");
+            ?? throw new StoreUnchangedException($"The command '{Arg.Text(command[0])}' is not supported. {Unchanged}");
         if (database is < 0 or >= Limits.DatabasesMax)
-            throw new IOException($"Database {database} does not exist: there are {Limits.DatabasesMax}. {Unchanged}");
+            throw new StoreUnchangedException($"Database {database} does not exist: there are {Limits.DatabasesMax}. {Unchanged}");
         _records.Write(database, operation, arguments.Arguments);
     }
 
@@ -139,7 +139,7 @@ internal sealed class StagingClient : IDisposable
     public byte[] EncodeUsers(UserList users)
     {
         var encoded = UserArgument.Encode(users, _rules ?? Rules.V5);
-        return _rules is null || UserArgument.Decode(encoded, _rules, out _) is null ? encoded : throw new IOException(
+        return _rules is null || UserArgument.Decode(encoded, _rules, out _) is null ? encoded : throw new StoreUnchangedException(
             $"A server runs an earlier release, which would misread one of the backup's users. {Unchanged} Upgrade all servers first.");
     }
 
@@ -175,7 +175,9 @@ internal sealed class StagingClient : IDisposable
         _connection.Dispose();
     }
 
-    private static RespValue Require(RespValue reply) => !reply.IsError ? reply : throw new IOException(reply.Text.Split(' ') switch
+    private static RespValue Require(RespValue reply) => !reply.IsError ? reply : throw new StoreUnchangedException(Explain(reply.Text));
+
+    private static string Explain(string error) => error.Split(' ') switch
     {
         ["NOTEMPTY", "the", "store", "holds", var keys, ..] => $"The store holds {keys} keys. {Unchanged} Use --force to replace them.",
         ["ERR", "unknown", "command", ..] =>
@@ -185,8 +187,8 @@ internal sealed class StagingClient : IDisposable
         ["ERR", "no", "such", "staging", ..] =>
             $"The servers have dropped the staged data after a timeout, for another restore or import, or at an upgrade. {Unchanged}",
         ["OOM", ..] => $"The old and the new data do not fit into max-memory together. {Unchanged} {Restorer.MemoryAdvice}",
-        _ => $"{reply.Text.TrimEnd('.')}. {Unchanged}",
-    });
+        _ => $"{error.TrimEnd('.')}. {Unchanged}",
+    };
 
     private long Commit(object[] options)
     {
@@ -233,7 +235,7 @@ internal sealed class StagingClient : IDisposable
         }
         catch (IOException failure)
         {
-            throw new IOException($"{failure.Message.TrimEnd('.')}. {Unchanged}", failure);
+            throw new StoreUnchangedException($"{failure.Message.TrimEnd('.')}. {Unchanged}", failure);
         }
 
         return Require(reply);

@@ -56,7 +56,8 @@ public sealed partial class OffsiteBackupTests : ProcessTestBase
         var downloads = 0;
         s3.Intercept = (_, http) => ++downloads == 2 && MockS3.Refuse(http, 404, "NoSuchKey");
         var restore = new Restorer([server.ToAddress()], replacesData: true, restoresUsers: false, Output);
-        Assert.EndsWith(StagingClient.Unchanged, Assert.Throws<IOException>(() => restore.Run(s3.At(s3.Objects.Keys.First()))).Message);
+        var failure = Assert.Throws<StoreUnchangedException>(() => restore.Run(s3.At(s3.Objects.Keys.First())));
+        Assert.EndsWith(StagingClient.Unchanged, failure.Message);
 
         await ServerBuild.Current.RunAsync(["restore", Series, "--force", "--servers", server.Address], environment: s3.Variables);
         using var client = server.ConnectConsole();

@@ -41,7 +41,7 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     internal string AssertFails(Action<Importer> import)
     {
         CallAll("FLUSHALL; SET old data");
-        var failure = Assert.Throws<IOException>(() => import(Importer(TextWriter.Null)));
+        var failure = Assert.ThrowsAny<IOException>(() => import(Importer(TextWriter.Null)));
         Assert.Equal("1; data", CallAll("DBSIZE; GET old"));
         return failure.Message;
     }

@@ -47,14 +47,14 @@ public sealed class RestoreTests : ProcessTestBase
             Send(0, "SET", $"key{i}", new string('x', 100_000));
         var file = Backup();
 
-        var refusal = Assert.Throws<IOException>(() => Restore(file));
+        var refusal = Assert.Throws<StoreUnchangedException>(() => Restore(file));
         Assert.Contains("FLUSHALL", refusal.Message, StringComparison.Ordinal);
 
         // The servers enforce the limit too, for an import of unknown size.
         using (var staging = StagingClient.Begin(_servers, StagingMode.Replace))
         {
             var value = new byte[6_000_000];
-            refusal = Assert.Throws<IOException>(() => staging.Add(0, new StringItem("k"u8, value, default, Item.NoExpiry)));
+            refusal = Assert.Throws<StoreUnchangedException>(() => staging.Add(0, new StringItem("k"u8, value, default, Item.NoExpiry)));
             Assert.Contains("max-memory", refusal.Message, StringComparison.Ordinal);
         }
 
@@ -136,7 +136,7 @@ public sealed class RestoreTests : ProcessTestBase
         Assert.InRange(ScriptTime(), state.Parts.ScriptClock.Last + 1, long.MaxValue);
 
         state.Parts.ScriptClock.Last += 3_600_000_000;
-        var refusal = Assert.Throws<IOException>(() => Restore(Write(state)));
+        var refusal = Assert.Throws<StoreUnchangedException>(() => Restore(Write(state)));
         Assert.Contains("--ignore-clock", refusal.Message, StringComparison.Ordinal);
         Assert.Equal("1", Send(0, "DBSIZE"));
 

@@ -116,7 +116,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         staging.Execute(0, Arg.Command("MSET", "a", "new", "b", "new", "c", "new"));
         _shards[1].Call("SET c old");
 
-        Assert.StartsWith("Shard 1: The store holds 1 keys", Assert.Throws<IOException>(() => staging.Commit()).Message);
+        Assert.StartsWith("Shard 1: The store holds 1 keys", Assert.Throws<StoreUnchangedException>(() => staging.Commit()).Message);
         Assert.Equal(["0", "1", "0"], _shards.Select(static shard => shard.Call("DBSIZE")));
     }
 
@@ -196,7 +196,8 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Task Replace(string? backup) =>
             command.ReplaceAsync(1, _plain.Address, backup, acceptsLoss: false, alsoLost: [], ignoresClock: false);
         Assert.Contains("Pass --from", (await Assert.ThrowsAsync<IOException>(() => Replace(null))).Message);
-        Assert.Contains("lacks the slots", (await Assert.ThrowsAsync<IOException>(() => Replace(Folder.At("partial")))).Message);
+        var refusal = await Assert.ThrowsAsync<StoreUnchangedException>(() => Replace(Folder.At("partial")));
+        Assert.Contains("lacks the slots", refusal.Message);
         await Replace(Folder.At("three"));
 
         AssertContent([_shards[0], _plain]);
