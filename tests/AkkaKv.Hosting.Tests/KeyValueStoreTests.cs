@@ -29,7 +29,7 @@ public sealed class KeyValueStoreTests(ApplicationFixture application) : IClassF
         var enabled = application.ActorSystem.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable()
             .Where(serializer => Type.GetType(serializer.Value.GetString()) != typeof(RefusingSerializer));
 
-        Assert.Equal(["akka-cluster", "akka-containers", "akka-singleton", "bytes"], enabled.Select(serializer => serializer.Key).Order());
+        Assert.Equal(EnabledSerializers.Names, enabled.Select(serializer => serializer.Key).Order());
     }
 
     [Fact]

@@ -96,7 +96,7 @@ public sealed class UntrustedSenderTests : IAsyncLifetime
             .Where(serializer => !serializer.Value.GetString().Contains(nameof(RefusingSerializer), StringComparison.Ordinal))
             .Select(serializer => serializer.Key);
 
-        Assert.Equal(["akka-cluster", "akka-containers", "akka-singleton", "bytes"], read.Order());
+        Assert.Equal(EnabledSerializers.Names, read.Order());
     }
 
     private void Send(string what, ActorSystem to)

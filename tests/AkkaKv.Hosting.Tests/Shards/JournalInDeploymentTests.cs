@@ -58,7 +58,7 @@ public sealed class JournalInDeploymentTests
     {
         var others = system.Settings.Config.GetConfig("akka.actor.serializers").AsEnumerable()
             .Where(serializer => Type.GetType(serializer.Value.GetString())!.Name is not ("RefusingSerializer" or "StoredDataSerializer"));
-        Assert.Equal(["akka-cluster", "akka-containers", "akka-singleton", "bytes"], others.Select(serializer => serializer.Key).Order());
+        Assert.Equal(EnabledSerializers.Names, others.Select(serializer => serializer.Key).Order());
 
         byte[] json = [.. "\"x\""u8];
         Assert.Throws<SerializationException>(() => system.Serialization.Deserialize(json, 1, ""));
