@@ -9,6 +9,9 @@ internal static class Wait
     /// <summary>The timeout only detects a hang, so it is long enough for an overloaded machine.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>The interval for a lasting state that takes an HTTP request to check. Frequent ones slow down a starting server.</summary>
+    public static readonly TimeSpan HttpInterval = TimeSpan.FromMilliseconds(150);
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(20);
 
     /// <param name="what">Describes the condition in a failure.</param>
@@ -18,14 +21,15 @@ internal static class Wait
 
     /// <exception cref="TimeoutException">The condition is still false.</exception>
     public static async Task UntilAsync(
-        Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "", TimeSpan? timeout = null)
+        Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string what = "", TimeSpan? timeout = null,
+        TimeSpan? interval = null)
     {
         var start = Stopwatch.GetTimestamp();
         while (!await condition())
         {
             if (Stopwatch.GetElapsedTime(start) > (timeout ?? Timeout))
                 throw new TimeoutException($"Timed out waiting until: {what}");
-            await Task.Delay(Interval);
+            await Task.Delay(interval ?? Interval);
         }
     }
 

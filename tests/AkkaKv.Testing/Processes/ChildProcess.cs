@@ -121,11 +121,11 @@ internal sealed partial class ChildProcess : IDisposable
 
     /// <summary>Waits for a condition.</summary>
     /// <exception cref="TimeoutException">The process has exited first, or the time is over. The message has the output.</exception>
-    public async Task EventuallyAsync(Func<Task<bool>> condition, string what, TimeSpan? timeout = null)
+    public async Task EventuallyAsync(Func<Task<bool>> condition, string what, TimeSpan? timeout = null, TimeSpan? interval = null)
     {
         try
         {
-            await Wait.UntilAsync(async () => await condition() || (HasExited ? throw Exited() : false), what, timeout);
+            await Wait.UntilAsync(async () => await condition() || (HasExited ? throw Exited() : false), what, timeout, interval);
         }
         catch (TimeoutException failure)
         {

@@ -75,7 +75,8 @@ internal class ProcessCluster : IDisposable
     public async Task<ServerUnderTest> LeaderAsync()
     {
         ServerUnderTest? leader = null;
-        await Wait.UntilAsync(async () => (leader = await FindLeaderAsync()) is not null, "a leader is elected", RecoveryTimeout);
+        await Wait.UntilAsync(
+            async () => (leader = await FindLeaderAsync()) is not null, "a leader is elected", RecoveryTimeout, Wait.HttpInterval);
         return leader!;
     }
 

@@ -125,7 +125,8 @@ internal sealed class ServerUnderTest(int id, string host, ServerPorts ports, Pr
     }
 
     /// <summary>Waits until the server serves reads and writes.</summary>
-    public Task WaitUntilReadyAsync(TimeSpan? timeout = null) => Process.EventuallyAsync(IsReadyAsync, $"server {id} is ready", timeout);
+    public Task WaitUntilReadyAsync(TimeSpan? timeout = null) =>
+        Process.EventuallyAsync(IsReadyAsync, $"server {id} is ready", timeout, Wait.HttpInterval);
 
     public async Task<bool> IsReadyAsync() => await FetchAsync("readyz") is not null;
 
