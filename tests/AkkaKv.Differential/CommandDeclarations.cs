@@ -8,9 +8,10 @@ internal static class CommandDeclarations
         ["write", "readonly", "denyoom", "admin", "pubsub", "noscript", "loading", "stale", "fast", "no_auth", "blocking", "movablekeys"];
 
     /// <summary>Returns the differences that declarations.txt does not list, and the listed ones that no longer exist.</summary>
-    public static List<string> Compare(Connection redis, Connection akkaKv)
+    /// <param name="skippedGroups">The groups of AkkaKv's commands that are left out.</param>
+    public static List<string> Compare(Connection redis, Connection akkaKv, IReadOnlyCollection<string> skippedGroups)
     {
-        var (expected, actual) = (Read(redis), Read(akkaKv));
+        var (expected, actual) = (Read(redis, []), Read(akkaKv, skippedGroups));
         var found = actual.SelectMany(command => expected.TryGetValue(command.Key, out var theirs)
             ? command.Value.Zip(theirs).Where(static pair => pair.First != pair.Second)
                 .Select(pair => $"{command.Key}: {pair.First} (Redis: {pair.Second})")
@@ -27,13 +28,20 @@ internal static class CommandDeclarations
         ];
     }
 
-    /// <summary>Returns the properties of each command and subcommand other than HELP, in a fixed order.</summary>
-    private static Dictionary<string, string[]> Read(Connection server)
+    /// <summary>Returns the group of each command and subcommand.</summary>
+    public static Dictionary<string, string> GroupsOf(Connection server)
     {
         var groups = new Dictionary<string, string>();
         AddGroups(server.Send("COMMAND", "DOCS"), groups);
+        return groups;
+    }
+
+    /// <summary>Returns the properties of each command and subcommand other than HELP, in a fixed order.</summary>
+    private static Dictionary<string, string[]> Read(Connection server, IReadOnlyCollection<string> skippedGroups)
+    {
+        var groups = GroupsOf(server);
         var commands = server.Send("COMMAND").Items!.SelectMany(static info => info[9].Items!.Prepend(info))
-            .Where(static info => !info[0].Text.EndsWith("|help", StringComparison.Ordinal));
+            .Where(info => !info[0].Text.EndsWith("|help", StringComparison.Ordinal) && !skippedGroups.Contains(groups[info[0].Text]));
         return commands.ToDictionary(static info => info[0].Text, info => new[]
         {
             $"arity {info[1].Text}",

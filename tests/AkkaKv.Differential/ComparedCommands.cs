@@ -10,9 +10,15 @@ internal static class ComparedCommands
     public static HashSet<string> DataCommands(Connection server) =>
         [.. DataCategories.SelectMany(category => InCategory(server, category)).Where(IsComparable)];
 
+    /// <summary>Returns the commands that Redis has in modules, by their groups. Only their names contain a dot.</summary>
+    public static ILookup<string, string> ModuleCommands(Connection server) => CommandDeclarations.GroupsOf(server)
+        .Where(static command => command.Key.Contains('.', StringComparison.Ordinal))
+        .ToLookup(static command => command.Value, static command => command.Key.Replace('|', ' ').ToUpperInvariant());
+
     public static HashSet<string> InCategory(Connection server, string category) =>
         [.. server.Send("ACL", "CAT", category).Items!.Select(name => name.Text.Replace('|', ' ').ToUpperInvariant())];
 
-    private static bool IsComparable(string name) =>
+    /// <summary>Returns false for a container of subcommands, and for help.</summary>
+    public static bool IsComparable(string name) =>
         name is not ("OBJECT" or "XGROUP" or "XINFO") && !name.EndsWith(" HELP", StringComparison.Ordinal);
 }

@@ -24,6 +24,9 @@ internal sealed class Generator
 
     public IEnumerable<string> Groups => _groups.Select(group => group.Name);
 
+    /// <summary>Generates no more episodes of these groups.</summary>
+    public void Omit(IReadOnlyCollection<string> groups) => _groups.RemoveAll(group => groups.Contains(group.Name));
+
     public Episode Generate(int seed)
     {
         var random = new Random(seed);

@@ -38,11 +38,18 @@ int Run(ParseResult options)
     foreach (var command in (string[])["SET k abc", "RPUSH k a 1", "SADD k 1 2", "SADD k a", "HSET k a 1", "ZADD k 1 a", "XADD k 1-1 a 1"])
         Values.Dumps.Add(redis.Pipeline([command.Split(' '), ["DUMP", "k"], ["DEL", "k"]])[1].Text);
 
+    var modules = ComparedCommands.ModuleCommands(akkaKv);
+    var loaded = ComparedCommands.ModuleCommands(redis).SelectMany(static names => names).ToList();
+    var skipped = modules.Where(names => !names.Any(loaded.Contains)).Select(static names => names.Key).ToList();
+    if (skipped.Count > 0) Console.WriteLine($"Skipped, because this Redis lacks their modules: {string.Join(", ", skipped)}");
+    generator.Omit(skipped);
+
     var uncovered = ComparedCommands.DataCommands(redis).Union(ComparedCommands.DataCommands(akkaKv))
+        .Union(modules.SelectMany(static names => names).Where(ComparedCommands.IsComparable))
         .Except(generator.Names).Except(KnownDifferences.UnsharedCommands).Order(StringComparer.Ordinal).ToList();
     if (uncovered.Count > 0) Console.WriteLine($"No template in commands.txt: {string.Join(", ", uncovered)}");
 
-    var misdeclared = CommandDeclarations.Compare(redis, akkaKv);
+    var misdeclared = CommandDeclarations.Compare(redis, akkaKv, skipped);
     misdeclared.ForEach(Console.WriteLine);
 
     var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(redis, "write"));

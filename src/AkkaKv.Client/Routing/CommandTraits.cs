@@ -16,6 +16,9 @@ internal static class CommandTraits
         sinter sintercard sismember smembers smismember sort_ro srandmember sscan strlen substr sunion touch ttl type xinfo xlen xpending
         xrange xread xrevrange zcard zcount zdiff zinter zintercard zlexcount zmscore zrandmember zrange zrangebylex zrangebyscore zrank
         zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion
+        bf.card bf.debug bf.exists bf.info bf.mexists bf.scandump cf.count cf.debug cf.exists cf.info cf.mexists cf.scandump cms.info
+        cms.query tdigest.byrank tdigest.byrevrank tdigest.cdf tdigest.info tdigest.max tdigest.min tdigest.quantile tdigest.rank
+        tdigest.revrank tdigest.trimmed_mean topk.count topk.info topk.list topk.query
         cluster command echo info lastsave memory ping pubsub role time
         """);
 

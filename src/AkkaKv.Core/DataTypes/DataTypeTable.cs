@@ -16,6 +16,11 @@ internal static class DataTypeTable
         new Operations.SortedSets.SortedSetType(),
         new Operations.Hashes.HashType(),
         new Operations.Streams.StreamType(),
+        new Operations.Filters.BloomFilterType(),
+        new Operations.Filters.CuckooFilterType(),
+        new Operations.Sketches.CountMinSketchType(),
+        new Operations.Sketches.TopKType(),
+        new Operations.Sketches.TDigestType(),
     ];
 
     private static readonly DataType?[] ByCode = IndexByCode();

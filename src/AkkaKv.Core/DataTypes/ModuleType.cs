@@ -20,16 +20,14 @@ internal abstract class ModuleType(ItemType code, string name, int version, stri
 
     public override int Level => FeatureLevel.V6;
 
-    public sealed override bool HasOnlyElements => true;
+    public override bool HasOnlyElements => true;
 
     public sealed override bool IsDumpedAs(DumpType encoding, ushort version, ReadOnlySpan<byte> content) =>
         encoding == DumpType.Module && DumpedLength.TryRead(ref content, out var id) && _id.HasSameName(new ModuleId(id));
 
     public sealed override ushort Dump(ref Execution x, Item item, DumpWriter writer)
     {
-        writer.WriteType(DumpType.Module);
-        writer.WriteNumber((long)_id.Bits);
-        var fields = new ModuleWriter(writer);
+        var fields = BeginDump(writer);
         Write(ref x, ((CollectionItem)item).Elements, fields);
         fields.End();
         return RdbVersion.BinaryScores;
@@ -41,7 +39,18 @@ internal abstract class ModuleType(ItemType code, string name, int version, stri
         var fields = new ModuleReader(content, limits);
         var elements = Read(ref fields, new ModuleId(id).Version);
         fields.ReadEnd();
-        return new(fields.Error, fields.Work, fields.Error is null ? elements : default);
+        if (fields.Error is not null) return new(fields.Error, fields.Work);
+        return TryRestoreIndex(elements, auxiliary: default, buildsIndex: true, out var index)
+            ? new(null, fields.Work, elements, index)
+            : new(DumpedElements.BadFormat, fields.Work);
+    }
+
+    /// <summary>Writes what precedes the fields of a value.</summary>
+    protected ModuleWriter BeginDump(DumpWriter writer)
+    {
+        writer.WriteType(DumpType.Module);
+        writer.WriteNumber((long)_id.Bits);
+        return new ModuleWriter(writer);
     }
 
     /// <summary>Writes the fields of a value. It may stop early once the reply exceeds the budget.</summary>

@@ -1,3 +1,4 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -11,17 +12,12 @@ public sealed class BusySlotTests : IDisposable
     private const int Slot = 15495;
     private const long Rate = MovePlan.BytesPerSecondMin;
 
-    private readonly TestDeployment _shards = new(2, new MoveLimits { ChunkBytes = 2_000 });
+    private TestDeployment _shards;
 
     /// <summary>The bytes that have been sent to the target, in all and while the slot was frozen.</summary>
     private (long All, long Frozen) _sent;
 
-    public BusySlotTests() => _shards.Delivers = call =>
-    {
-        var bytes = TestDeployment.NameOf(call) == "append" ? call.Request[5].Length : 0;
-        _sent = (_sent.All + bytes, _sent.Frozen + (_shards.Shard(0).IsPausing ? bytes : 0));
-        return true;
-    };
+    public BusySlotTests() => _shards = Start(new MoveLimits { ChunkBytes = 2_000 });
 
     private int TrackedKeys => _shards[0].State.Tracker!.Count;
 
@@ -31,10 +27,18 @@ public sealed class BusySlotTests : IDisposable
     [MemberData(nameof(BusyKey.Types), MemberType = typeof(BusyKey))]
     public void Large_key_that_changes_all_the_time_is_sent_only_once(ItemType type)
     {
+        // A change of a filter or a sketch is sent as whole chunks. One in every step is more than the small link can carry.
+        var isSparse = DataTypeTable.Find(type, Rules.Current) is SparseType;
+        if (isSparse)
+        {
+            _shards.Dispose();
+            _shards = Start(MoveLimits.Default);
+        }
+
         var whole = MoveBusyKey(type, target: 1);
 
         Assert.InRange(_sent.All, whole, whole * 3 / 2);
-        Assert.InRange(_sent.Frozen, 1, 1_000);
+        Assert.InRange(_sent.Frozen, 1, isSparse ? whole / 20 : 1_000);
     }
 
     [Fact]
@@ -161,6 +165,16 @@ public sealed class BusySlotTests : IDisposable
         _shards.Do<ShardMove>(0, Slot, 1, Rate);
         _shards.RunUntil(() => _sent.All > 0);
     }
+
+    private TestDeployment Start(MoveLimits limits) => new(2, limits)
+    {
+        Delivers = call =>
+        {
+            var bytes = TestDeployment.NameOf(call) == "append" ? call.Request[5].Length : 0;
+            _sent = (_sent.All + bytes, _sent.Frozen + (_shards.Shard(0).IsPausing ? bytes : 0));
+            return true;
+        },
+    };
 
     /// <summary>Moves a key that changes in every step, and compares it afterwards. Returns its initial bytes.</summary>
     private long MoveBusyKey(ItemType type, int target)

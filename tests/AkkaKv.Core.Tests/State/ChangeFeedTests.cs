@@ -121,6 +121,18 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    public void Filters_and_sketches_report_changes_under_the_names_of_their_commands()
+    {
+        _log.RaiseTo(FeatureLevel.Current);
+        string[] commands =
+            ["BF.ADD b x", "BF.ADD b x", "CF.ADD c x", "CF.DEL c y", "CF.DEL c x", "TDIGEST.CREATE t", "TDIGEST.MERGE t 1 t"];
+
+        foreach (var command in commands) _log.Do(command.Split(' '));
+
+        Assert.Equal("new b, bf.add b, new c, cf.add c, cf.del c, new t, tdigest.create t, tdigest.merge t", _listener.Take());
+    }
+
+    [Fact]
     public void Expiry_and_eviction_are_reported_when_the_key_is_removed()
     {
         _log.Do("SET", "met", "1", "PX", "10");

@@ -124,6 +124,16 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
             case "zset":
                 var score = observer.Execute(["ZRANGE", key, "0", "0", "WITHSCORES"])[0].Items[1].Text;
                 return ["ZADD", key, .. elements.SelectMany(member => new[] { score, member })];
+            case "MBbloom--":
+                return ["BF.MADD", key, .. elements];
+            case "MBbloomCF":
+                return ["CF.INSERT", key, "ITEMS", .. elements];
+            case "CMSk-TYPE":
+                return ["CMS.INCRBY", key, .. elements.SelectMany(static item => new[] { item, "1" })];
+            case "TopK-TYPE":
+                return ["TOPK.ADD", key, string.Concat(elements)]; // Many items would collide, with random results.
+            case "TDIS-TYPE":
+                return ["TDIGEST.ADD", key, .. Enumerable.Range(0, 5000).Select(static i => $"{i}")];
         }
 
         var value = observer.Execute(["GET", key])[0].Text;

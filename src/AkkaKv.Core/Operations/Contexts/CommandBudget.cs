@@ -38,6 +38,9 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         : Large is { } large ? Math.Max(0, large.MemoryLeft - reply.Length)
         : _readLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
 
+    /// <summary>The most elements that the command may visit. For an inline read that is less than for any other.</summary>
+    public readonly long ElementsMax => Math.Min(Scaled(Limits.CommandElementsMax), _readWorkEnd / Limits.ElementWorkBytes);
+
     /// <summary>The memory account of a large command in the log; null for any other command.</summary>
     public readonly LargeCommandBudget? Large => log?.LargeBudget;
 

@@ -43,17 +43,25 @@ internal static class CollectionAccess
     {
         if (elements == 0) return;
         x.Budget.ChargeBytes(elements * Limits.ElementWriteBytes);
-        var item = target.Item as CollectionItem;
         if (!value.IsEmpty)
         {
-            x.Keyspace.Write(target, T.Type, value.Elements, value.Index, x.Index, item?.ExpireAt ?? Item.NoExpiry, isChange: true);
-            x.Events?.OnWritten(target, T.Type);
+            x.WriteCharged(target, T.Type, value.Elements, value.Index);
             return;
         }
 
+        var item = target.Item as CollectionItem;
         x.Log.Databases.Writer.SetItem(null);
         if (item is not null) x.Events?.OnWritten(target, type: null);
         x.Remove(item);
+    }
+
+    /// <summary>Stores a collection that is not empty like <see cref="Write{T}"/>, for a command that has charged its work.</summary>
+    public static void WriteCharged(
+        this scoped in Execution x, scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index)
+    {
+        var expireAt = (target.Item as CollectionItem)?.ExpireAt ?? Item.NoExpiry;
+        x.Keyspace.Write(target, type, elements, index, x.Index, expireAt, isChange: true);
+        x.Events?.OnWritten(target, type);
     }
 
     /// <summary>Replaces the value of a key with a collection. An empty collection, or an expiry in the past, removes the key.</summary>

@@ -19,7 +19,7 @@ internal static class DumpFormat
     {
         var writer = new DumpWriter();
         var version = DataTypeTable.Of(item).Dump(ref x, item, writer);
-        x.Reply.Bulk(writer.Complete(version));
+        if (!x.Budget.IsRefused) x.Reply.Bulk(writer.Complete(version));
     }
 
     /// <summary>

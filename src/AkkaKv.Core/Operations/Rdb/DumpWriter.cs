@@ -22,6 +22,19 @@ internal sealed class DumpWriter
     public void WriteString(ReadOnlySpan<byte> text) =>
         _dump.Advance(DumpedString.Write(_dump.GetSpan(DumpedLength.BytesMax + text.Length), text));
 
+    /// <summary>Writes a string of zeroes, which the caller may fill until the next write.</summary>
+    public Span<byte> WriteZeroes(int length)
+    {
+        WriteNumber(length);
+        var text = _dump.GetSpan(length)[..length];
+        text.Clear();
+        _dump.Advance(length);
+        return text;
+    }
+
+    /// <summary>Makes room for this many more bytes, so that a long payload is not copied while it grows.</summary>
+    public void Reserve(int bytes) => _dump.GetSpan(bytes);
+
     /// <summary>Writes raw bytes without a length prefix.</summary>
     public void WriteBytes(ReadOnlySpan<byte> bytes) => _dump.Write(bytes);
 

@@ -25,6 +25,16 @@ internal readonly struct ModuleWriter(DumpWriter dump)
         dump.WriteString(text);
     }
 
+    /// <inheritdoc cref="DumpWriter.WriteZeroes"/>
+    public Span<byte> WriteZeroes(int length)
+    {
+        WriteTag(ModuleField.String);
+        return dump.WriteZeroes(length);
+    }
+
+    /// <inheritdoc cref="DumpWriter.Reserve"/>
+    public void Reserve(int bytes) => dump.Reserve(bytes);
+
     /// <summary>Ends the value.</summary>
     public void End() => WriteTag(ModuleField.End);
 

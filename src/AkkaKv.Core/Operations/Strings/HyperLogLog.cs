@@ -14,6 +14,9 @@ namespace AkkaKv.Core.Operations.Strings;
 /// </summary>
 internal static class HyperLogLog
 {
+    /// <summary>The seed that Redis uses.</summary>
+    private const ulong HashSeed = 0xadc83b19;
+
     public const int Registers = 1 << IndexBits;
     public const int DenseBytes = HeaderBytes + (Registers * RegisterBits / 8);
 
@@ -49,7 +52,7 @@ internal static class HyperLogLog
     /// <summary>Hashes an element to its register and rank.</summary>
     public static (int Register, byte Rank) Locate(ReadOnlySpan<byte> element)
     {
-        var hash = Murmur.Hash(element);
+        var hash = Murmur.Hash64(element, HashSeed);
         var tail = (hash >> IndexBits) | (1UL << (64 - IndexBits));
         return ((int)hash & (Registers - 1), (byte)(BitOperations.TrailingZeroCount(tail) + 1));
     }
@@ -235,29 +238,4 @@ internal static class HyperLogLog
 
         return z / 3;
     }
-}
-
-/// <summary>MurmurHash64A, by A. Appleby, with the seed that Redis uses.</summary>
-file static class Murmur
-{
-    private const ulong Seed = 0xadc83b19;
-    private const ulong Factor = 0xc6a4a7935bd1e995;
-
-    public static ulong Hash(ReadOnlySpan<byte> data)
-    {
-        var hash = unchecked(Seed ^ ((ulong)data.Length * Factor));
-        for (; data.Length >= sizeof(ulong); data = data[sizeof(ulong)..])
-            hash = unchecked((hash ^ (Mix(BinaryPrimitives.ReadUInt64LittleEndian(data) * Factor) * Factor)) * Factor);
-        if (!data.IsEmpty)
-        {
-            Span<byte> tail = stackalloc byte[sizeof(ulong)];
-            tail.Clear();
-            data.CopyTo(tail);
-            hash = unchecked((hash ^ BinaryPrimitives.ReadUInt64LittleEndian(tail)) * Factor);
-        }
-
-        return Mix(unchecked(Mix(hash) * Factor));
-    }
-
-    private static ulong Mix(ulong value) => value ^ (value >> 47);
 }

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Tests.State;
@@ -11,7 +12,7 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
 
     private int _nextId;
 
-    public static TheoryData<ItemType> Types => [.. Enum.GetValues<ItemType>()];
+    public static TheoryData<ItemType> Types => [.. DataTypeTable.All.Select(static type => type.Code)];
 
     /// <summary>In a template, <c>?</c> is a number below the size, <c>#</c> one below 4, and <c>@</c> the next unused one.</summary>
     private string[] Templates => type switch
@@ -29,6 +30,11 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
             "HSET $ e@ ?", "HSET $ e? ? e? ?", "HDEL $ e? e#", "HINCRBY $ e# 1", "HPEXPIRE $ 1? FIELDS 2 e? e#", "HPERSIST $ FIELDS 1 e#",
             "HSETEX $ PX 1# FIELDS 1 e@ ?",
         ],
+        ItemType.BloomFilter => ["BF.ADD $ e@", "BF.MADD $ e? e@"],
+        ItemType.CuckooFilter => ["CF.ADD $ e@", "CF.DEL $ e?"],
+        ItemType.CountMinSketch => ["CMS.INCRBY $ e@ 1", "CMS.INCRBY $ e? ?"],
+        ItemType.TopK => ["TOPK.ADD $ e@", "TOPK.INCRBY $ e? ?"],
+        ItemType.TDigest => ["TDIGEST.ADD $ ?"],
         _ =>
         [
             "XADD $ @-1 f ?", $"XADD $ MAXLEN {size} @-1 f ?", "XDEL $ ?-1", "XGROUP CREATE $ g# 0", "XGROUP CREATE $ g# 0",
@@ -38,8 +44,20 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
         ],
     };
 
+    /// <summary>A filter or a sketch has so many chunks that a hundred changes leave most of them as they are.</summary>
+    private string? Creation => type switch
+    {
+        ItemType.BloomFilter => $"BF.RESERVE $ 0.25 {1200 * size} NONSCALING",
+        ItemType.CuckooFilter => $"CF.RESERVE $ {400 * size}",
+        ItemType.CountMinSketch => $"CMS.INITBYDIM $ {100 * size} 1",
+        ItemType.TopK => $"TOPK.RESERVE $ 20 {50 * size} 1 0.9",
+        ItemType.TDigest => $"TDIGEST.CREATE $ COMPRESSION {3 * size}",
+        _ => null,
+    };
+
     public void Fill(Func<string, string> run)
     {
+        if (Creation is not null) Assert.Equal("OK", run(Expand(Creation)));
         var (command, element) = type switch
         {
             ItemType.String => ("APPEND $ ", "element-@"),
@@ -47,6 +65,11 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
             ItemType.Set => ("SADD $", " e@"),
             ItemType.SortedSet => ("ZADD $", " ? e@"),
             ItemType.Hash => ("HSET $", " e@ ?"),
+            ItemType.BloomFilter => ("BF.MADD $", " e@"),
+            ItemType.CuckooFilter => ("CF.INSERT $ ITEMS", " e@"),
+            ItemType.CountMinSketch => ("CMS.INCRBY $", " e@ 1"),
+            ItemType.TopK => ("TOPK.ADD $", " e@"),
+            ItemType.TDigest => ("TDIGEST.ADD $", " @ ? ? ? ? ? ? ? ? ?"),
             _ => ("XADD $", " @-1 f ?"),
         };
         var batch = type == ItemType.Stream ? 1 : 100;

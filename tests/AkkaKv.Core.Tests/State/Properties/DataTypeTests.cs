@@ -1,6 +1,8 @@
 using System.Buffers;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Sketches;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Core.Tests.Replication;
@@ -10,7 +12,7 @@ namespace AkkaKv.Core.Tests.State;
 
 /// <summary>
 /// Takes every registered data type through every way in which a value is stored or copied. The values come from the syntax lines of the
-/// type's commands, so a new type needs nothing here. <see cref="StoredStateProperties"/> searches for odd values.
+/// type's commands, after its <see cref="TypeExamples"/> if it has any. <see cref="StoredStateProperties"/> searches for odd values.
 /// </summary>
 public sealed class DataTypeTests
 {
@@ -85,13 +87,19 @@ public sealed class DataTypeTests
         var target = TestLog.AtLevel(FeatureLevel.Current);
         foreach (var key in ItemsOf(source).Select(static item => TestLog.Text(item.Key)))
         {
-            var dump = source.Do("DUMP", key)[1..^1];
+            var dump = (source.Do("DUMP", key) is not TestLog.TooLarge and var reply ? reply : DumpAsLargeCommand(source, key))[1..^1];
             Assert.Null(TestCommands.Validate("RESTORE", key, "0", dump));
             Assert.Equal("OK", target.Do("RESTORE", key, "0", dump));
         }
 
         AssertSameValues(source, target);
     }
+
+    private static string DumpAsLargeCommand(TestLog source, string key) => source.Run(writer =>
+    {
+        LargeCommand.Write(writer, TestLog.LargeLimits with { WorkBytes = LargeCommandLimits.WorkBytesMax });
+        writer.Add("DUMP", key);
+    });
 
     private static void AssertExportLoads(TestLog source)
     {
@@ -114,8 +122,11 @@ public sealed class DataTypeTests
         var writes = OperationTable.All.Where(operation => groups.Contains(operation.Group) && operation.Is(CommandFlags.DenyOutOfMemory)
             && !operation.Is(CommandFlags.Internal | CommandFlags.Blocking) && (!isLarge || operation.Keys == KeySpec.One)).ToArray();
 
+        var examples = TypeExamples.Of(type, isLarge);
+        foreach (var example in examples) Assert.DoesNotMatch("^[-(]", TestCommands.Validate(example) ?? log.Do(example));
+
         // A string does not grow with the number of commands, but with an offset.
-        var count = isLarge && type != ItemType.String ? 50_000 : 600;
+        var count = isLarge && type != ItemType.String && examples.Count == 0 ? 50_000 : 600;
         for (var i = 0; i < count; i++)
         {
             var command = Generate(writes[random.Next(writes.Length)], random, numberMax: isLarge ? 1_000_000 : 60);
@@ -162,11 +173,20 @@ public sealed class DataTypeTests
         Assert.Equal(TestLog.Text(Export(source)), TestLog.Text(Export(target)));
     }
 
-    /// <summary>Sequence numbers are not kept either. The order that they stand for shows in the export.</summary>
+    /// <summary>
+    /// Sequence numbers are not kept either. The order that they stand for shows in the export. A t-digest is dumped after a compression.
+    /// </summary>
     private static string ElementsOf(Item item)
     {
         if (item is not CollectionItem collection) return SnapshotTests.Describe(item);
         var elements = DataTypeTable.Of(collection).SequencedMax > 0 ? new NameMap(collection.Elements).ToHashed() : collection.Elements;
+        if (item.Type == ItemType.TDigest)
+        {
+            var digest = TDigest.Load(new SparseValue(elements));
+            digest.Compress();
+            elements = digest.ToTree();
+        }
+
         return SnapshotTests.Describe(new CollectionItem([], 0, item.Type, elements, null, default, Item.NoExpiry));
     }
 }

@@ -82,6 +82,15 @@ internal sealed class TreeWriter
     /// <inheritdoc cref="TreeCursor.Remove"/>
     public Tree Remove(ref TreeCursor cursor) => TryReserve(ref cursor, cursor.End, 0, out var tree, out _) ? tree : cursor.Remove();
 
+    /// <summary>Makes the value of the element at a cursor writable, whatever its length.</summary>
+    /// <param name="value">The value in the returned tree. It is valid until the next write.</param>
+    public Tree Edit(scoped ref TreeCursor cursor, out Span<byte> value)
+    {
+        var page = Reserve(ref cursor, cursor.Start, length: 0, out var tree);
+        value = page.AsSpan(cursor.End - cursor.Value.Length, cursor.Value.Length);
+        return tree;
+    }
+
     private long AcquireFrom(CollectionItem item)
     {
         if (!item.Ownership.TryAcquire()) return ++_generation;
@@ -110,12 +119,20 @@ internal sealed class TreeWriter
     private bool TryReserve(ref TreeCursor cursor, int end, int length, out Tree tree, out Span<byte> buffer)
     {
         Invariant.Holds(_item is not null || _ownedSince is not null || cursor.Tree.IsEmpty);
+        Acquire();
+        tree = cursor.Tree;
+        buffer = default;
+        if (!TreeSplicer.KeepsShape(cursor, length - (end - cursor.Start))) return false;
+        buffer = Reserve(ref cursor, end, length, out tree).AsSpan(cursor.Start, length);
+        return true;
+    }
+
+    /// <summary>Does the work of <see cref="TryReserve"/>, and returns the page, which nothing else can see.</summary>
+    private byte[] Reserve(ref TreeCursor cursor, int end, int length, out Tree tree)
+    {
         var ownedSince = Math.Max(Acquire(), _borrowedBefore);
         var (old, growth) = (cursor.CurrentPage, length - (end - cursor.Start));
         tree = cursor.Tree;
-        buffer = default;
-        if (!TreeSplicer.KeepsShape(cursor, growth)) return false;
-
         var countDelta = (length > 0 ? 1 : 0) - (end > cursor.Start ? 1 : 0);
         var generation = tree.Generation;
         for (var level = 0; level < cursor.Depth; level++)
@@ -142,8 +159,7 @@ internal sealed class TreeWriter
         }
 
         tree = tree with { Bytes = tree.Bytes + growth };
-        buffer = page.AsSpan(cursor.Start, length);
-        return true;
+        return page;
     }
 
     /// <summary>Links a copy in place of the node or page at a depth on the path, and tags it with the current generation.</summary>

@@ -1,0 +1,100 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations.Sparse;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations.Sketches;
+
+/// <summary>The list of a top-k sketch. Equal counts are ordered as in Redis, because that decides which item is expelled.</summary>
+internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
+{
+    /// <summary>The work of reading and sorting one item.</summary>
+    private const int ListWork = 32;
+
+    /// <summary>The items that the command has put at other positions; null where a position has become vacant.</summary>
+    private readonly Dictionary<int, byte[]?> _moved = [];
+
+    public bool Contains(ReadOnlySpan<byte> item) => draft.ChargeHash(item) && Find(item, TopKCounter.FingerprintOf(item)) is not null;
+
+    /// <summary>Records an item's new estimate, if that is high enough for the list. Returns the item that it expels, or null.</summary>
+    public byte[]? Offer(ReadOnlySpan<byte> item, TopKCounter counter)
+    {
+        if (counter.Count < CounterAt(0).Count) return null;
+        var found = Find(item, counter.Fingerprint);
+        var expelled = found is null ? ItemAt(0) : null;
+        var position = Sink(found ?? 0, counter.Count);
+        draft.Write(header.Heap, position, counter.Word);
+        if (position != found) Move(item.ToArray(), position);
+        return expelled;
+    }
+
+    /// <summary>Returns the items with their counts, the highest first.</summary>
+    public List<(byte[] Item, uint Count)> ToList()
+    {
+        var items = new List<(byte[] Item, uint Count)>();
+        for (var position = 0; position < header.K && !draft.IsExhausted; position++)
+        {
+            if (CounterAt(position).Count is > 0 and var count && ItemAt(position) is { } item && draft.Charge(ListWork, item.Length))
+                items.Add((item, count));
+        }
+
+        return [.. items.OrderByDescending(static entry => entry.Count)];
+    }
+
+    /// <summary>Moves smaller children up, and returns the position that is left. An equal child moves only in the first step.</summary>
+    private int Sink(int start, uint count)
+    {
+        var position = start;
+        for (var child = (2 * position) + 1; child < header.K; child = (2 * position) + 1)
+        {
+            if (child + 1 < header.K && CounterAt(child + 1).Count < CounterAt(child).Count) child++;
+            var below = CounterAt(child);
+            if (below.Count > count || (below.Count == count && position != start)) break;
+            draft.Write(header.Heap, position, below.Word);
+            Move(ItemAt(child), position);
+            position = child;
+        }
+
+        return position;
+    }
+
+    private int? Find(ReadOnlySpan<byte> item, uint fingerprint)
+    {
+        var comparisonWork = 1L + (item.Length / Limits.ElementBytes);
+        if (!draft.Charge((_moved.Count * comparisonWork) + (header.Heap.Length / Limits.ElementBytes))) return null;
+        foreach (var (position, moved) in _moved)
+        {
+            if (moved is not null && item.SequenceEqual(moved)) return position;
+        }
+
+        Span<byte> wanted = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32LittleEndian(wanted, fingerprint);
+        for (var index = 0L; draft.Stored.TrySeek(header.Heap, ref index, out var chunk); index++)
+        {
+            for (var offset = 0; chunk[offset..].IndexOf(wanted) is >= 0 and var distance; offset++)
+            {
+                offset += distance;
+                var position = (int)(((index * SparseValue.ChunkBytes) + offset) / sizeof(ulong));
+                if (!draft.Charge(SparseDraft.LookupWork + comparisonWork)) return null;
+                if (_moved.ContainsKey(position)) continue;
+                if (header.TryGetItem(draft.Stored, position, out var stored) && stored.SequenceEqual(item)) return position;
+            }
+        }
+
+        return null;
+    }
+
+    private TopKCounter CounterAt(int position) => TopKCounter.Of(draft.Read(header.Heap, position));
+
+    private byte[]? ItemAt(int position)
+    {
+        if (_moved.TryGetValue(position, out var moved)) return moved;
+        var isFound = header.TryGetItem(draft.Stored, position, out var item);
+        return draft.Charge(SparseDraft.LookupWork + (item.Length / Limits.ElementBytes)) && isFound ? item.ToArray() : null;
+    }
+
+    private void Move(byte[]? item, int position)
+    {
+        _moved[position] = item;
+        draft.Put(TopKHeader.KeyOfItem(position), item);
+    }
+}

@@ -1,0 +1,237 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Staging;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Tests.State;
+
+namespace AkkaKv.Core.Tests.Operations;
+
+/// <summary>Tests what filters and sketches share: memory, budgets, rollback, Redis's encoding, and hostile values.</summary>
+public sealed class SparseValueTests
+{
+    /// <summary>For each command group: how a value is created, with <c>#</c> for its size, and how items are added.</summary>
+    private static readonly Dictionary<string, (string Create, string Add)> Recipes = new()
+    {
+        ["bf"] = ("BF.RESERVE key 0.01 #", "BF.MADD key"),
+        ["cf"] = ("CF.RESERVE key # EXPANSION 2", "CF.INSERT key ITEMS"),
+        ["cms"] = ("CMS.INITBYDIM key # 3", "CMS.INCRBY key"),
+        ["topk"] = ("TOPK.RESERVE key 5 # 2 1", "TOPK.ADD key"),
+        ["tdigest"] = ("TDIGEST.CREATE key COMPRESSION #", "TDIGEST.ADD key"),
+    };
+
+    private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
+    private readonly Random _random = new(1);
+
+    public static TheoryData<string> Groups => [.. Recipes.Keys];
+
+    /// <summary>Hash functions, sizes and layouts are Redis's, and must never change: loaded filters would forget their items.</summary>
+    [Theory]
+    [InlineData("bf", 3211163142U)]
+    [InlineData("cf", 4168084209U)]
+    [InlineData("cms", 3779651415U)]
+    [InlineData("topk", 1717765420U)]
+    [InlineData("tdigest", 4248918863U)]
+    public void The_dump_of_a_value_keeps_its_checksum(string group, uint checksum)
+    {
+        Fill(group, size: 9, items: 60);
+
+        Assert.Equal(checksum, Crc32C.Compute(TestLog.Bytes(Dump())));
+    }
+
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void A_rollback_a_copy_and_a_snapshot_do_not_see_later_writes(string group)
+    {
+        Fill(group, size: 20_000, items: 600);
+        var before = Dump();
+        const string Script = "redis.call(unpack(ARGV)) redis.call('BF.RESERVE', 'huge', 0.01, 1e9) return redis.call('DUMP', 'huge')";
+
+        Assert.Equal(TestLog.TooLarge, _log.Do(["EVAL", Script, "2", "key", "huge", .. Adding(group, 1000, 20)]));
+        Assert.Equal(before, Dump());
+
+        var (snapshot, view) = (SnapshotTests.Write(_log.State.OpenView()), _log.State.OpenView());
+        _log.Do(Adding(group, 2000, 20));
+        _log.Do("COPY", "key", "copy");
+        var copied = Dump();
+        _log.Do(Adding(group, 3000, 20));
+
+        Assert.Equal(3, new[] { before, copied, Dump() }.Distinct().Count());
+        Assert.Equal(copied, Dump("copy"));
+        Assert.Equal(snapshot, SnapshotTests.Write(view));
+    }
+
+    [Theory]
+    [InlineData("BF.RESERVE key 0.01 1000000", 1_378_472)]
+    [InlineData("CF.RESERVE key 1000000", 1_048_576)]
+    [InlineData("CMS.INITBYDIM key 100000 3", 1_200_000)]
+    [InlineData("TOPK.RESERVE key 5 50000 3 0.9", 1_200_000)]
+    public void A_value_counts_with_its_full_size_from_its_creation(string create, long bytes)
+    {
+        _log.Do(create.Split(' '));
+        var reserved = _log.State.Find("key"u8)!.MemoryBytes;
+        _log.Do(Adding(create.Split('.')[0].ToLowerInvariant(), 0, 3000));
+        var restored = TestLog.AtLevel(FeatureLevel.Current);
+        TestRestore.Of(_log.State).RunOn(restored);
+        _log.Do("RESTORE", "yek", "0", Dump());
+
+        Assert.InRange(reserved, bytes, bytes * 1.05);
+        Assert.All(
+            [_log.State.Find("key"u8), _log.State.Find("yek"u8), _log.Copy().State.Find("key"u8), restored.State.Find("key"u8)],
+            item => Assert.InRange(item!.MemoryBytes, reserved, bytes * 1.05));
+    }
+
+    [Fact]
+    public void Adding_to_a_filter_of_100_MB_copies_only_a_few_chunks_inside_a_transaction()
+    {
+        _log.Do("BF.RESERVE", "key", "0.01", "75000000");
+        _log.Do(Adding("bf", 0, 2500));
+        var inside = AllocatedBy(i => _log.Run(writer => writer.Transaction([], $"BF.ADD key inside{i}")));
+        var outside = AllocatedBy(i => _log.Do("BF.ADD", "key", $"outside{i}"));
+
+        Assert.InRange(_log.State.Find("key"u8)!.MemoryBytes, 100_000_000, 110_000_000);
+        Assert.InRange(inside - outside, long.MinValue, 40_000);
+        Assert.InRange(outside, 0, 60_000);
+
+        static long AllocatedBy(Action<int> add)
+        {
+            add(0);
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var i = 1; i <= 50; i++) add(i);
+            return (GC.GetAllocatedBytesForCurrentThread() - before) / 50;
+        }
+    }
+
+    [Theory]
+    [InlineData("BF.RESERVE key 1e-300 1000000", "BF.MADD key", 100)]
+    [InlineData("BF.RESERVE key 0.01 1000000000", "DUMP key", 0)]
+    [InlineData("CF.RESERVE key 510 BUCKETSIZE 255 MAXITERATIONS 65535", "CF.INSERT key ITEMS", 520)]
+    [InlineData("CMS.INITBYDIM key 1 60000000", "CMS.INCRBY key", 2)]
+    [InlineData("CMS.INITBYDIM key 1 60000000", "CMS.MERGE key 1 key", 0)]
+    [InlineData("TOPK.RESERVE key 1 1 30000000 1", "TOPK.ADD key", 1)]
+    [InlineData("TOPK.RESERVE key 1000000", "TOPK.LIST key", 0)]
+    public void A_command_beyond_its_budget_has_no_effect(string create, string command, int items)
+    {
+        _log.Do(create.Split(' '));
+        var before = SnapshotTests.Describe(_log.State.Find("key"u8)!);
+
+        Assert.Equal(TestLog.TooLarge, _log.Do([.. command.Split(' '), .. Enumerable.Range(1, items).Select(static i => $"{i}")]));
+        Assert.Equal(before, SnapshotTests.Describe(_log.State.Find("key"u8)!));
+    }
+
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Damaged_payloads_are_refused_or_usable(string group)
+    {
+        Fill(group, size: 9, items: 30);
+        var (dump, accepted) = (TestLog.Bytes(Dump()), 0);
+        for (var round = 0; round < LongRun.Count(300, 5000); round++)
+        {
+            var damaged = Damage(dump);
+            BinaryPrimitives.WriteUInt64LittleEndian(damaged.AsSpan(^8), Crc64.Compute(damaged.AsSpan(..^8)));
+            string[] restore = ["RESTORE", "key", "0", TestLog.Text(damaged), "REPLACE"];
+            if (TestCommands.Validate(restore) is not null || _log.Do(restore) != "OK") continue;
+            if (accepted++ % 4 == 0) UseEveryCommand(group);
+        }
+
+        Assert.InRange(accepted, 20, int.MaxValue);
+    }
+
+    [Theory]
+    [InlineData("bf")]
+    [InlineData("cf")]
+    public void Damaged_headers_are_refused_or_usable(string group)
+    {
+        Fill(group, size: 9, items: 30);
+        var (header, accepted) = (new SparseValue(Elements()).Header.ToArray(), 0);
+        for (var round = 0; round < LongRun.Count(200, 5000); round++)
+        {
+            _log.Do("DEL", "key");
+            if (_log.Do($"{group}.LOADCHUNK", "key", "1", TestLog.Text(Damage(header))) != "OK") continue;
+            if (accepted++ % 2 == 0) UseEveryCommand(group);
+        }
+
+        Assert.InRange(accepted, 10, int.MaxValue);
+    }
+
+    /// <summary>A restore validates elements one by one, so it can combine those of different values, and leave some out.</summary>
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Any_combination_of_valid_elements_is_usable(string group)
+    {
+        var (type, pool) = ((CollectionType)DataTypeTable.FindGroup(group)!.Value.Type, new List<(byte[] Key, byte[] Value)>());
+        foreach (var size in (int[])[4, 9, 3000])
+        {
+            Fill(group, size, items: 300);
+            for (var element = Elements().First; element.IsFound; element.MoveNext())
+                pool.Add((element.Key.ToArray(), element.Value.ToArray()));
+        }
+
+        for (var round = 1; round <= LongRun.Count(40, 1000); round++)
+        {
+            var elements = default(Tree).Put(pool[1].Key, pool[1].Value, writer: null);
+            foreach (var (key, value) in pool.Where(_ => _random.Next(2) == 0))
+            {
+                var damaged = _random.Next(2) == 0 && value.Length > 0 ? Damage(value) : value;
+                if (_random.Next(4) == 0) damaged = damaged[.._random.Next(damaged.Length + 1)];
+                if (type.IsElement(key, damaged)) elements = elements.Put(key, damaged, writer: null);
+            }
+
+            var records = new ArrayBufferWriter<byte>();
+            new RecordWriter((record, _) => records.Write(record))
+                .Write(0, new CollectionItem([.. "key"u8], 0, type.Code, elements, null, default, Item.NoExpiry));
+            Assert.Equal("1", new TestRestore(round, ["REPLACE"], records.WrittenSpan.ToArray()).RunOn(_log));
+            UseEveryCommand(group);
+        }
+    }
+
+    private static string[] Adding(string group, int first, int count) =>
+        [.. Recipes[group].Add.Split(' '), .. Enumerable.Range(first, count).Select(static i => $"{i}")];
+
+    private void Fill(string group, int size, int items)
+    {
+        _log.Do("DEL", "key");
+        Assert.Equal("OK", _log.Do(Recipes[group].Create.Replace("#", $"{size}", StringComparison.Ordinal).Split(' ')));
+        Assert.DoesNotMatch("^[-(]", _log.Do(Adding(group, 0, items)));
+    }
+
+    private string Dump(string key = "key") => _log.Do("DUMP", key)[1..^1];
+
+    private Tree Elements() => ((CollectionItem)_log.State.Find("key"u8)!).Elements;
+
+    private byte[] Damage(byte[] bytes)
+    {
+        var damaged = bytes.ToArray();
+        for (var changes = _random.Next(1, 3); changes > 0; changes--)
+        {
+            var rest = damaged.AsSpan(_random.Next(damaged.Length));
+            rest[..Math.Min(rest.Length, _random.Pick([1, 1, 1, 2, 8]))].Fill((byte)_random.Pick([0, 1, 0x7F, 0xFF, _random.Next(256)]));
+        }
+
+        return damaged;
+    }
+
+    /// <summary>No command may throw, and what they leave must be valid again. Values that are slow to copy are not dumped.</summary>
+    private void UseEveryCommand(string group)
+    {
+        var commands = OneOfEach.Operations.Select(static line => line.Replace("other", "key", StringComparison.Ordinal).Split(' '))
+            .Where(command => TestCommands.FindFor(command).Group == group).Append(Adding(group, 0, 20)).ToArray();
+        _random.Shuffle(commands);
+        AssertIsValid();
+        foreach (var command in commands) _log.Do(command);
+        AssertIsValid();
+
+        void AssertIsValid()
+        {
+            var item = (CollectionItem)_log.State.Find("key"u8)!;
+            var type = DataTypeTable.Of(item);
+            for (var element = item.Elements.First; element.IsFound; element.MoveNext())
+                Assert.True(type.IsElement(element.Key, element.Value));
+            if (item.MemoryBytes > 200_000) return;
+            type.Export(item, now: 0, new CommandWriter(static _ => { }));
+            if (_log.Do("DUMP", "key") is not TestLog.TooLarge and var dump)
+                Assert.Null(TestCommands.Validate("RESTORE", "key", "0", dump[1..^1]));
+        }
+    }
+}

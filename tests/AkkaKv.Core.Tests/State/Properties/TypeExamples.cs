@@ -1,0 +1,31 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>Commands that create the keys of <see cref="DataTypeTests"/> where the syntax lines of a type are not enough.</summary>
+internal static class TypeExamples
+{
+    /// <summary>Returns commands on the keys <c>key0</c> to <c>key3</c>; none for a type that needs no examples.</summary>
+    /// <param name="isLarge">True if one value must have more than 2,000 elements.</param>
+    public static List<string[]> Of(ItemType type, bool isLarge) => [.. LinesOf(type, isLarge).Select(static line => line.Split(' '))];
+
+    private static string[] LinesOf(ItemType type, bool isLarge) => (type, isLarge) switch
+    {
+        (ItemType.BloomFilter, false) => ["BF.RESERVE key0 0.01 2 EXPANSION 1", "BF.RESERVE key1 0.1 9 NONSCALING"],
+        (ItemType.BloomFilter, true) => ["BF.RESERVE key0 0.01 3500000", $"BF.MADD key0 {Numbers(1000)}"],
+        (ItemType.CuckooFilter, false) => ["CF.RESERVE key0 4 EXPANSION 2", "CF.RESERVE key1 9 BUCKETSIZE 3 EXPANSION 0"],
+        (ItemType.CuckooFilter, true) => ["CF.RESERVE key0 5000000", $"CF.INSERT key0 ITEMS {Numbers(4000)}"],
+        (ItemType.CountMinSketch, true) =>
+            ["CMS.INITBYDIM key0 200001 6", "CMS.INITBYDIM key1 3 3", $"CMS.INCRBY key0 {Numbers(2000)}"],
+        (ItemType.TopK, true) =>
+            ["TOPK.RESERVE key0 2100 4000 2 0.9", .. Enumerable.Range(1, 3).Select(static i => $"TOPK.RESERVE key{i} 5"),
+            .. Enumerable.Range(0, 21).Select(static i => $"TOPK.ADD key0 {Numbers(100, i * 100)}")],
+        (ItemType.TDigest, false) => ["TDIGEST.CREATE key0 COMPRESSION 5"],
+        (ItemType.TDigest, true) =>
+            ["TDIGEST.CREATE key0 COMPRESSION 44000",
+            .. Enumerable.Range(0, 65).Select(static i => $"TDIGEST.ADD key0 {Numbers(4000, i)}")],
+        _ => [],
+    };
+
+    private static string Numbers(int count, int first = 1) => string.Join(' ', Enumerable.Range(first, count));
+}
