@@ -19,6 +19,7 @@ internal static class CommandTraits
         bf.card bf.debug bf.exists bf.info bf.mexists bf.scandump cf.count cf.debug cf.exists cf.info cf.mexists cf.scandump cms.info
         cms.query tdigest.byrank tdigest.byrevrank tdigest.cdf tdigest.info tdigest.max tdigest.min tdigest.quantile tdigest.rank
         tdigest.revrank tdigest.trimmed_mean topk.count topk.info topk.list topk.query
+        json.arrindex json.arrlen json.debug json.get json.mget json.objkeys json.objlen json.resp json.strlen json.type
         cluster command echo info lastsave memory ping pubsub role time
         """);
 
@@ -32,7 +33,7 @@ internal static class CommandTraits
         waitaof
         """);
 
-    private static readonly FrozenSet<string> WithKeySecond = Set("bitop memory object xgroup xinfo");
+    private static readonly FrozenSet<string> WithKeySecond = Set("bitop json.debug memory object xgroup xinfo");
 
     private static readonly FrozenSet<string> WithKeyCountFirst = Set("lmpop msetex sintercard zdiff zinter zintercard zmpop zunion");
 

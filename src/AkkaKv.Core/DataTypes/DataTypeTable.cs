@@ -16,6 +16,7 @@ internal static class DataTypeTable
         new Operations.SortedSets.SortedSetType(),
         new Operations.Hashes.HashType(),
         new Operations.Streams.StreamType(),
+        new Operations.Json.JsonType(),
         new Operations.Filters.BloomFilterType(),
         new Operations.Filters.CuckooFilterType(),
         new Operations.Sketches.CountMinSketchType(),

@@ -27,6 +27,7 @@ internal static class Values
         ["cms"] = ["cms1", "cms2", "cms1", "cms2", "cms3"],
         ["topk"] = ["topk1", "topk1", "topk2"],
         ["tdigest"] = ["tdigest1", "tdigest2", "tdigest1", "tdigest2", "tdigest3"],
+        ["doc"] = ["doc1", "doc1", "doc2"],
         ["sortable"] = ["list1", "list2", "set1", "zset1"],
         ["key"] = AnyKey,
     };
@@ -87,6 +88,9 @@ internal static class Values
             "pattern" => Of("*", "a*", "?", "[a-c]", "[^a]*", "*b", "\\a", "[", "[c-a]", "a\\", "", "**?", "[]", "[a-]", "m*[0-4]"),
             "digest" => Of("78af5f94892f3950", "E6C632B61E964E1F", "0000000000000000", "abc"),
             "dump" => random.Pick(Dumps),
+            "json" => Mostly(JsonSamples.Value(random), "{", "", "1e999", "\"\xff\""),
+            "document" => JsonSamples.Document(random),
+            "path" => Mostly(JsonSamples.Path(random), "$[", "$.", "", "$[?(@.a=~'(')]"),
             "timeout" => "0.001",
             "unit" => Of("m", "km", "km", "KM", "mi", "ft"),
             "distance" => Mostly(Of("50", "200", "1000", "30000", "500000"), "0", "-1", "0.5", "inf"),

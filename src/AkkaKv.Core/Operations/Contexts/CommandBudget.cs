@@ -29,6 +29,10 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <summary>The work that is left in the current atomic scope.</summary>
     public readonly long WorkLeft => Math.Max(0, Math.Min(WorkEnd - Work, _replyEnd - reply.Length));
 
+    /// <summary>The elements that the command may still visit, for one that cannot know their number in advance.</summary>
+    public readonly long ElementsLeft =>
+        Math.Clamp(Math.Min(_readWorkEnd - _charged, WorkEnd - Work) / Limits.ElementWorkBytes, 0, Scaled(Limits.CommandElementsMax));
+
     /// <summary>The work that one atomic scope may do. It is small on an event loop, where other clients wait.</summary>
     public readonly long AtomicWorkMax => log?.AtomicWorkMax ?? (_isInlineRead ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
 
@@ -37,9 +41,6 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         !HasLargeCommands ? long.MaxValue
         : Large is { } large ? Math.Max(0, large.MemoryLeft - reply.Length)
         : _readLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
-
-    /// <summary>The most elements that the command may visit. For an inline read that is less than for any other.</summary>
-    public readonly long ElementsMax => Math.Min(Scaled(Limits.CommandElementsMax), _readWorkEnd / Limits.ElementWorkBytes);
 
     /// <summary>The memory account of a large command in the log; null for any other command.</summary>
     public readonly LargeCommandBudget? Large => log?.LargeBudget;

@@ -49,7 +49,7 @@ internal static class CollectionAccess
             return;
         }
 
-        var item = target.Item as CollectionItem;
+        var item = target.Item;
         x.Log.Databases.Writer.SetItem(null);
         if (item is not null) x.Events?.OnWritten(target, type: null);
         x.Remove(item);
@@ -59,8 +59,7 @@ internal static class CollectionAccess
     public static void WriteCharged(
         this scoped in Execution x, scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index)
     {
-        var expireAt = (target.Item as CollectionItem)?.ExpireAt ?? Item.NoExpiry;
-        x.Keyspace.Write(target, type, elements, index, x.Index, expireAt, isChange: true);
+        x.Keyspace.Write(target, type, elements, index, x.Index, target.Item?.ExpireAt ?? Item.NoExpiry, isChange: true);
         x.Events?.OnWritten(target, type);
     }
 

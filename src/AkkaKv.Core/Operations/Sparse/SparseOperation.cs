@@ -96,7 +96,7 @@ internal abstract class SparseOperation(int code, string group, string line, str
             return null;
         }
 
-        var draft = new SparseDraft(new SparseValue(own?.Elements ?? default), x.Budget.ElementsMax, x.Budget.MemoryLeft);
+        var draft = new SparseDraft(new SparseValue(own?.Elements ?? default), x.Budget.ElementsLeft, x.Budget.MemoryLeft);
         var replyStart = x.Reply.Length;
         Run(ref x, draft);
         if (draft.TrySettle(ref x.Budget)) return draft;

@@ -11,6 +11,12 @@ internal static class TypeExamples
 
     private static string[] LinesOf(ItemType type, bool isLarge) => (type, isLarge) switch
     {
+        (ItemType.Json, false) => ["JSON.SET key0 $ {\"a\":[1.5,null,\"b\"]}", "JSON.SET key1 $ {}"],
+        (ItemType.Json, true) =>
+        [
+            $"JSON.SET key0 $ {{\"list\":[{string.Join(',', Enumerable.Range(0, 3000).Select(static i => $"{{\"n\":{i}}}"))}]}}",
+            $"JSON.SET key1 $ [\"{new string('x', 300_000)}\",[{Numbers(9000).Replace(' ', ',')}]]",
+        ],
         (ItemType.BloomFilter, false) => ["BF.RESERVE key0 0.01 2 EXPANSION 1", "BF.RESERVE key1 0.1 9 NONSCALING"],
         (ItemType.BloomFilter, true) => ["BF.RESERVE key0 0.01 3500000", $"BF.MADD key0 {Numbers(1000)}"],
         (ItemType.CuckooFilter, false) => ["CF.RESERVE key0 4 EXPANSION 2", "CF.RESERVE key1 9 BUCKETSIZE 3 EXPANSION 0"],

@@ -6,16 +6,16 @@ namespace AkkaKv.Core.State.Collections;
 /// A batch of changes to a tree that is ordered by key. The changes are sorted and applied together, so each affected page and node is
 /// copied only once. If a key is changed several times, the last change wins.
 /// </summary>
-/// <param name="changesMax">The maximum number of changes.</param>
-internal sealed class TreeEdit(int changesMax) : IDisposable
+/// <param name="changes">The expected number of changes.</param>
+internal sealed class TreeEdit(int changes) : IDisposable
 {
-    private readonly ulong[] _orders = ArrayPool<ulong>.Shared.Rent(changesMax);
+    private ulong[] _orders = ArrayPool<ulong>.Shared.Rent(changes);
 
     /// <summary>The offset of each change in <see cref="_elements"/>; its bitwise complement for a removal.</summary>
-    private readonly int[] _starts = ArrayPool<int>.Shared.Rent(changesMax);
+    private int[] _starts = ArrayPool<int>.Shared.Rent(changes);
 
     /// <summary>The elements in page encoding.</summary>
-    private byte[] _elements = ArrayPool<byte>.Shared.Rent(Math.Max(256, 32 * changesMax));
+    private byte[] _elements = ArrayPool<byte>.Shared.Rent(Math.Max(256, 32 * changes));
     private readonly PagePacker _pages = new();
     private int _length;
     private int _count;
@@ -58,17 +58,21 @@ internal sealed class TreeEdit(int changesMax) : IDisposable
         _pages.Dispose();
     }
 
+    private static void Reserve<T>(ref T[] array, int used, int more)
+    {
+        if (more <= array.Length - used) return;
+        var larger = ArrayPool<T>.Shared.Rent(checked(Math.Max(used + more, (int)Math.Min(2L * used, Array.MaxLength))));
+        array.AsSpan(0, used).CopyTo(larger);
+        ArrayPool<T>.Shared.Return(array);
+        array = larger;
+    }
+
     private void AddChange(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isRemoval)
     {
         var length = Page.LengthOf(key, value);
-        if (length > _elements.Length - _length)
-        {
-            var larger = ArrayPool<byte>.Shared.Rent(checked(Math.Max(_length + length, (int)Math.Min(2L * _length, Array.MaxLength))));
-            _elements.AsSpan(0, _length).CopyTo(larger);
-            ArrayPool<byte>.Shared.Return(_elements);
-            _elements = larger;
-        }
-
+        Reserve(ref _elements, _length, length);
+        Reserve(ref _orders, _count, 1);
+        Reserve(ref _starts, _count, 1);
         Page.Write(_elements.AsSpan(_length), key, value);
         _orders[_count] = Child.OrderOf(key);
         _starts[_count++] = isRemoval ? ~_length : _length;

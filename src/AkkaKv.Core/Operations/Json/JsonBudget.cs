@@ -1,0 +1,56 @@
+namespace AkkaKv.Core.Operations.Json;
+
+/// <summary>
+/// The work and memory that one JSON command may use. Once it is exhausted, every loop ends early and all results are meaningless, so the
+/// caller must check <see cref="IsExhausted"/> before it stores or replies anything.
+/// </summary>
+/// <param name="elementsMax">The work, in visited elements (see <see cref="Limits.ElementWorkBytes"/>).</param>
+internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
+{
+    /// <summary>Finding the structure of text takes this many times as long as copying it.</summary>
+    private const int ScanCost = 8;
+
+    /// <summary>The work so far, in copied bytes.</summary>
+    private long _work;
+    private long _memoryBytes;
+
+    public long Elements => _work / Limits.ElementBytes;
+
+    public bool IsExhausted => Elements > elementsMax || IsOutOfMemory;
+
+    /// <summary>True if the memory is exhausted. No budget allows more than one array holds.</summary>
+    public bool IsOutOfMemory => _memoryBytes > Math.Min(memoryBytesMax, Array.MaxLength);
+
+    public static JsonBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);
+
+    public static JsonBudget Unlimited() => new(long.MaxValue, long.MaxValue);
+
+    /// <summary>Charges for visited values. Like the other charges, it returns false if the budget is exhausted.</summary>
+    public bool Visit(long values) => Charge(values * Limits.ElementBytes);
+
+    public bool Scan(long bytes) => Charge(bytes * ScanCost);
+
+    public bool Compare(long bytes) => Charge(bytes);
+
+    /// <summary>Charges for memory that is filled, and kept until the command ends.</summary>
+    public bool Allocate(long bytes)
+    {
+        _memoryBytes += bytes;
+        return Charge(bytes);
+    }
+
+    /// <summary>Passes the work on to the command's budget. If it was too much, the command is refused and the result is false.</summary>
+    public bool TrySettle(ref CommandBudget command)
+    {
+        command.ChargeElements(Math.Min(Elements, elementsMax));
+        if (IsOutOfMemory) command.RefuseForMemory();
+        else if (IsExhausted) command.RefuseAsTooLarge();
+        return !IsExhausted;
+    }
+
+    private bool Charge(long work)
+    {
+        _work += work;
+        return !IsExhausted;
+    }
+}

@@ -1,0 +1,114 @@
+using System.Buffers.Binary;
+using System.Formats.Cbor;
+using System.Numerics;
+
+namespace AkkaKv.Core.Operations.Json;
+
+/// <summary>Turns the CBOR in which Redis 8.8 saves a document into JSON. Arrays of numbers are typed arrays (RFC 8746).</summary>
+internal static class CborConverter
+{
+    /// <summary>The cost of a data item, in visited elements.</summary>
+    private const int ItemCost = 8;
+
+    /// <summary>Redis's own tag for an array of bfloat16 numbers.</summary>
+    private const ulong BrainFloatTag = 0x10000;
+
+    /// <summary>Returns false if the bytes are not CBOR, or hold something that JSON lacks.</summary>
+    public static bool TryConvert(ReadOnlySpan<byte> cbor, JsonBuffer output, JsonBudget budget)
+    {
+        if (!budget.Allocate(cbor.Length)) return false;
+        var reader = new CborReader(cbor.ToArray(), CborConformanceMode.Lax);
+        try
+        {
+            return TryWrite(reader, output, budget) && reader.BytesRemaining == 0;
+        }
+        catch (Exception exception) when (exception is CborContentException or InvalidOperationException or OverflowException)
+        {
+            return false;
+        }
+    }
+
+    private static bool TryWrite(CborReader reader, JsonBuffer output, JsonBudget budget)
+    {
+        if (!budget.Visit(ItemCost) || reader.CurrentDepth > JsonText.DepthMax) return false;
+        switch (reader.PeekState())
+        {
+            case CborReaderState.StartArray or CborReaderState.StartMap:
+                return TryWriteContainer(reader, output, budget);
+            case CborReaderState.Tag:
+                return TryWriteNumbers((ulong)reader.ReadTag(), reader.ReadDefiniteLengthByteString().Span, output, budget);
+            case CborReaderState.HalfPrecisionFloat or CborReaderState.SinglePrecisionFloat or CborReaderState.DoublePrecisionFloat:
+                return FloatFormat.Double.TryWrite(reader.ReadDouble(), output, budget);
+            case CborReaderState.TextString:
+                JsonString.Write(reader.ReadDefiniteLengthTextStringBytes().Span, output);
+                return true;
+            case CborReaderState.UnsignedInteger:
+                JsonNumber.Of((Int128)reader.ReadUInt64()).Write(output);
+                return true;
+            case CborReaderState.NegativeInteger:
+                JsonNumber.Of((Int128)reader.ReadInt64()).Write(output);
+                return true;
+            case CborReaderState.Boolean:
+                output.Add(reader.ReadBoolean() ? "true"u8 : "false"u8);
+                return true;
+            default:
+                reader.ReadNull();
+                output.Add("null"u8);
+                return true;
+        }
+    }
+
+    /// <summary>A name that is no string gives invalid JSON, which the parser then rejects.</summary>
+    private static bool TryWriteContainer(CborReader reader, JsonBuffer output, JsonBudget budget)
+    {
+        var isMap = reader.PeekState() == CborReaderState.StartMap;
+        _ = isMap ? reader.ReadStartMap() : reader.ReadStartArray();
+        output.Add(isMap ? '{' : '[');
+        while (reader.PeekState() is not (CborReaderState.EndMap or CborReaderState.EndArray))
+        {
+            if (!TryWrite(reader, output.Separate(), budget) || (isMap && !TryWrite(reader, output.Add(':'), budget))) return false;
+        }
+
+        if (isMap) reader.ReadEndMap();
+        else reader.ReadEndArray();
+        output.Add(isMap ? '}' : ']');
+        return true;
+    }
+
+    private static bool TryWriteNumbers(ulong tag, ReadOnlySpan<byte> numbers, JsonBuffer output, JsonBudget budget)
+    {
+        // The little-endian tags: unsigned integers, signed integers, then floats.
+        var size = tag switch
+        {
+            64 or 72 => 1,
+            69 or 77 or 84 or BrainFloatTag => 2,
+            70 or 78 or 85 => 4,
+            71 or 79 or 86 => 8,
+            _ => 0,
+        };
+        if (size == 0 || numbers.Length % size != 0) return false;
+        output.Add('[');
+        for (; !numbers.IsEmpty; numbers = numbers[size..])
+        {
+            if (!budget.Visit(ItemCost) || !TryWriteNumber(tag, numbers[..size], output.Separate(), budget)) return false;
+        }
+
+        output.Add(']');
+        return true;
+    }
+
+    private static bool TryWriteNumber(ulong tag, ReadOnlySpan<byte> bytes, JsonBuffer output, JsonBudget budget)
+    {
+        var (format, real) = tag switch
+        {
+            84 => (FloatFormat.Half, (double)BinaryPrimitives.ReadHalfLittleEndian(bytes)),
+            85 => (FloatFormat.Single, BinaryPrimitives.ReadSingleLittleEndian(bytes)),
+            86 => (FloatFormat.Double, BinaryPrimitives.ReadDoubleLittleEndian(bytes)),
+            BrainFloatTag => (FloatFormat.Brain, BitConverter.Int32BitsToSingle(BinaryPrimitives.ReadUInt16LittleEndian(bytes) << 16)),
+            _ => (null, 0),
+        };
+        if (format is not null) return format.TryWrite(real, output, budget);
+        JsonNumber.Of((Int128)new BigInteger(bytes, isUnsigned: tag < 72)).Write(output);
+        return true;
+    }
+}

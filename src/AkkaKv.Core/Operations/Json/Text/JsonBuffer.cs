@@ -1,0 +1,41 @@
+using System.Buffers;
+
+namespace AkkaKv.Core.Operations.Json;
+
+/// <summary>Collects text in a pooled array, and charges for it. It stops growing when the budget is exhausted.</summary>
+internal sealed class JsonBuffer(JsonBudget budget) : IDisposable
+{
+    private const int InitialBytes = 1024;
+
+    private byte[] _bytes = [];
+
+    public int Length { get; private set; }
+
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, Length);
+
+    public JsonBuffer Add(char character) => Add([(byte)character]);
+
+    public JsonBuffer Add(ReadOnlySpan<byte> text)
+    {
+        if (!budget.Allocate(text.Length)) return this;
+        if (text.Length > _bytes.Length - Length) Grow(Length + text.Length);
+        text.CopyTo(_bytes.AsSpan(Length));
+        Length += text.Length;
+        return this;
+    }
+
+    /// <summary>Adds the comma before an element or a member, unless none is needed.</summary>
+    public JsonBuffer Separate() => Written is [.., not ((byte)'[' or (byte)'{' or (byte)',')] ? Add(',') : this;
+
+    public void Truncate(int length) => Length = length;
+
+    public void Dispose() => ArrayPool<byte>.Shared.Return(_bytes);
+
+    private void Grow(int length)
+    {
+        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(length, (int)Math.Clamp(2L * Length, InitialBytes, Array.MaxLength)));
+        Written.CopyTo(larger);
+        Dispose();
+        _bytes = larger;
+    }
+}
