@@ -63,6 +63,7 @@ internal sealed record Rules
         OrdersAllMessages = true,
         HasPrimary = true,
         HasBackupTime = true,
+        HasModuleCategories = true,
         TellsScriptsOfFullDisks = true,
         EstimatesRecords = true,
         OrdersSmallCollections = true,
@@ -179,6 +180,9 @@ internal sealed record Rules
 
     /// <summary>The state holds the time of the last verified backup.</summary>
     public bool HasBackupTime { get; private init; }
+
+    /// <summary>ACL rules may name the categories of JSON documents, filters and sketches.</summary>
+    public bool HasModuleCategories { get; private init; }
 
     /// <summary>A script can be logged under <see cref="Operations.Shortage.Disk"/>. Otherwise full disks count as full memory.</summary>
     public bool TellsScriptsOfFullDisks { get; private init; }

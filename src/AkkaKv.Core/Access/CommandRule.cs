@@ -28,6 +28,9 @@ public sealed class CommandRule
 
     public bool AppliesToAll => _categories == Categories.All;
 
+    /// <summary>The categories that the rule names; none if it names a command.</summary>
+    internal Categories Categories => _categories;
+
     [Obsolete("Use AppliesToAll.")]
     public bool IsAboutAll => AppliesToAll;
 

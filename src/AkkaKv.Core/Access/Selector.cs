@@ -62,6 +62,19 @@ public sealed record Selector
     /// <summary>Returns the selector without the key patterns that <c>~*</c> makes redundant. No rule may add one after that.</summary>
     internal Selector WithoutRedundantKeys() => AllowsAllKeys(KeyRights.Both) ? this with { Keys = All.Keys } : this;
 
+    /// <summary>Returns the selector with each command rule replaced by any number of others.</summary>
+    internal Selector WithCommands(Func<CommandRule, IEnumerable<CommandRule>> replace)
+    {
+        var rules = new List<CommandRule>();
+        foreach (var rule in Commands.SelectMany(replace))
+        {
+            rules.RemoveAll(old => old.IsReplacedBy(rule));
+            rules.Add(rule);
+        }
+
+        return this with { Commands = [.. rules] };
+    }
+
     public bool AllowsAllKeys(KeyRights rights)
     {
         foreach (var pattern in Keys)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Access;
@@ -66,6 +67,10 @@ public sealed record User(string Name)
     /// <summary>Returns a user with the same permissions, see <see cref="Selector.WithoutRedundantKeys"/>.</summary>
     internal User WithoutRedundantKeys() => this with { Selectors = [.. Selectors.Select(static one => one.WithoutRedundantKeys())] };
 
+    /// <inheritdoc cref="Selector.WithCommands"/>
+    internal User WithCommands(Func<CommandRule, IEnumerable<CommandRule>> replace) =>
+        this with { Selectors = [.. Selectors.Select(one => one.WithCommands(replace))] };
+
     /// <summary>Returns the stored form of a password.</summary>
     public static string HashOf(ReadOnlySpan<byte> password) => Convert.ToHexStringLower(SHA256.HashData(password));
 
@@ -127,12 +132,17 @@ public sealed record User(string Name)
     /// <summary>Applies ACL SETUSER rules, all or none. Returns an error message, or null on success.</summary>
     /// <param name="rules">The rules, in order.</param>
     /// <param name="changed">The modified user; this user after an error.</param>
-    public string? Change(IEnumerable<string> rules, out User changed)
+    public string? Change(IEnumerable<string> rules, out User changed) => Change(rules, Rules.Current, out changed);
+
+    /// <summary>Applies ACL SETUSER rules as the servers of a feature level do.</summary>
+    internal string? Change(IEnumerable<string> rules, Rules level, out User changed)
     {
         (changed, var user) = (this, this);
         foreach (var rule in rules)
         {
-            var problem = rule.AsSpan().ContainsAnyInRange('\0', ' ') && rule[0] != '(' ? "Syntax error" : user.Add(rule, out user);
+            var problem = rule.AsSpan().ContainsAnyInRange('\0', ' ') && rule[0] != '('
+                ? "Syntax error"
+                : user.Add(level.HasModuleCategories ? rule : LegacyCategories.Hide(rule), out user);
             if (problem is null or { Length: > 0 }) return $"Error in ACL SETUSER modifier '{rule}': {problem ?? "Syntax error"}";
         }
 
@@ -141,7 +151,8 @@ public sealed record User(string Name)
     }
 
     /// <summary>
-    /// Returns the user's line of ACL LIST. <see cref="UserList.Read"/> may refuse it, or read other permissions from it.
+    /// Returns the user's line of ACL LIST. <see cref="UserList.Read(string, out UserList)"/> may refuse it, or read other permissions
+    /// from it.
     /// </summary>
     public override string ToString()
     {

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.Operations.Legacy;
 
 namespace AkkaKv.Core.Access;
 
@@ -14,7 +15,7 @@ internal static class UserArgument
     /// <summary>Bounds the work of decoding. The longest text that is accepted describes a list of less than this size.</summary>
     private const int BytesMax = 4 * UserList.TextBytesMax;
 
-    private delegate string? TextReader(string text, out UserList users);
+    private delegate string? TextReader(string text, Rules rules, out UserList users);
 
     /// <summary>Encodes the argument for <see cref="Decode"/>, as text wherever that is exact.</summary>
     /// <param name="rules">The receiving store's. Without structured users, redundant key patterns are left out.</param>
@@ -23,11 +24,11 @@ internal static class UserArgument
     /// <summary>Like <see cref="Encode(UserList, Rules)"/>, for <see cref="DecodeUntrimmed"/>.</summary>
     public static byte[] EncodeUntrimmed(UserList users, Rules rules) => Encode(users, rules, UserList.ReadUntrimmed);
 
-    /// <summary>Decodes an argument whose text is read by <see cref="UserList.Read"/>. Returns an error message, or null.</summary>
+    /// <summary>Decodes an argument whose text is read as an ACL file is. Returns an error message, or null.</summary>
     public static string? Decode(ReadOnlySpan<byte> argument, Rules rules, out UserList users) =>
         IsStructured(argument, rules)
             ? DecodeStructured(argument, out users)
-            : UserList.Read(Encoding.Latin1.GetString(argument), out users);
+            : UserList.Read(Encoding.Latin1.GetString(argument), rules, out users);
 
     /// <summary>
     /// Decodes an argument of SHARD, whose text is read by <see cref="UserList.ReadUntrimmed"/>. Returns null if it is invalid.
@@ -37,15 +38,17 @@ internal static class UserArgument
         UserList users;
         var problem = IsStructured(argument, rules)
             ? DecodeStructured(argument, out users)
-            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), out users);
+            : UserList.ReadUntrimmed(Encoding.Latin1.GetString(argument), rules, out users);
         return problem is null ? users : null;
     }
 
     private static byte[] Encode(UserList users, Rules rules, TextReader reader)
     {
         if (!rules.HasStructuredUsers) users = users.Users.Aggregate(users, static (list, user) => list.With(user.WithoutRedundantKeys()));
+        if (!rules.HasModuleCategories)
+            users = users.Users.Aggregate(users, static (list, user) => list.With(LegacyCategories.Expand(user)));
         var text = users.ToString();
-        var isExact = reader(text, out var read) is null && read.IsSameAs(users);
+        var isExact = reader(text, rules, out var read) is null && read.IsSameAs(users);
         return isExact ? Encoding.Latin1.GetBytes(text) : [Marker, .. UserCodec.Encode(users)];
     }
 

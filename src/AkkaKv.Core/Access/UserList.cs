@@ -40,13 +40,18 @@ public sealed class UserList
     /// <param name="text">The contents of the file, as Latin-1.</param>
     /// <param name="users">The users. The default user is unrestricted unless a line defines it.</param>
     /// <returns>An error message for the operator, or null on success.</returns>
-    public static string? Read(string text, out UserList users) => Parse(text, StringSplitOptions.TrimEntries, out users);
+    public static string? Read(string text, out UserList users) => Read(text, Rules.Current, out users);
+
+    /// <summary>Parses an ACL file as the servers of a feature level do.</summary>
+    internal static string? Read(string text, Rules level, out UserList users) =>
+        Parse(text, StringSplitOptions.TrimEntries, level, out users);
 
     /// <summary>
     /// Reads the users that shard 0 has sent. Nothing is trimmed, because the bytes 0x85 and 0xA0, which end many UTF-8 characters, are
     /// white space in Latin-1.
     /// </summary>
-    internal static string? ReadUntrimmed(string text, out UserList users) => Parse(text, StringSplitOptions.None, out users);
+    internal static string? ReadUntrimmed(string text, Rules level, out UserList users) =>
+        Parse(text, StringSplitOptions.None, level, out users);
 
     /// <summary>Creates a list from stored users. Returns null if a name occurs twice, or if the default user is missing.</summary>
     internal static UserList? Restore(ImmutableArray<User> users)
@@ -65,7 +70,7 @@ public sealed class UserList
     /// <summary>Returns true if both lists have the same users, with the same rules in the same order.</summary>
     internal bool IsSameAs(UserList other) => UserCodec.Encode(this).AsSpan().SequenceEqual(UserCodec.Encode(other));
 
-    private static string? Parse(string text, StringSplitOptions trimming, out UserList users)
+    private static string? Parse(string text, StringSplitOptions trimming, Rules level, out UserList users)
     {
         users = Open;
         if (text.Length > TextBytesMax) return $"users cannot take more than {TextBytesMax} bytes";
@@ -80,7 +85,7 @@ public sealed class UserList
             if (tokens.Length < 2 || tokens[0] != "user") return $"line {number} should begin with 'user' and a name";
             if (!named.Add(tokens[1])) return $"line {number}: the user '{tokens[1]}' comes twice";
             if (Join(tokens.AsSpan(2), out var rules) is { } open) return $"line {number}: {open}";
-            if (new User(tokens[1]).Change(rules, out var user) is { } problem) return $"line {number}: {problem}";
+            if (new User(tokens[1]).Change(rules, level, out var user) is { } problem) return $"line {number}: {problem}";
             read = read.With(user);
         }
 

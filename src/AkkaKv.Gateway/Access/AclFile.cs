@@ -8,10 +8,10 @@ using AkkaKv.Core.Operations;
 namespace AkkaKv.Gateway.Access;
 
 /// <summary>
-/// A users file as an editor saves it. <see cref="UserList.Read"/> is part of the replicated state machine and cannot change, so the
-/// file is first converted to the format that it expects.
+/// A users file as an editor saves it. <see cref="UserList.Read(string, out UserList)"/> is part of the replicated state machine and cannot
+/// change, so the file is first converted to the format that it expects.
 /// </summary>
-/// <param name="Text">The file in the format of <see cref="UserList.Read"/>: one character per byte, with the file's line numbers.</param>
+/// <param name="Text">The file in that parser's format: one character per byte, with the file's line numbers.</param>
 /// <param name="Warnings">The lines that may not mean what their author intended, each with the cause but without its text.</param>
 internal sealed partial record AclFile(string Text, ImmutableArray<string> Warnings)
 {

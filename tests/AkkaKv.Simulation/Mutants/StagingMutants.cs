@@ -31,7 +31,7 @@ internal static class StagingMutants
     public static void ReparseUsersAtStart(SimulatedServer server)
     {
         if (server.Replica is not { IsExecutingLargeEntry: false, State: { WorkDone: 0, Users: { } users } state }) return;
-        UserList.ReadUntrimmed(users.ToString(), out var parsed);
+        UserList.ReadUntrimmed(users.ToString(), Rules.Current, out var parsed);
         state.Parts.Users.Reset(parsed);
     }
 

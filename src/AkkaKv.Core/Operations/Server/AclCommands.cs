@@ -28,7 +28,7 @@ internal sealed class SetUser() : UsersOperation(370, "ACL|SETUSER users usernam
         var tokens = new string[x.Count - 4];
         for (var i = 0; i < tokens.Length; i++) tokens[i] = Encoding.Latin1.GetString(x[i + 4]);
         var user = users.Find(name) ?? new User(name);
-        var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, out user);
+        var problem = UserList.Join(tokens, out var rules) ?? user.Change(rules, x.Rules, out user);
         var changed = problem is null ? users.With(user) : users;
         if (changed.IsTooLong) problem = "there are too many users";
         if (problem is not null)
