@@ -60,12 +60,12 @@ internal static class CommandCommand
             return;
         }
 
-        var category = Categories.All;
-        if (filter == "MODULE"
-            || (filter == "ACLCAT" && !AccessCommands.CategoryNames.TryGetValue(ArgumentText.Decode(arguments[4]), out category)))
+        var category = filter switch
         {
-            category = Categories.None; // There are no modules.
-        }
+            "MODULE" => Modules.CategoriesOf(ArgumentText.Decode(arguments[4])),
+            "ACLCAT" => AccessCommands.CategoryNames.GetValueOrDefault(ArgumentText.Decode(arguments[4])),
+            _ => Categories.All,
+        };
 
         var names = new List<string>();
         foreach (var entry in CommandCatalog.All)

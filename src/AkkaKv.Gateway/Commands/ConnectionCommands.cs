@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -91,7 +92,10 @@ internal static class ConnectionCommands
         if (!isSentinel)
             replies.Field("role", ReportedRole.InClusterMode(context.Gateway.Topology) is null ? "master" : "replica");
         replies.Bulk("modules"u8);
-        replies.Array(0);
+        if (isSentinel)
+            replies.Array(0);
+        else
+            Modules.WriteList(replies);
     }
 
     /// <summary>Reads the version and applies the options of HELLO. Returns an error, or null.</summary>

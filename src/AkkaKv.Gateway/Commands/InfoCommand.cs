@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Health;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
@@ -28,7 +29,7 @@ internal static class InfoCommand
     [
         ("Server", context.Gateway.Topology.IsClusterMode && context.Client.IsStackExchangeRedis ? ServerAsValkey : Server),
         ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
-        ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, _) => { }),
+        ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, text) => Modules.WriteInfo(text)),
         ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
         ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
     ]);

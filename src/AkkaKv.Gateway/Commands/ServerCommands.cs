@@ -1,6 +1,7 @@
 using System.Globalization;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -36,8 +37,8 @@ internal static class ServerCommands
             static (context, _) => Save(context, "Background saving started"u8)),
         new("server", "BGREWRITEAOF", "Does nothing: the log is compacted automatically.", AdminFlags,
             static (context, _) => context.Replies.SimpleString("Background append only file rewriting started"u8)),
-        new("server", "MODULE|LIST", "Returns an empty list: there are no modules.", AdminFlags, static (context, _) =>
-            context.Replies.Array(0)),
+        new("server", "MODULE|LIST", "Returns the modules of Redis whose commands are built in.", AdminFlags,
+            static (context, _) => Modules.WriteList(context.Replies)),
         new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
             static (context, arguments) => context.Replies.Error(UnknownNoSentinel(arguments))),
     ];
