@@ -7,7 +7,8 @@ namespace AkkaKv.Hosting;
 /// <remarks>
 /// Failures are reported as <see cref="KeyValueStoreException"/>, which states whether the operation may have taken effect. Calls made
 /// while the server starts wait until it is ready. Extension methods add strings and JSON (<see cref="KeyValueStoreExtensions"/>),
-/// counters, listings and batches (<see cref="CommandExtensions"/>), and locks (<see cref="LockExtensions"/>).
+/// counters, listings and batches (<see cref="CommandExtensions"/>), documents (<see cref="DocumentExtensions"/>), and locks
+/// (<see cref="LockExtensions"/>).
 /// </remarks>
 public interface IKeyValueStore : ICommandExecutor
 {

@@ -9,7 +9,7 @@ namespace AkkaKv.Hosting;
 [SuppressMessage("ApiDesign", "RS0026", Justification = "The JSON overloads differ in a required parameter, as JsonSerializer's do.")]
 public static class KeyValueStoreExtensions
 {
-    private const string NeedsReflection = "Uses reflection. Pass a JsonTypeInfo in an application that is trimmed.";
+    internal const string NeedsReflection = "Uses reflection. Pass a JsonTypeInfo in an application that is trimmed.";
 
     /// <summary>Returns the value of a key decoded as UTF-8, or null if the key does not exist.</summary>
     public static async Task<string?> GetStringAsync(this IKeyValueStore store, string key, CancellationToken cancellation = default) =>
@@ -50,5 +50,5 @@ public static class KeyValueStoreExtensions
         store.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(value, typeInfo), expiresAfter, cancellation);
 
     [RequiresUnreferencedCode(NeedsReflection), RequiresDynamicCode(NeedsReflection)]
-    private static JsonTypeInfo<T> DefaultTypeInfo<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T));
+    internal static JsonTypeInfo<T> DefaultTypeInfo<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Default.GetTypeInfo(typeof(T));
 }

@@ -159,6 +159,23 @@ public abstract partial class StoreContract(IKeyValueStore store, KeyValueStore[
     }
 
     [Fact]
+    public async Task Document_is_read_and_written_by_path()
+    {
+        Assert.True(await store.PutDocumentAsync("order", "$", new { Parcels = new[] { new Parcel("Tromsø", 3) } }));
+        Assert.True(await store.PutDocumentAsync("order", "$.Parcels[0].Weight", 4));
+        Assert.True(await store.PutDocumentAsync("order", "$.Return", new Parcel("Oslo", 1), ParcelJson.Default.Parcel));
+        Assert.False(await store.PutDocumentAsync("order", "$.Invoice.Total", 9));
+
+        Assert.Equal(new Parcel("Tromsø", 4), await store.GetDocumentAsync<Parcel>("order", "$.Parcels[?(@.Weight > 3)]"));
+        Assert.Equal(new Parcel("Oslo", 1), await store.GetDocumentAsync("order", "$.Return", ParcelJson.Default.Parcel));
+        Assert.Equal(1, await store.DeleteDocumentAsync("order", "$.Return"));
+        Assert.Null(await store.GetDocumentAsync<Parcel>("order", "$.Return"));
+        Assert.Null(await store.GetDocumentAsync<int?>("no order", "$"));
+        await Assert.ThrowsAsync<ArgumentException>(() => store.GetDocumentAsync<int>("order", "Parcels"));
+        await Assert.ThrowsAsync<KeyValueStoreException>(() => store.PutDocumentAsync("no order", "$.Weight", 1));
+    }
+
+    [Fact]
     public async Task Prefix_is_taken_literally_at_any_length()
     {
         var longPrefix = "p:" + new string('*', 2000);
