@@ -10,16 +10,16 @@ internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
     /// <summary>Finding the structure of text takes this many times as long as copying it.</summary>
     private const int ScanCost = 8;
 
-    /// <summary>The work so far, in copied bytes.</summary>
+    /// <summary>Work is counted in copied bytes. No budget allows more memory than one array holds.</summary>
+    private readonly long _workMax = Math.Min(elementsMax, long.MaxValue / Limits.ElementBytes) * Limits.ElementBytes;
+    private readonly long _memoryBytesMax = Math.Min(memoryBytesMax, Array.MaxLength);
     private long _work;
     private long _memoryBytes;
 
-    public long Elements => _work / Limits.ElementBytes;
+    /// <summary>The work so far, up to the limit.</summary>
+    public long Elements => Math.Min(_work, _workMax) / Limits.ElementBytes;
 
-    public bool IsExhausted => Elements > elementsMax || IsOutOfMemory;
-
-    /// <summary>True if the memory is exhausted. No budget allows more than one array holds.</summary>
-    public bool IsOutOfMemory => _memoryBytes > Math.Min(memoryBytesMax, Array.MaxLength);
+    public bool IsExhausted { get; private set; }
 
     public static JsonBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);
 
@@ -36,14 +36,15 @@ internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
     public bool Allocate(long bytes)
     {
         _memoryBytes += bytes;
+        IsExhausted |= _memoryBytes > _memoryBytesMax;
         return Charge(bytes);
     }
 
     /// <summary>Passes the work on to the command's budget. If it was too much, the command is refused and the result is false.</summary>
     public bool TrySettle(ref CommandBudget command)
     {
-        command.ChargeElements(Math.Min(Elements, elementsMax));
-        if (IsOutOfMemory) command.RefuseForMemory();
+        command.ChargeElements(Elements);
+        if (_memoryBytes > _memoryBytesMax) command.RefuseForMemory();
         else if (IsExhausted) command.RefuseAsTooLarge();
         return !IsExhausted;
     }
@@ -51,6 +52,7 @@ internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
     private bool Charge(long work)
     {
         _work += work;
+        IsExhausted |= _work > _workMax;
         return !IsExhausted;
     }
 }
