@@ -1,4 +1,5 @@
 using AkkaKv.Benchmarks.Churn;
+using AkkaKv.Benchmarks.Json;
 using AkkaKv.Benchmarks.Monitoring;
 using AkkaKv.Benchmarks.NoisyNeighbor;
 using AkkaKv.Benchmarks.Persistence;
@@ -21,6 +22,7 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("standard", StandardCommand.Help, StandardCommand.RunAsync),
         new("churn", ChurnCommand.Help, ChurnCommand.RunAsync),
         new("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
+        new("json", JsonCommand.Help, JsonCommand.RunAsync),
         new("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
         new("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
         new("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
