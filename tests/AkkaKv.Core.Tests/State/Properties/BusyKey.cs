@@ -30,6 +30,11 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
             "HSET $ e@ ?", "HSET $ e? ? e? ?", "HDEL $ e? e#", "HINCRBY $ e# 1", "HPEXPIRE $ 1? FIELDS 2 e? e#", "HPERSIST $ FIELDS 1 e#",
             "HSETEX $ PX 1# FIELDS 1 e@ ?",
         ],
+        ItemType.Json =>
+        [
+            "JSON.ARRAPPEND $ .list @", "JSON.ARRINSERT $ .list 1# [@]", "JSON.DEL $ .list[?]", "JSON.SET $ .map.e? {\"n\":@}",
+            "JSON.DEL $ .map.e?", "JSON.NUMINCRBY $ .list[?] 1",
+        ],
         ItemType.BloomFilter => ["BF.ADD $ e@", "BF.MADD $ e? e@"],
         ItemType.CuckooFilter => ["CF.ADD $ e@", "CF.DEL $ e?"],
         ItemType.CountMinSketch => ["CMS.INCRBY $ e@ 1", "CMS.INCRBY $ e? ?"],
@@ -44,9 +49,10 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
         ],
     };
 
-    /// <summary>A filter or a sketch has so many chunks that a hundred changes leave most of them as they are.</summary>
+    /// <summary>The value has so many elements that a hundred changes leave most of them as they are.</summary>
     private string? Creation => type switch
     {
+        ItemType.Json => $"JSON.SET $ . {{\"map\":{{\"long\":\"{new string('x', 4000)}\"}},\"list\":[\"{new string('x', 4000)}\"]}}",
         ItemType.BloomFilter => $"BF.RESERVE $ 0.25 {1200 * size} NONSCALING",
         ItemType.CuckooFilter => $"CF.RESERVE $ {400 * size}",
         ItemType.CountMinSketch => $"CMS.INITBYDIM $ {100 * size} 1",
@@ -65,6 +71,7 @@ internal sealed partial class BusyKey(ItemType type, int size, TestRandom random
             ItemType.Set => ("SADD $", " e@"),
             ItemType.SortedSet => ("ZADD $", " ? e@"),
             ItemType.Hash => ("HSET $", " e@ ?"),
+            ItemType.Json => ("JSON.ARRAPPEND $ .list", " @"),
             ItemType.BloomFilter => ("BF.MADD $", " e@"),
             ItemType.CuckooFilter => ("CF.INSERT $ ITEMS", " e@"),
             ItemType.CountMinSketch => ("CMS.INCRBY $", " e@ 1"),
