@@ -295,9 +295,20 @@ public sealed class CommandTests : ClientTestBase
         "BGREWRITEAOF => Background append only file rewriting started");
 
     [Fact]
+    public void Built_in_modules_are_listed_with_their_commands()
+    {
+        using var fixture = new GatewayFixture();
+        using var client = new RawClient(fixture.Endpoint, fixture.Tls());
+
+        Assert.Contains("module:name=ReJSON,ver=80400,", client.Do("INFO", "modules"), StringComparison.Ordinal);
+        Assert.Contains("json.set", client.Do("COMMAND", "LIST", "FILTERBY", "MODULE", "rejson"), StringComparison.Ordinal);
+        Assert.Matches(@"^\[bf\..*topk\.add", client.Do("COMMAND", "LIST", "FILTERBY", "MODULE", "bf"));
+    }
+
+    [Fact]
     public void The_list_of_commands_can_be_filtered() => Run(
         "COMMAND LIST FILTERBY PATTERN xgroup|c* => [xgroup|create, xgroup|createconsumer]",
-        "COMMAND LIST FILTERBY MODULE json => []",
+        "COMMAND LIST FILTERBY MODULE timeseries => []",
         "COMMAND LIST FILTERBY NAME set => -ERR syntax error");
 
     /// <summary>The expected replies are those of Redis 7.0.</summary>

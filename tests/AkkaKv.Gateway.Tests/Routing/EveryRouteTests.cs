@@ -56,8 +56,8 @@ public sealed class EveryRouteTests
     {
         string[] reads =
         [
-            "BITCOUNT", "DUMP", "EXISTS", "GEOSEARCH", "HGETALL", "HMGET", "LRANGE", "MGET", "SINTER", "SMEMBERS", "SUBSCRIBE", "SUNION",
-            "WATCH", "XRANGE", "ZRANGE", "ZUNION",
+            "BITCOUNT", "DUMP", "EXISTS", "GEOSEARCH", "HGETALL", "HMGET", "JSON.MGET", "JSON.RESP", "LRANGE", "MGET", "SINTER", "SMEMBERS",
+            "SUBSCRIBE", "SUNION", "WATCH", "XRANGE", "ZRANGE", "ZUNION",
         ];
 
         Assert.Empty(reads.Except(OnThreadPool(Large.Value)));

@@ -124,6 +124,8 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
             case "zset":
                 var score = observer.Execute(["ZRANGE", key, "0", "0", "WITHSCORES"])[0].Items[1].Text;
                 return ["ZADD", key, .. elements.SelectMany(member => new[] { score, member })];
+            case "ReJSON-RL":
+                return ["JSON.ARRAPPEND", key, "$.tags", .. elements.Select(static element => $"\"{element}\"")];
             case "MBbloom--":
                 return ["BF.MADD", key, .. elements];
             case "MBbloomCF":
