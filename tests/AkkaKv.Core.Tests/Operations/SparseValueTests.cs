@@ -4,6 +4,7 @@ using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Tests.Replication;
 using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Operations;
@@ -51,7 +52,7 @@ public sealed class SparseValueTests
         Assert.Equal(TestLog.TooLarge, _log.Do(["EVAL", Script, "2", "key", "huge", .. Adding(group, 1000, 20)]));
         Assert.Equal(before, Dump());
 
-        var (snapshot, view) = (SnapshotTests.Write(_log.State.OpenView()), _log.State.OpenView());
+        var (snapshot, view) = (KeyIn(_log.State.OpenView()), _log.State.OpenView());
         _log.Do(Adding(group, 2000, 20));
         _log.Do("COPY", "key", "copy");
         var copied = Dump();
@@ -59,7 +60,33 @@ public sealed class SparseValueTests
 
         Assert.Equal(3, new[] { before, copied, Dump() }.Distinct().Count());
         Assert.Equal(copied, Dump("copy"));
-        Assert.Equal(snapshot, SnapshotTests.Write(view));
+        Assert.Equal(snapshot, KeyIn(view));
+    }
+
+    /// <summary>The reference never rolls back, copies or opens a view. The sizes span records, single pages and deep trees.</summary>
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Rolled_back_transactions_leave_no_trace_among_copies_and_views(string group)
+    {
+        foreach (var size in (int[])[9, 300, 30_000])
+        {
+            Fill(group, size, items: 2);
+            var (reference, snapshot, view) = (_log.Copy(), KeyIn(_log.State.OpenView()), _log.State.OpenView());
+            for (var step = 0; step < LongRun.Count(60, 1000); step++)
+            {
+                var commands = Enumerable.Range(0, _random.Next(1, 5)).Select(_ => NextChange(group)).ToArray();
+                var rollsBack = _random.Next(2) == 0;
+                string[] failure = rollsBack ? ["CMS.INITBYDIM deep 1 60000000", "CMS.MERGE deep 1 deep"] : [];
+
+                Assert.Equal(rollsBack, _log.Run(writer => writer.Transaction([], [.. commands, .. failure])) == TestLog.TooLarge);
+                foreach (var command in rollsBack ? [] : commands) reference.Do(command.Split(' '));
+
+                if (step % 10 != 9) continue;
+                Assert.Equal(snapshot, KeyIn(view));
+                Assert.All((string[])["key", "copy"], key => Assert.Equal(reference.Do("DUMP", key), _log.Do("DUMP", key)));
+                (snapshot, view) = (KeyIn(_log.State.OpenView()), _log.State.OpenView());
+            }
+        }
     }
 
     [Theory]
@@ -83,16 +110,18 @@ public sealed class SparseValueTests
     }
 
     [Fact]
-    public void Adding_to_a_filter_of_100_MB_copies_only_a_few_chunks_inside_a_transaction()
+    public void Adding_to_a_filter_of_100_MB_copies_no_chunk_inside_a_transaction_either()
     {
         _log.Do("BF.RESERVE", "key", "0.01", "75000000");
-        _log.Do(Adding("bf", 0, 2500));
-        var inside = AllocatedBy(i => _log.Run(writer => writer.Transaction([], $"BF.ADD key inside{i}")));
+        var length = SparseValue.ChunkBytes * 400;
+        for (var end = length; end < 103_000_000; end += length) _log.Do("BF.LOADCHUNK", "key", $"{end + 1}", new string('\u0001', length));
+        var hashOnly = AllocatedBy(i => _log.Run(writer => writer.Transaction([], $"HSET hash f {i}")));
+        var inside = AllocatedBy(i => _log.Run(writer => writer.Transaction([], $"HSET hash f {i}", $"BF.ADD key inside{i}"))) - hashOnly;
         var outside = AllocatedBy(i => _log.Do("BF.ADD", "key", $"outside{i}"));
 
-        Assert.InRange(_log.State.Find("key"u8)!.MemoryBytes, 100_000_000, 110_000_000);
-        Assert.InRange(inside - outside, long.MinValue, 40_000);
-        Assert.InRange(outside, 0, 60_000);
+        Assert.InRange(Elements().Bytes, 100_000_000, 110_000_000);
+        Assert.InRange(inside, 0, outside + SparseValue.ChunkBytes);
+        Assert.InRange(outside, 0, 4 * SparseValue.ChunkBytes);
 
         static long AllocatedBy(Action<int> add)
         {
@@ -188,6 +217,17 @@ public sealed class SparseValueTests
 
     private static string[] Adding(string group, int first, int count) =>
         [.. Recipes[group].Add.Split(' '), .. Enumerable.Range(first, count).Select(static i => $"{i}")];
+
+    private static string KeyIn(PointInTimeView view) =>
+        SnapshotTests.Describe(TestStorage.Decode(SnapshotTests.Write(view)).Find("key"u8)!);
+
+    private string NextChange(string group) => _random.Next(16) switch
+    {
+        0 => "COPY key copy REPLACE",
+        1 => "PEXPIRE key 999999999",
+        < 6 when group == "cf" => $"CF.DEL key {_random.Next(200)}",
+        _ => string.Join(' ', Adding(group, _random.Next(200), 2 * _random.Next(1, 4))),
+    };
 
     private void Fill(string group, int size, int items)
     {

@@ -120,46 +120,41 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
     }
 
     /// <summary>Returns the changed value, after <see cref="TrySettle"/>. The stored one must not be used afterwards.</summary>
-    public Tree Apply(TreeWriter writer)
+    /// <param name="writer">A writer of the stored value.</param>
+    public Tree Apply(SparseWriter writer)
     {
         if (!_replacement.IsEmpty) return _replacement;
-        var value = stored;
         foreach (var (key, bytes) in _elements ?? [])
         {
-            if (bytes is null)
-            {
-                value = value.Remove(key, writer);
-                continue;
-            }
-
-            value = value.Edit(key, bytes.Length, writer, out var element);
-            bytes.CopyTo(element);
+            if (bytes is null) writer.Remove(key);
+            else writer.Overwrite(writer.Open(key, bytes.Length), bytes);
         }
 
         for (int first = 0, end; first < _sortedWords.Length; first = end)
         {
             end = EndOfChunk(first);
-            value = ApplyToChunk(value, _sortedWords.AsSpan(first..end), writer);
+            ApplyToChunk(_sortedWords.AsSpan(first..end), writer);
         }
 
-        return value.Elements;
+        return writer.Value.Elements;
     }
 
     private static ulong KeyOf(Region region, long word) => (region.KeyOf(word / WordsPerChunk) << WordBits) | (byte)word;
 
-    private SparseValue ApplyToChunk(SparseValue value, ReadOnlySpan<ulong> words, TreeWriter writer)
+    private void ApplyToChunk(ReadOnlySpan<ulong> words, SparseWriter writer)
     {
         var key = words[0] >> WordBits;
-        value = value.Edit(key, _words![words[0]].ChunkLength, writer, out var chunk);
-        var hasBits = false;
+        var (chunk, hasBits) = (writer.Open(key, _words![words[0]].ChunkLength), false);
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
         foreach (var word in words)
         {
-            var bits = _words[word].Value;
-            LittleEndian.Write(chunk[Math.Min(chunk.Length, (byte)word * sizeof(ulong))..], bits);
+            var (bits, target) = (_words[word].Value, chunk[((byte)word * sizeof(ulong))..]);
+            LittleEndian.Write(bytes, bits);
+            writer.Overwrite(target, bytes[..Math.Min(bytes.Length, target.Length)]);
             hasBits |= bits != 0;
         }
 
-        return hasBits || chunk.ContainsAnyExcept((byte)0) ? value : value.Remove(key, writer);
+        if (!hasBits && !chunk.Span.ContainsAnyExcept((byte)0)) writer.Remove(key);
     }
 
     /// <summary>Returns the index in <see cref="_sortedWords"/> of the first word of the next chunk.</summary>

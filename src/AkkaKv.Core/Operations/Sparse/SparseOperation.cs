@@ -38,8 +38,18 @@ internal abstract class SparseOperation(int code, string group, string line, str
 
         var target = x.LookupForWrite(x[1]);
         if (RunOn(ref x, target.Item) is not { IsChanged: true } draft) return;
-        var elements = draft.Apply(x.Keyspace.WriterFor(target));
+
+        // A small value is a copy of its record, which a rollback restores.
+        var undoLog = x.Log.Databases.UndoLog;
+        var isJournaled = undoLog.IsRecording && target.Item is CollectionItem { Header: not { Fits: true } };
+        var writer = new SparseWriter(draft.Stored, x.Keyspace.WriterFor(target, isJournaled), isJournaled);
+        var elements = draft.Apply(writer);
         x.WriteCharged(target, Type.Code, elements, Type.IndexOf(elements));
+        if (!isJournaled) return;
+
+        // A rollback runs backwards, so it restores the bytes before it lets readers see the old item again.
+        undoLog.Record(writer.RollBack);
+        x.Budget.Large?.Reserve(writer.JournalBytes);
     }
 
     /// <summary>Writes a name and a number of an INFO command's map.</summary>

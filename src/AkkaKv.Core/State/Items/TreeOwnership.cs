@@ -42,8 +42,8 @@ internal struct TreeOwnership(bool isPinned)
     public bool TryAcquire() => TryChange(unless: Pinned, becomes: Acquired);
 
     /// <summary>
-    /// Makes the trees readable again after a rollback. The writer has only modified copies, so they are intact. They become pinned because
-    /// readers may still be traversing the discarded version, which shares nodes with them.
+    /// Makes the trees readable again after a rollback. The writer has only modified copies, or its journal has been undone, so they are
+    /// intact. They become pinned because readers may still be traversing the discarded version, which shares nodes with them.
     /// </summary>
     public void ReleaseAsPinned() => TryChange(becomes: Pinned);
 

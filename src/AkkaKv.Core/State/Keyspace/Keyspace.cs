@@ -140,11 +140,16 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Returns the tree writer, set to the collection of a key.</summary>
-    public TreeWriter WriterFor(scoped in WriteTarget target)
+    /// <param name="isJournaled">See <see cref="Restoration.Journaled"/>.</param>
+    public TreeWriter WriterFor(scoped in WriteTarget target, bool isJournaled = false)
     {
         var writer = owner.Writer;
         if (!owner.Views.Any && !_undoLog.IsRecording) writer.EndBorrows();
-        writer.SetItem(target.Item as CollectionItem, target.Item is { } item && MustPreserve(item));
+        var item = target.Item;
+        var restoration = isJournaled ? Restoration.Journaled
+            : item is not null && _undoLog.MustPreserve(item) ? Restoration.Borrowed
+            : Restoration.None;
+        writer.SetItem(item as CollectionItem, item is not null && MayBeViewed(item), restoration);
         return writer;
     }
 
@@ -277,7 +282,9 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Returns true if an item must not be modified in place, because a view may read it or a rollback may restore it.</summary>
-    private bool MustPreserve(Item item) => (item.Location.Address.IsObject && owner.Views.MayContain(item)) || _undoLog.MustPreserve(item);
+    private bool MustPreserve(Item item) => MayBeViewed(item) || _undoLog.MustPreserve(item);
+
+    private bool MayBeViewed(Item item) => item.Location.Address.IsObject && owner.Views.MayContain(item);
 
     private bool TryOverwrite(Item item, int length, LogIndex version, out Span<byte> value)
     {

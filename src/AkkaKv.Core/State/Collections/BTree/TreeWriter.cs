@@ -1,5 +1,18 @@
 namespace AkkaKv.Core.State.Collections;
 
+/// <summary>How a rollback gets the old trees of an item back.</summary>
+internal enum Restoration : byte
+{
+    /// <summary>No rollback needs them.</summary>
+    None,
+
+    /// <summary>The trees are borrowed, so the writer changes only copies.</summary>
+    Borrowed,
+
+    /// <summary>The caller only overwrites values, and can write the old bytes back. See <see cref="SparseWriter"/>.</summary>
+    Journaled,
+}
+
 /// <summary>
 /// Modifies single elements of a tree in place where nothing else can see the change, so that a write creates almost no garbage. A node or
 /// page that may be shared is copied first, and the copy can then be modified in place by later writes. Used on the replica's thread only.
@@ -39,9 +52,13 @@ internal sealed class TreeWriter
     /// <summary>Nodes older than this generation may be borrowed, in any collection; 0 if nothing is borrowed.</summary>
     private long _borrowedBefore;
 
+    /// <summary>Like <see cref="_borrowedBefore"/>, without the borrows of the undo log, which never borrows a journaled tree.</summary>
+    private long _readBefore;
+
     /// <summary>The item whose trees are about to be changed; null for an absent key.</summary>
     private CollectionItem? _item;
     private bool _isBorrowed;
+    private Restoration _restoration;
 
     /// <summary>
     /// The <see cref="CollectionItem.OwnedSince"/> for the replacement of the current item; null until the item is acquired.
@@ -49,11 +66,11 @@ internal sealed class TreeWriter
     private long? _ownedSince;
 
     /// <summary>Selects the item to modify, or none. After a change the caller must replace that item.</summary>
-    /// <param name="isBorrowed">True if a view or an undo log needs the item unchanged.</param>
-    public void SetItem(CollectionItem? item, bool isBorrowed = false)
+    /// <param name="isBorrowed">True if a view needs the item unchanged.</param>
+    public void SetItem(CollectionItem? item, bool isBorrowed = false, Restoration restoration = Restoration.None)
     {
         if (item is null || item != _item) _ownedSince = null;
-        (_item, _isBorrowed) = (item, isBorrowed);
+        (_item, _isBorrowed, _restoration) = (item, isBorrowed, restoration);
     }
 
     /// <summary>
@@ -64,7 +81,7 @@ internal sealed class TreeWriter
     {
         if (_borrowedBefore == 0) return;
         _beingRead.RemoveAll(static item => !item.Ownership.HasReaders);
-        if (_beingRead.Count == 0) _borrowedBefore = 0;
+        if (_beingRead.Count == 0) _borrowedBefore = _readBefore = 0;
     }
 
     /// <summary>Acquires the trees of the selected item, once, so that no new reader can enter unless they are pinned.</summary>
@@ -84,10 +101,10 @@ internal sealed class TreeWriter
 
     /// <summary>Makes the value of the element at a cursor writable, whatever its length.</summary>
     /// <param name="value">The value in the returned tree. It is valid until the next write.</param>
-    public Tree Edit(scoped ref TreeCursor cursor, out Span<byte> value)
+    public Tree Edit(ref TreeCursor cursor, out Memory<byte> value)
     {
         var page = Reserve(ref cursor, cursor.Start, length: 0, out var tree);
-        value = page.AsSpan(cursor.End - cursor.Value.Length, cursor.Value.Length);
+        value = page.AsMemory(cursor.End - cursor.Value.Length, cursor.Value.Length);
         return tree;
     }
 
@@ -101,7 +118,8 @@ internal sealed class TreeWriter
             _beingRead.Add(item);
         }
 
-        if (hasReaders || _isBorrowed) _borrowedBefore = ++_generation;
+        if (hasReaders || _isBorrowed) _borrowedBefore = _readBefore = ++_generation;
+        else if (_restoration == Restoration.Borrowed) _borrowedBefore = ++_generation;
         return item.OwnedSince;
     }
 
@@ -130,7 +148,7 @@ internal sealed class TreeWriter
     /// <summary>Does the work of <see cref="TryReserve"/>, and returns the page, which nothing else can see.</summary>
     private byte[] Reserve(ref TreeCursor cursor, int end, int length, out Tree tree)
     {
-        var ownedSince = Math.Max(Acquire(), _borrowedBefore);
+        var ownedSince = Math.Max(Acquire(), _restoration == Restoration.Journaled ? _readBefore : _borrowedBefore);
         var (old, growth) = (cursor.CurrentPage, length - (end - cursor.Start));
         tree = cursor.Tree;
         var countDelta = (length > 0 ? 1 : 0) - (end > cursor.Start ? 1 : 0);

@@ -12,7 +12,7 @@ namespace AkkaKv.Core.State.Collections;
 /// </remarks>
 internal readonly record struct SparseValue(Tree Elements)
 {
-    /// <summary>A chunk has about 80 bytes of overhead. Larger ones would slow transactions, which copy those they change.</summary>
+    /// <summary>A chunk has about 80 bytes of overhead. Larger ones would slow the writes that must copy them for a snapshot.</summary>
     public const int ChunkBytes = 2048;
 
     public const ulong HeaderKey = 0;
@@ -51,25 +51,6 @@ internal readonly record struct SparseValue(Tree Elements)
         }
     }
 
-    /// <summary>Returns the value in which an element has a length and is writable. Bytes that it gains are zeroes.</summary>
-    /// <param name="value">The element's value. It is valid until the next write.</param>
-    public SparseValue Edit(ulong key, int length, TreeWriter writer, out Span<byte> value)
-    {
-        var cursor = Find(key);
-        if (!cursor.IsFound || cursor.Value.Length != length)
-        {
-            var resized = length <= ChunkBytes ? stackalloc byte[length] : new byte[length];
-            resized.Clear();
-            if (cursor.IsFound) cursor.Value[..Math.Min(cursor.Value.Length, length)].CopyTo(resized);
-            cursor = new SparseValue(writer.Put(ref cursor, Encode(key, stackalloc byte[sizeof(ulong)]), resized)).Find(key);
-        }
-
-        return new(writer.Edit(ref cursor, out value));
-    }
-
-    /// <summary>Returns the value without an element. An absent one is ignored.</summary>
-    public SparseValue Remove(ulong key, TreeWriter writer) => new(Elements.Remove(Encode(key, stackalloc byte[sizeof(ulong)]), writer));
-
     /// <summary>Writes a key to a buffer of eight bytes, and returns that.</summary>
     public static ReadOnlySpan<byte> Encode(ulong key, Span<byte> buffer)
     {
@@ -77,5 +58,6 @@ internal readonly record struct SparseValue(Tree Elements)
         return buffer;
     }
 
-    private TreeCursor Find(ulong key) => Elements.Find(Encode(key, stackalloc byte[sizeof(ulong)]));
+    /// <summary>Returns the cursor at which an element is or would be.</summary>
+    public TreeCursor Find(ulong key) => Elements.Find(Encode(key, stackalloc byte[sizeof(ulong)]));
 }
