@@ -65,6 +65,11 @@ public sealed class ExitCodeTests : ProcessTestBase
         await HttpChecks.RunAsync(http);
         Assert.Equal("+OK", server.Ask("CONFIG SET requirepass secret"));
         await HttpChecks.RunWithPasswordAsync(http, ":secret");
+        using (var client = server.Connect())
+        {
+            client.Require("AUTH", "secret");
+            await KeyBrowserChecks.RunAsync(http, client);
+        }
 
         program.Terminate();
         Assert.Equal(ExitCode.Success, await program.ExitCodeAsync());

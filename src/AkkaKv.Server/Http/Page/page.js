@@ -308,11 +308,11 @@ const hex = character => `\\x${character.charCodeAt(0).toString(16).padStart(2, 
 // A slot may move to another shard after SCAN has returned its keys.
 const hasMoved = reply => reply?.error?.startsWith('MOVED ');
 
-async function send(...commands) {
+async function post(request) {
   const response = await fetch('keys', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ database, commands }),
+    body: JSON.stringify({ database, ...request }),
   });
   const body = await response.json();
   if (!response.ok) throw new Error(body.problem);
@@ -320,6 +320,8 @@ async function send(...commands) {
   if (refused) throw new Error(refused.error);
   return body;
 }
+
+const send = (...commands) => post({ commands });
 
 let database = 0;
 let pattern = '*';
@@ -374,23 +376,126 @@ const readers = {
     items => items.map(([id, fields]) => [id, pairs(fields).map(pair => pair.join(' ')).join('\n')]), 'entries, newest first'],
 };
 
-async function showValue(key, type) {
-  const panel = find('value');
-  if (!readers[type]) {
-    panel.replaceChildren(make('p', 'The key no longer exists.', 'muted'));
-    return;
-  }
-  const [length, read, toRows, unit] = readers[type](key);
-  const [size, content] = await send(length, read);
-  if (hasMoved(size) || hasMoved(content)) {
-    panel.replaceChildren(make('p', 'The key has moved to another shard.', 'muted'));
-    return;
-  }
+// The longest list of a top-k sketch that is shown. TOPK.LIST always returns the whole list.
+const TOP_ITEMS = 1000;
+
+// For each filter and sketch: its name, and the prefix of its commands.
+const sketches = {
+  'MBbloom--': ['Bloom filter', 'BF'],
+  'MBbloomCF': ['cuckoo filter', 'CF'],
+  'CMSk-TYPE': ['count-min sketch', 'CMS'],
+  'TopK-TYPE': ['top-k sketch', 'TOPK'],
+  'TDIS-TYPE': ['t-digest', 'TDIGEST'],
+};
+
+const note = text => make('p', text, 'muted');
+
+function tableOf(rows) {
   const table = make('table');
-  const body = make('tbody');
-  body.append(...toRows(content).map(cells => row(...cells.map(cell => toDisplayText(cell)))));
-  table.append(body);
-  panel.replaceChildren(make('p', `${toDisplayText(key)}: ${count(size)} ${unit}`, 'muted'), table);
+  table.createTBody().append(...rows.map(cells => row(...cells.map(cell => toDisplayText(`${cell ?? 'none'}`)))));
+  return table;
+}
+
+// Sends a request about one key.
+async function read(request) {
+  const replies = await post(request);
+  if (replies.some(hasMoved)) throw new Error('The key has moved to another shard.');
+  return replies;
+}
+
+async function describeElements(key, type) {
+  const [length, first, toRows, unit] = readers[type](key);
+  const [size, content] = await read({ commands: [length, first] });
+  return [note(`${toDisplayText(key)}: ${count(size)} ${unit}`), tableOf(toRows(content))];
+}
+
+async function describeSketch(key, type) {
+  const [name, prefix] = sketches[type];
+  const ask = async (command, ...rest) => (await read({ commands: [[`${prefix}.${command}`, key, ...rest]] }))[0];
+  const info = pairs(await ask('INFO'));
+  const parts = [note(`${toDisplayText(key)}: ${name}`), tableOf(info)];
+  if (prefix === 'TOPK' && Object.fromEntries(info).k > TOP_ITEMS) {
+    parts.push(note(`A list of more than ${count(TOP_ITEMS)} items is not shown. Read it with TOPK.LIST.`));
+  } else if (prefix === 'TOPK') {
+    parts.push(note('The most frequent items, with their counts'), tableOf(pairs(await ask('LIST', 'WITHCOUNT'))));
+  } else if (prefix === 'TDIGEST') {
+    const quantiles = ['0', '0.5', '0.9', '0.99', '0.999', '1'];
+    const values = await ask('QUANTILE', ...quantiles);
+    parts.push(note('Quantiles'), tableOf(quantiles.map((quantile, i) => [quantile, values[i]])));
+  }
+  return parts;
+}
+
+// Returns a value of a document with a page of its children. Names and scalars are JSON text, which is shown without parsing it.
+async function outline(key, path, from) {
+  const [value] = await read({ document: { key, path, from } });
+  if (!value) throw new Error('The value no longer exists.');
+  return value;
+}
+
+const shortened = (text, size) => toDisplayText(text) + (size ? `... (${bytes(size)})` : '');
+
+const sizeOf = ({ type, count: size }) =>
+  type === 'object' ? `{${count(size)} member${size === 1 ? '' : 's'}}` : `[${count(size)} element${size === 1 ? '' : 's'}]`;
+
+// Returns the element for one value of a document. A container loads its children when it is opened.
+function branch(key, path, value) {
+  const name = make('span', `${value.name ? shortened(value.name, value.nameBytes) : path.at(-1) ?? '$'}: `, 'name');
+  const content = 'text' in value ? make('span', shortened(value.text, value.textBytes), value.type) : make('span', sizeOf(value), 'muted');
+
+  // A truncated name does not identify its member.
+  const opens = value.count > 0 && !value.nameBytes;
+  const line = make(opens ? 'summary' : 'div');
+  line.append(name, content);
+  if (!opens) return line;
+
+  const [details, children] = [make('details'), make('div', '', 'children')];
+  const showPage = async from => {
+    const page = await outline(key, path, from);
+    if ('text' in page) {
+      details.replaceWith(branch(key, path, page));
+      return;
+    }
+    content.textContent = sizeOf(page);
+    children.replaceChildren(...page.children.map((child, i) => branch(key, [...path, child.name ?? from + i], child)));
+    if (page.children.length < page.count) children.prepend(pager(from, page, showPage));
+  };
+  details.append(line, children);
+  details.addEventListener('toggle', () => details.open ? reportErrors(() => showPage(0)) : children.replaceChildren());
+  details.open = path.length === 0;
+  return details;
+}
+
+// The number of children in a page of an outline.
+const PAGE = 100;
+
+// Returns the controls that replace the children of a container with another page, so that the tree stays small.
+function pager(from, page, showPage) {
+  const go = position => reportErrors(() => showPage(Math.max(0, Math.min(position, page.count - 1))));
+  const button = (text, position, isEnabled) =>
+    Object.assign(make('button', text), { type: 'button', disabled: !isEnabled, onclick: () => go(position) });
+  const start = Object.assign(make('input'), { type: 'number', min: 0, value: from, ariaLabel: 'First position' });
+  const form = make('form', '', 'muted');
+  form.append(button('Previous', from - PAGE, from > 0), 'from', start, button('Next', from + PAGE, from + PAGE < page.count));
+  form.addEventListener('submit', event => {
+    event.preventDefault();
+    go(Number(start.value));
+  });
+  return form;
+}
+
+async function describeDocument(key) {
+  const tree = make('div', '', 'tree');
+  tree.append(branch(key, [], await outline(key, [], 0)));
+  return [note(`${toDisplayText(key)}: JSON document`), tree];
+}
+
+// Each key gets a panel of its own, so that a late reply cannot replace the value of another key.
+async function showValue(key, type) {
+  const panel = make('div');
+  find('value').replaceChildren(panel);
+  const describe = type === 'ReJSON-RL' ? describeDocument : sketches[type] ? describeSketch : readers[type] ? describeElements : null;
+  panel.append(...describe ? await describe(key, type) : [note('The key no longer exists.')]);
 }
 
 find('search').addEventListener('submit', event => {
