@@ -10,8 +10,11 @@ namespace AkkaKv.Resp;
 /// </summary>
 internal sealed class ReplyScanner
 {
-    /// <summary>The maximum nesting depth. Deeper replies are rejected so that a recursive parser cannot overflow the stack.</summary>
-    public const int DepthMax = 32;
+    /// <summary>
+    /// The maximum nesting depth. Deeper replies are rejected so that a recursive parser cannot overflow the stack. The deepest reply is
+    /// that of JSON.RESP in a transaction: 127 levels of a document, the array of matches, and the array of EXEC.
+    /// </summary>
+    public const int DepthMax = 129;
 
     /// <summary>The maximum length of a bulk string, as in Redis.</summary>
     public const int BulkBytesMax = 512 * 1024 * 1024;

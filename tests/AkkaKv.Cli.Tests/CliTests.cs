@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Cli.Tests;
@@ -255,10 +256,44 @@ public sealed class CliTests
 
         Assert.True(shell.TryRunBuiltIn("help get"));
         Assert.Equal("GET key\n  Reads\n", output.ToString());
+        output.GetStringBuilder().Clear();
+        Assert.True(shell.TryRunBuiltIn("help @STRING"));
+        Assert.True(shell.TryRunBuiltIn("help @json"));
+        Assert.Equal("GET key\n  Reads\nUnknown group '@json'. The groups are: @string\n", output.ToString());
         Assert.True(shell.TryRunBuiltIn(":time"));
         Assert.False(shell.TryRunBuiltIn("GET a"));
         shell.Execute([Encoding.UTF8.GetBytes("PING")]);
         Assert.Matches(@"OK\n\(\d+\.\d\d ms\)\n$", output.ToString());
+    }
+
+    [Fact]
+    public void Help_topics_are_completed()
+    {
+        var docs = "%1\r\n+json.set\r\n%1\r\n+group\r\n+json\r\n"u8;
+        new ReplyReader().Read(docs, out var reply, out _);
+        var reference = new CommandReference();
+        reference.Load(reply!);
+
+        Assert.Equal(["JSON.SET"], reference.Complete("JSON."));
+        Assert.Equal(["help @json", "help json.set"], reference.Complete("help "));
+        Assert.Equal(["help @json"], reference.Complete("help @"));
+    }
+
+    [Theory]
+    [InlineData]
+    [InlineData("--raw")]
+    [InlineData("--csv")]
+    [InlineData("--json")]
+    public void Deepest_document_is_printed_inside_a_transaction(params string[] style)
+    {
+        const int Depth = 127;
+        using var server = new ScriptedServer($"*1\r\n*1\r\n{string.Concat(Enumerable.Repeat("*2\r\n+[\r\n", Depth))}:4711\r\n");
+
+        var (code, output, _) = Run(["--servers", $"{server.Parsed}", .. style, "EXEC"], isTerminal: true);
+
+        Assert.Equal(0, code);
+        Assert.Contains("4711", output, StringComparison.Ordinal);
+        Assert.InRange(output.Count('['), Depth, (2 * Depth) + 2);
     }
 
     private static (int Code, string Output, string Error) Run(string[] arguments, string input = "", bool isTerminal = false)

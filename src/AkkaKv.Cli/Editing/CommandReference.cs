@@ -11,6 +11,10 @@ internal sealed class CommandReference
 
     public bool IsEmpty => _commands.Count == 0;
 
+    /// <summary>The names of the groups as help topics, such as <c>@json</c>.</summary>
+    private IEnumerable<string> Groups =>
+        _commands.Values.Select(static command => $"@{command.Group}").Distinct().Order(StringComparer.Ordinal);
+
     /// <summary>
     /// Loads a COMMAND DOCS reply, and ignores any other reply. Subcommands are stored under names such as <c>xgroup create</c>.
     /// </summary>
@@ -26,13 +30,16 @@ internal sealed class CommandReference
         }
     }
 
-    /// <summary>Returns the commands that start with the typed text, in the same letter case.</summary>
+    /// <summary>Returns the commands or help topics that start with the typed text, in the same letter case.</summary>
     public IReadOnlyList<string> Complete(string typed)
     {
         var isUpper = typed.Length > 0 && char.IsAsciiLetterUpper(typed[0]);
+        var names = typed.StartsWith("help ", StringComparison.OrdinalIgnoreCase)
+            ? _commands.Keys.Concat(Groups).Select(static topic => $"help {topic}")
+            : _commands.Keys.Append("help").Append(":time").Append(":server");
         return
         [
-            .. _commands.Keys.Append("help").Append(":time").Append(":server")
+            .. names
                 .Where(name => name.StartsWith(typed, StringComparison.OrdinalIgnoreCase))
                 .Order(StringComparer.Ordinal)
                 .Select(name => isUpper ? name.ToUpperInvariant() : name),
@@ -56,9 +63,17 @@ internal sealed class CommandReference
         return (typed.EndsWith(' ') ? "" : " ") + string.Join(' ', expected.Skip(given));
     }
 
-    /// <summary>Returns the help for one command, or a list of all commands by group if <paramref name="name"/> is null.</summary>
+    /// <summary>Returns the help for a command or a group, or a list of all commands if <paramref name="name"/> is null.</summary>
     public string Help(string? name)
     {
+        if (name is ['@', .. var groupName])
+        {
+            var members = _commands.Where(command => command.Value.Group.Equals(groupName, StringComparison.OrdinalIgnoreCase)).ToList();
+            return members.Count > 0
+                ? string.Join('\n', members.Select(command => Help(command.Key)))
+                : $"Unknown group '{name}'. The groups are: {string.Join(' ', Groups)}";
+        }
+
         if (name is not null)
         {
             return _commands.TryGetValue(name.ToLowerInvariant(), out var command)
@@ -70,11 +85,13 @@ internal sealed class CommandReference
         foreach (var group in _commands.GroupBy(command => command.Value.Group))
         {
             text.Append(group.Key).Append(":\n");
+            var width = Math.Max(13, group.Max(static command => command.Key.Length));
             foreach (var (command, (_, summary, _)) in group)
-                text.Append("  ").Append(command.ToUpperInvariant().PadRight(13)).Append(' ').Append(summary).Append('\n');
+                text.Append("  ").Append(command.ToUpperInvariant().PadRight(width)).Append(' ').Append(summary).Append('\n');
         }
 
-        text.Append("console:\n  help COMMAND  Shows a command's arguments.\n  :time         Shows or hides timings.\n");
+        text.Append("console:\n  help COMMAND  Shows a command's arguments.\n  help @GROUP   Shows the commands of a group.\n");
+        text.Append("  :time         Shows or hides timings.\n");
         return text.Append("  :server       Shows the current server.\n  exit          Exits the console.").ToString();
     }
 

@@ -102,12 +102,12 @@ internal sealed class LineEditor(CommandHistory history, CommandReference refere
         }
     }
 
-    /// <summary>Completes the command name. Repeated calls cycle through the matches.</summary>
+    /// <summary>Completes the command name or the help topic. Repeated calls cycle through the matches.</summary>
     private void Complete(LineBuffer buffer)
     {
         if (_completions.Count == 0)
         {
-            if (buffer.Text.Contains(' ', StringComparison.Ordinal))
+            if (buffer.Text.Contains(' ', StringComparison.Ordinal) && !buffer.Text.StartsWith("help ", StringComparison.OrdinalIgnoreCase))
                 return;
             _completions = reference.Complete(buffer.Text);
             _completionIndex = -1;

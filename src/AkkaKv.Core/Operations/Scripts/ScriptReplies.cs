@@ -8,8 +8,8 @@ namespace AkkaKv.Core.Operations.Scripts;
 /// <summary>Converts between replies and Lua values, as Redis does.</summary>
 internal static class ScriptReplies
 {
-    /// <summary>The deepest nesting of arrays; deeper ones become errors. It leaves room for the array that EXEC adds.</summary>
-    private const int DepthMax = ReplyScanner.DepthMax - 2;
+    /// <summary>The deepest nesting of arrays; deeper ones become errors. It is part of the replicated state machine.</summary>
+    private const int DepthMax = 30;
 
     private static readonly LuaValue OkField = "ok";
     private static readonly LuaValue ErrorField = "err";
