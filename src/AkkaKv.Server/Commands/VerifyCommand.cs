@@ -48,6 +48,8 @@ internal static class VerifyCommand
         output.WriteLine(
             $"{workload.Done} commands completed in {Stopwatch.GetElapsedTime(started).TotalSeconds:0.0} s, {refused} were refused, "
             + $"and {workload.Unknown} have an unknown outcome.");
+        if (workload.UncheckedTypesReason is { } reason)
+            output.WriteLine($"JSON documents, filters or sketches were left out, because the store replied: {reason.Split(", with")[0]}");
         var report = slots is null
             ? await CheckStoreAsync(servers, workload).ConfigureAwait(false)
             : await CheckClusterAsync(slots, workload, name, output).ConfigureAwait(false);
@@ -75,7 +77,7 @@ internal static class VerifyCommand
         servers = await FollowRosterAsync(servers).ConfigureAwait(false);
         var report = await HistoryCheck.CheckAsync(servers, workload, isOnlyWriter: false).ConfigureAwait(false);
         using var connection = new FailoverConnection(servers);
-        foreach (var batch in KeysOf(workload).Chunk(KeysPerDelete))
+        foreach (var batch in workload.Keys.Chunk(KeysPerDelete))
             connection.Execute(["DEL", .. batch]);
         return report;
     }
@@ -93,7 +95,7 @@ internal static class VerifyCommand
             return report;
         }
 
-        var shares = KeysOf(workload).GroupBy(ClusterClient.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
+        var shares = workload.Keys.GroupBy(ClusterClient.SlotOf).GroupBy(static slot => slot.Key % DeletingClients);
         await Task.WhenAll(shares.Select(async share =>
         {
             using var client = new ClusterClient(slots, share.Key, DeleteTimeout);
@@ -102,9 +104,6 @@ internal static class VerifyCommand
         })).ConfigureAwait(false);
         return report;
     }
-
-    private static IEnumerable<string> KeysOf(RegisterWorkload workload) =>
-        workload.Histories.Select(static key => key.Name).Concat(workload.Acknowledged.Keys);
 
     /// <summary>Once the cluster's servers have changed, drops the former members and adds the other members that serve.</summary>
     private static async Task<ImmutableArray<ServerAddress>> FollowRosterAsync(ImmutableArray<ServerAddress> named)

@@ -10,9 +10,12 @@ namespace AkkaKv.Verification;
 /// </summary>
 internal abstract class ContestedKeyType
 {
-    /// <summary>The types of a workload's contested keys, one per key.</summary>
+    /// <summary>The types of those contested keys of a workload that every release has, one per key.</summary>
     public static readonly IReadOnlyList<ContestedKeyType> All =
         [new CounterKeyType(), new StringKeyType(), new ListKeyType(), new ScoreKeyType(), new StringKeyType(), new StreamKeyType()];
+
+    /// <summary>The number of operations after which a key is retired.</summary>
+    public virtual int OperationsMax => 400;
 
     /// <summary>Chooses a write operation.</summary>
     /// <param name="roll">A random number from 0 to 99.</param>
@@ -29,15 +32,17 @@ internal abstract class ContestedKeyType
         _ => reply.IsNull ? null : reply.ToString(),
     };
 
+    protected static OperationKind ChooseRegisterWrite(int roll, bool wasSeen) => roll switch
+    {
+        < 13 => OperationKind.Delete,
+        < 31 => OperationKind.SetIfAbsent,
+        < 55 when wasSeen => OperationKind.SetIfEqual,
+        _ => OperationKind.Set,
+    };
+
     private class StringKeyType : ContestedKeyType
     {
-        public override OperationKind ChooseWrite(int roll, bool wasSeen) => roll switch
-        {
-            < 13 => OperationKind.Delete,
-            < 31 => OperationKind.SetIfAbsent,
-            < 55 when wasSeen => OperationKind.SetIfEqual,
-            _ => OperationKind.Set,
-        };
+        public override OperationKind ChooseWrite(int roll, bool wasSeen) => ChooseRegisterWrite(roll, wasSeen);
 
         public override string[] Command(RecordedOperation operation) => operation.Kind switch
         {

@@ -7,7 +7,6 @@ namespace AkkaKv.Verification;
 /// </summary>
 internal sealed class KeyHistory(string name, ContestedKeyType type)
 {
-    private const int OperationsMax = 400;
     private const int UnknownWritesMax = 6;
 
     private readonly Lock _lock = new();
@@ -19,12 +18,15 @@ internal sealed class KeyHistory(string name, ContestedKeyType type)
 
     public ContestedKeyType Type { get; } = type;
 
+    /// <summary>False until a key of a <see cref="ModuleKeyType"/> is known to exist.</summary>
+    public bool IsReady { get; set; } = type is not ModuleKeyType;
+
     public bool IsFull
     {
         get
         {
             lock (_lock)
-                return _operations.Count >= OperationsMax || _unknownWrites >= UnknownWritesMax;
+                return _operations.Count >= Type.OperationsMax || _unknownWrites >= UnknownWritesMax;
         }
     }
 

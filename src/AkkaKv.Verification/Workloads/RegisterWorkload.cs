@@ -6,20 +6,25 @@ namespace AkkaKv.Verification;
 
 /// <summary>
 /// Concurrent clients at all servers that contend for a few keys. Each client also writes write-once keys, and every acknowledged one must
-/// exist at the end, whatever faults occurred.
+/// exist at the end, whatever faults occurred. Documents, filters and sketches are used as soon as the store accepts them.
 /// </summary>
 internal sealed class RegisterWorkload : IAsyncDisposable
 {
+    /// <summary>The fraction of contested operations that go to the keys of a <see cref="ModuleKeyType"/>.</summary>
+    private const double ModuleShare = 0.3;
+
     private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);
+    private static readonly ContestedKeyType[] Types = [.. ContestedKeyType.All, .. ModuleKeyType.Types];
 
     private readonly string _name;
-    private readonly KeyHistory[] _keys = new KeyHistory[ContestedKeyType.All.Count];
+    private readonly KeyHistory[] _keys = new KeyHistory[Types.Length];
     private readonly ConcurrentBag<KeyHistory> _histories = [];
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
     private readonly ConcurrentDictionary<string, int> _refusals = new();
     private readonly ClientGroup _clients;
     private readonly Lock _lock = new();
+    private volatile string? _lastUnavailable;
     private int _generations;
     private long _done;
     private long _unknown;
@@ -52,7 +57,13 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     public IReadOnlyDictionary<string, string> Acknowledged => _acknowledged;
 
-    public IEnumerable<KeyHistory> Histories => _histories;
+    public IEnumerable<KeyHistory> Histories => _histories.Where(static key => key.IsReady);
+
+    /// <summary>All keys that may exist.</summary>
+    public IEnumerable<string> Keys => _histories.Select(static key => key.Name).Concat(_acknowledged.Keys);
+
+    /// <summary>The error because of which some <see cref="ModuleKeyType"/> has never been used; null if there is none.</summary>
+    public string? UncheckedTypesReason => Types.Except(Histories.Select(static key => key.Type)).Any() ? _lastUnavailable : null;
 
     /// <summary>Stops the clients after their in-flight commands complete.</summary>
     public Task StopAsync() => _clients.StopAsync();
@@ -97,8 +108,26 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     private async Task<Outcome> RunContestedOperationAsync(ICommandClient connection, int number, int sequence, Random random)
     {
-        var slot = random.Next(_keys.Length);
-        var key = CurrentKey(slot);
+        var basicTypes = ContestedKeyType.All.Count;
+        var key = CurrentKey(random.NextDouble() < ModuleShare ? random.Next(basicTypes, Types.Length) : random.Next(basicTypes));
+        if (key is { IsReady: false, Type: ModuleKeyType type })
+        {
+            var creation = await connection.ExecuteAsync(type.Create(key.Name));
+            if (ModuleKeyType.IsCreatedBy(creation))
+            {
+                key.IsReady = true;
+            }
+            else if (ModuleKeyType.IsUnavailable(creation))
+            {
+                _lastUnavailable = creation.Reason;
+                key = CurrentKey(random.Next(basicTypes));
+            }
+            else
+            {
+                return creation;
+            }
+        }
+
         var operation = ChooseOperation(key, number, $"v{number}.{sequence}", random);
         var invoked = Stopwatch.GetTimestamp();
         var outcome = await connection.ExecuteAsync(key.Type.Command(operation));
@@ -134,7 +163,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     private KeyHistory NewKey(int slot)
     {
-        var key = new KeyHistory($"{_name}-{slot}-{_generations++}", ContestedKeyType.All[slot]);
+        var key = new KeyHistory($"{_name}-{slot}-{_generations++}", Types[slot]);
         _histories.Add(key);
         return key;
     }
