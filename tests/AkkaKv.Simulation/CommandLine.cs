@@ -25,6 +25,7 @@ internal static class CommandLine
           --transfers C     additional clients that run transactions
           --scripters D     additional clients that run Lua scripts
           --sick-minority   only a minority has faults, and the others must stay available
+          --module-types    the registers are JSON documents, filters and sketches
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -34,7 +35,7 @@ internal static class CommandLine
     public static int Run(string[] args, TextWriter output)
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var (trace, sickMinority) = (false, false);
+        var (trace, sickMinority, moduleTypes) = (false, false, false);
         Mutant? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
@@ -46,6 +47,10 @@ internal static class CommandLine
             else if (args[i] == "--sick-minority")
             {
                 sickMinority = true;
+            }
+            else if (args[i] == "--module-types")
+            {
+                moduleTypes = true;
             }
             else if (args[i] == "--trace")
             {
@@ -78,7 +83,8 @@ internal static class CommandLine
         int? Number(string flag) => numbers.TryGetValue(flag, out var value) ? (int)value : null;
         var options = new ScheduleOptions(
             Number("--steps"), Number("--servers"), Number("--founders"), Number("--transfers"), Number("--scripters"), without,
-            sickMinority, mutant);
+            sickMinority, mutant)
+        { ModuleTypes = moduleTypes };
         return numbers.TryGetValue("--seed", out var seed)
             ? RunOne(Schedules.Create(seed, options, recordsLines: trace), seed, trace, output)
             : RunMany(numbers, options, output);

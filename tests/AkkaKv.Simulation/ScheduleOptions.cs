@@ -15,10 +15,14 @@ namespace AkkaKv.Simulation;
 internal readonly record struct ScheduleOptions(
     int? Steps, int? Servers, int? Founders, int? Transfers, int? Scripters, Faults Without, bool SickMinority, Mutant? Mutant)
 {
+    /// <summary>See <see cref="Plan.UsesModuleTypes"/>.</summary>
+    public bool ModuleTypes { get; init; }
+
     /// <summary>The flags that reproduce these options, each after a space.</summary>
     public string Flags =>
         Flag("steps", Steps) + Flag("servers", Servers) + Flag("transfers", Transfers) + Flag("scripters", Scripters)
-        + Flag("founders", Founders) + (Without == Faults.None ? "" : $" --without {Without}") + (SickMinority ? " --sick-minority" : "");
+        + Flag("founders", Founders) + (Without == Faults.None ? "" : $" --without {Without}") + (SickMinority ? " --sick-minority" : "")
+        + (ModuleTypes ? " --module-types" : "");
 
     public Plan Apply(Plan plan) => plan with
     {
@@ -29,6 +33,7 @@ internal readonly record struct ScheduleOptions(
         Transfers = Transfers ?? plan.Transfers,
         Scripters = Scripters ?? plan.Scripters,
         HasSickMinority = SickMinority || plan.HasSickMinority,
+        UsesModuleTypes = ModuleTypes || plan.UsesModuleTypes,
     };
 
     private static string Flag(string name, int? value) => value is null ? "" : $" --{name} {value}";

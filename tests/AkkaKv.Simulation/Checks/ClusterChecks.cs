@@ -164,7 +164,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
     /// <summary>Checks I6: a replica that could serve a read now has every visible entry in its log.</summary>
     private void CheckLeaseHolder(SimulatedServer server)
     {
-        if (cluster.Plan.Restores) RestoredData.CheckRead(server, Reference.State);
+        if (cluster.Plan.Restores) RestoredData.CheckRead(server, Reference.State, cluster.Plan);
         if (server.Replica is not { HoldsLease: true } || server.Memory!.Holds(Visible)) return;
         throw new SafetyViolationException(
             $"I6: {server.Id} holds a lease, but its log ends at {server.Memory.Last} and lacks {Visible}, which is visible");
@@ -188,7 +188,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             Reference.Apply(entry, log.Cluster);
             _work.Add(Reference.State!.WorkDone);
             SimulatedTransfer.Check(Reference.State!);
-            if (cluster.Plan.Restores) RestoredData.Check(Reference.State!);
+            if (cluster.Plan.Restores) RestoredData.Check(Reference.State!, cluster.Plan);
         }
 
         foreach (var server in cluster.Servers) CheckLeaseHolder(server);

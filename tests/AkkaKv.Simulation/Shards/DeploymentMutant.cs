@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
@@ -55,8 +56,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         },
         new("patch is not applied", "I17")
         {
-            InShards = Replacing(Variant.Of<ShardAppend>(AppendWithoutPatches)),
+            InShards = Replacing(Variant.Of<ShardAppend>(static (ref x, _) => AppendWithoutPatches<DataType>(ref x))),
             FirstSeed = 3,
+        },
+        new("patch of a document, filter or sketch is not applied", "I17")
+        {
+            InShards = Replacing(Variant.Of<ShardAppend>(static (ref x, _) => AppendWithoutPatches<ModuleType>(ref x))),
+            UsesModuleTypes = true,
         },
         new("removed shard accepts moves", "I17: shard 2 has left")
         {
@@ -135,6 +141,9 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     /// <summary>False if a store uses links to shards that list another in its place.</summary>
     public bool ChecksRecognition { get; init; } = true;
 
+    /// <summary>See <see cref="DeploymentPlan.UsesModuleTypes"/>.</summary>
+    public bool UsesModuleTypes { get; init; }
+
     /// <summary>The stores of the <see cref="Scenario"/>.</summary>
     public DeploymentPlan Plan { get; init; } = DeploymentPlan.Quiet(stores: 3);
 
@@ -186,10 +195,10 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         }
     }
 
-    private static void AppendWithoutPatches(ref Execution x, ShardState shard)
+    private static void AppendWithoutPatches<TType>(ref Execution x)
     {
         var (area, unpatched) = (x.Log.Staging.Area, new List<(Keyspace Store, Item Item)>());
-        foreach (var patch in PatchReader.PatchesIn(area, x.Integer(4), x[5]))
+        foreach (var patch in PatchReader.PatchesIn(area, x.Integer(4), x[5]).Where(static patch => patch.Type is TType))
         {
             var store = area!.Databases.Open(patch.Database);
             if (store.LookupForWrite(patch.Key, timestamp: 0).Item is { } item) unpatched.Add((store, item.Pin()));

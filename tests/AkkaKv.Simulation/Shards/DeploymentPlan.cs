@@ -53,6 +53,9 @@ internal sealed record DeploymentPlan
     /// <summary>Whether clients flush a database now and then, which aborts the moves of its shard.</summary>
     public bool Flushes { get; init; }
 
+    /// <summary>Whether the keys are JSON documents, filters and sketches.</summary>
+    public bool UsesModuleTypes { get; private init; }
+
     /// <summary>Creates a plan without faults or clients.</summary>
     public static DeploymentPlan Quiet(int stores)
     {
@@ -95,6 +98,17 @@ internal sealed record DeploymentPlan
             Flushes = random.Chance(0.3),
         };
     }
+
+    /// <summary>Returns this plan with <see cref="UsesModuleTypes"/>, and with chunks in which such values move in time.</summary>
+    public DeploymentPlan WithModuleTypes() => this with
+    {
+        UsesModuleTypes = true,
+        Stores =
+        [
+            .. Stores.Select(static plan => plan with { UsesModuleTypes = true, UploadChunkBytes = Math.Max(plan.UploadChunkBytes, 4000) }),
+        ],
+        Limits = Limits with { ChunkBytes = 32 * Limits.ChunkBytes },
+    };
 
     public bool Has(DeploymentFaults fault) => (Faults & fault) != 0;
 

@@ -1,3 +1,5 @@
+using AkkaKv.Core;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 
@@ -17,7 +19,8 @@ public sealed class DeploymentScheduleTests
         for (var seed = 1UL; seed <= ScheduleCount; seed++)
         {
             var deployment = new SimulatedDeployment(seed);
-            if (DeploymentSchedules.Run(deployment) is { } failure) Assert.Fail(DeploymentSchedules.Describe(seed, failure));
+            if (DeploymentSchedules.Run(deployment) is { } failure)
+                Assert.Fail(DeploymentSchedules.Describe(seed, deployment.Plan, failure));
             coverage = coverage.Add(deployment);
             patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
@@ -27,9 +30,24 @@ public sealed class DeploymentScheduleTests
             $"Too little coverage: {coverage}");
         Assert.InRange(coverage.DefinitionCopies, 50, int.MaxValue);
         Assert.InRange(coverage.AcknowledgedDefinitions, 10, int.MaxValue);
-        Assert.True(
-            patches.Count > 50 && patches.Distinct().Count() == Enum.GetValues<ItemType>().Length,
-            $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
+        AssertPatchesOfEveryType(patches, ofModules: false);
+    }
+
+    [Fact]
+    public void Documents_filters_and_sketches_survive_moves_in_every_schedule()
+    {
+        var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
+        for (var seed = 1UL; seed <= (ulong)LongRun.Count(4, 24); seed++)
+        {
+            var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesModuleTypes = true });
+            if (DeploymentSchedules.Run(deployment) is { } failure)
+                Assert.Fail(DeploymentSchedules.Describe(seed, deployment.Plan, failure));
+            coverage = coverage.Add(deployment);
+            patches.AddRange(deployment.Checks.MovedKeys.Patches);
+        }
+
+        Assert.True(coverage is { Moves: > 10, MovedKeys: > 40 }, $"Too little coverage: {coverage}");
+        AssertPatchesOfEveryType(patches, ofModules: true);
     }
 
     [Theory]
@@ -85,6 +103,14 @@ public sealed class DeploymentScheduleTests
         second.Run();
 
         Assert.Equal((first.Trace.Hash, first.Timeline.Steps), (second.Trace.Hash, second.Timeline.Steps));
+    }
+
+    private static void AssertPatchesOfEveryType(List<ItemType> patches, bool ofModules)
+    {
+        var types = Enum.GetValues<ItemType>().Where(type => DataTypeTable.Find(type, Rules.Current) is ModuleType == ofModules);
+        Assert.True(
+            patches.Count > 50 && !types.Except(patches).Any(),
+            $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
     }
 
     private static void RunScenario(ulong seed, DeploymentPlan plan, Action<SimulatedDeployment> scenario)

@@ -36,9 +36,10 @@ internal static class DeploymentSchedules
     }
 
     /// <summary>Describes a failure, with the command that replays it.</summary>
-    public static string Describe(ulong seed, Exception failure) =>
+    public static string Describe(ulong seed, DeploymentPlan plan, Exception failure) =>
         $"seed {seed}: {(failure is SafetyViolationException or InvariantException ? failure.Message : failure)}\n"
-        + $"replay: dotnet run --project tests/AkkaKv.Simulation -- shards --seed {seed} --trace";
+        + $"replay: dotnet run --project tests/AkkaKv.Simulation -- shards --seed {seed} --trace"
+        + (plan.UsesModuleTypes ? " --module-types" : "");
 }
 
 /// <summary>What some schedules have exercised together.</summary>

@@ -38,6 +38,17 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         "XGROUP CREATE $X g 0 MKSTREAM; XADD $X MAXLEN 4 * a !; XREADGROUP GROUP g c COUNT 1 STREAMS $X >; XAUTOCLAIM $X g d 0 0",
     ];
 
+    /// <summary>The <see cref="BusyCommands"/> of a plan that uses module types. <c>%</c> stands for a JSON string of 1 KB.</summary>
+    private static readonly string[] BusyModuleCommands =
+    [
+        "JSON.SET $J . [] NX; JSON.ARRAPPEND $J . % % % ?; JSON.ARRINSERT $J . 1 ?; JSON.ARRTRIM $J . -9 -1",
+        "BF.INSERT $B CAPACITY 4000 ITEMS ?; BF.ADD $B ?",
+        "CF.INSERT $C CAPACITY 4000 ITEMS ? ?; CF.DEL $C ?",
+        "CMS.INITBYDIM $M 1024 2; CMS.INCRBY $M ? ?",
+        "TOPK.RESERVE $T 3 256 2 0.9; TOPK.INCRBY $T ? ? ? ?",
+        "TDIGEST.CREATE $D; TDIGEST.ADD $D ? ? ?",
+    ];
+
     public SimulatedSlotRouter Router { get; } = new(deployment, random.Fork());
 
     public bool IsIdle { get; private set; } = true;
@@ -69,6 +80,12 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     private void Act()
     {
         if (deployment.ClientsStop) return;
+        if (deployment.Plan.UsesModuleTypes && deployment.Stores[0].Data?.Level is not >= FeatureLevel.V6)
+        {
+            ScheduleNext();
+            return;
+        }
+
         IsIdle = false;
         if (random.Chance(0.25))
         {
@@ -88,10 +105,11 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
     {
         var index = random.Next(ShardedKeys.Slots.Count);
         var flushes = deployment.Plan.Flushes && !deployment.IsHealed && random.Chance(0.05);
-        if (!flushes && random.Chance(0.4))
+        if (!flushes && (deployment.Plan.UsesModuleTypes || random.Chance(0.4)))
         {
             var moving = ShardedKeys.Slots.ToList().FindIndex(slot => deployment.Stores.Any(store => IsLeaving(store, slot)));
-            var line = BusyCommands[random.Next(BusyCommands.Length)];
+            var lines = deployment.Plan.UsesModuleTypes ? BusyModuleCommands : BusyCommands;
+            var line = lines[random.Next(lines.Length)];
             WriteScratch(moving < 0 ? index : moving, $"{line}; {line}".Split("; "));
             return;
         }
@@ -107,6 +125,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         var tokens = Array.ConvertAll(templates[0].Split(' '), token => token switch
         {
             "?" => FormattableString.Invariant($"{1 + random.Next(400)}"),
+            "%" => $"\"{new string('.', 1_000)}\"",
             "!" or "#" => new string((char)('a' + random.Next(3)), token == "!" ? 32 : NameMap.SequencedLengthMax + 1),
             ['$', var type] when char.IsUpper(type) => $"{ShardedKeys.ScratchKeyOf(index)}.{type}",
             ['$', var type] => FormattableString.Invariant($"{ShardedKeys.ScratchKeyOf(index)}.{type}{random.Next(2)}"),
@@ -135,10 +154,17 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         var (value, expected) = (Keys.NextValue(), key.History.FindLast(static last => last.Kind == OperationKind.Set)?.Input);
         var kind = key.Expires ? OperationKind.Set : key.Register.Choose(random.Next(6), wasSeen: expected is not null);
         int? milliseconds = key.Expires ? 20 + random.Next(1_200) : null;
-        var command = Encode(key.Database, writer => key.Register.Write(writer, kind, key.Name, value, expected, milliseconds));
+        var command = Encode(key.Database, writer =>
+        {
+            if (key.Register is ModuleRegister module && key.History.Exists(IsAcknowledgedWrite))
+                module.WriteToExisting(writer, kind, key.Name, value, expected);
+            else
+                key.Register.Write(writer, kind, key.Name, value, expected, milliseconds);
+        });
         var operation = Invoke(key, kind, RegisterModel.HasInput(kind) ? value : null) with { Expected = expected };
-        Submit(
-            key, operation, command, null, reply => Record(key, operation, key.Register.OutputOf(kind, reply.IsNull ? null : reply.Text)));
+        Submit(key, operation, command, null, reply => Record(key, operation, key.Register.OutputOf(kind, reply)));
+
+        static bool IsAcknowledgedWrite(RecordedOperation earlier) => earlier is { IsUnknown: false, Kind: not OperationKind.Get };
     }
 
     /// <summary>Writes a key in a script that does not declare it, and therefore fails instead of being redirected.</summary>

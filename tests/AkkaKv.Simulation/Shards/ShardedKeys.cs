@@ -45,20 +45,20 @@ internal sealed class ShardedKeys
     private const int UsesMax = 60;
     private const int UnknownMax = 4;
 
-    /// <summary>The kinds of register, see <see cref="Register.Of"/>.</summary>
-    private const string Kinds = "kkkkfmslexxy";
-
     /// <summary>The hash tags of most keys. The first three are the keys of the collections that registers share.</summary>
     private static readonly string[] Tags = ["hash", "zset", "set", "a", "b", "c"];
 
+    /// <summary>The kinds of register, see <see cref="Register.Of"/>.</summary>
+    private readonly string _kinds;
     private readonly List<ShardedKey> _all = [];
     private readonly ShardedKey[] _active;
     private readonly Prng _random;
     private long _logicalTime;
     private long _value;
 
-    public ShardedKeys(Prng random)
+    public ShardedKeys(Prng random, bool usesModuleTypes)
     {
+        _kinds = usesModuleTypes ? ModuleRegister.Kinds : "kkkkfmslexxy";
         _random = random;
         _active = [.. Enumerable.Range(0, ActiveCount).Select(_ => Create())];
     }
@@ -113,7 +113,7 @@ internal sealed class ShardedKeys
 
     private ShardedKey Create()
     {
-        var kind = Kinds[_random.Next(Kinds.Length)];
+        var kind = _kinds[_random.Next(_kinds.Length)];
         var tag = _random.Chance(0.85) ? $"{{{Tags[_random.Next(Tags.Length)]}}}" : "";
 
         // A stream's register is written by a transaction, whose commands name database 0 themselves.

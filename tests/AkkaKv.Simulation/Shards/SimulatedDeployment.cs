@@ -23,9 +23,10 @@ internal sealed class SimulatedDeployment
         _random = new Prng(seed);
         Mutant = mutant ?? DeploymentMutant.None;
         Plan = plan ?? (Mutant.Scenario is null ? DeploymentPlan.Draw(_random.Fork()) : Mutant.Plan);
+        if (Mutant.UsesModuleTypes) Plan = Plan.WithModuleTypes();
         Trace = new Trace(Timeline, recordsLines);
         Links = new SimulatedShardLinks(this, _random.Fork());
-        Keys = new ShardedKeys(_random.Fork());
+        Keys = new ShardedKeys(_random.Fork(), Plan.UsesModuleTypes);
         Checks = new DeploymentChecks(this);
         Stores = [.. Plan.Stores.Select(CreateStore)];
         Clients = [.. Enumerable.Range(0, Plan.Clients).Select(number => new ShardedClient(this, number, _random.Fork()))];

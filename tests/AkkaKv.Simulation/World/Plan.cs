@@ -77,6 +77,9 @@ internal sealed record Plan
     /// <summary>Whether clients send commands of the whole table, instead of the ordinary clients, while servers restart often.</summary>
     public bool UsesAllCommands { get; init; }
 
+    /// <summary>Whether the registers, and restored data, are JSON documents, filters and sketches.</summary>
+    public bool UsesModuleTypes { get; init; }
+
     /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
     public bool ChangesSettings { get; init; }
 

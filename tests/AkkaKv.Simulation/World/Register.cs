@@ -3,13 +3,14 @@ using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 using AkkaKv.Verification;
 
 namespace AkkaKv.Simulation.World;
 
 /// <summary>
 /// Maps a register to a data type: a string key, a hash field, a set member, a sorted set score, a list, or the single entry of a stream.
-/// This lets the same linearizability checks cover every type.
+/// This lets the same linearizability checks cover every type. <see cref="ModuleRegister"/> has the other types.
 /// </summary>
 internal abstract class Register
 {
@@ -35,7 +36,7 @@ internal abstract class Register
         's' => Member,
         'l' => List,
         'e' => Entry,
-        _ => Key,
+        var other => ModuleRegister.Find(other) ?? Key,
     };
 
     /// <summary>Whether the register is a string key, which can hold any value.</summary>
@@ -64,8 +65,8 @@ internal abstract class Register
         OperationWriter commands, OperationKind kind, string name, string value, string? expected, int? milliseconds);
 
     /// <summary>Converts a reply to the output that the linearizability checker expects.</summary>
-    public virtual string? OutputOf(OperationKind kind, string? reply) =>
-        kind == OperationKind.SetIfAbsent ? (reply == "1" ? "OK" : null) : reply;
+    public virtual string? OutputOf(OperationKind kind, RespValue reply) =>
+        reply.IsNull ? null : kind == OperationKind.SetIfAbsent ? (reply.Text == "1" ? "OK" : null) : reply.Text;
 
     private static string Text(ReadOnlySpan<byte> bytes) => Encoding.ASCII.GetString(bytes);
 
@@ -91,7 +92,7 @@ internal abstract class Register
             else commands.Add("SET", name, value);
         }
 
-        public override string? OutputOf(OperationKind kind, string? reply) => reply;
+        public override string? OutputOf(OperationKind kind, RespValue reply) => reply.IsNull ? null : reply.Text;
 
         /// <summary>
         /// Performs the write in a Lua script, which may or may not declare its key. The script first uses random numbers, table iteration

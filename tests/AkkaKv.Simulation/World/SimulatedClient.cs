@@ -1,3 +1,4 @@
+using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Verification;
 
@@ -41,7 +42,7 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         var isHomeUsable = cluster.Servers[home].IsUp && (!cluster.IsHealed || cluster.Members.Contains(cluster.Servers[home]));
         var ordinal = isHomeUsable && random.Chance(0.9) ? home : random.Next(cluster.Servers.Length);
         _server = cluster.Servers[ordinal];
-        if (!_server.IsUp || _server.IsPaused)
+        if (!_server.IsUp || _server.IsPaused || (cluster.Plan.UsesModuleTypes && _server.Replica!.State.Level < FeatureLevel.V6))
         {
             ScheduleNext();
             return;
@@ -89,7 +90,11 @@ internal sealed class SimulatedClient(SimulatedCluster cluster, int number, int 
         request.Add(kind, key, RegisterModel.HasInput(kind) ? text : null, expected);
         var isNew = kind == OperationKind.Set && milliseconds is null && register.IsString
             && cluster.Upgrades.TryWriteNewCommand(_server!, _commands, key, text);
-        if (!isNew) register.Write(_commands, kind, key, text, expected, milliseconds);
+        if (isNew) return;
+        if (register is ModuleRegister module && cluster.Checks.Reference.State?.Peek(register.KeyOf(key)) is not null)
+            module.WriteToExisting(_commands, kind, key, text, expected);
+        else
+            register.Write(_commands, kind, key, text, expected, milliseconds);
     }
 
     private void Done(bool hasResult)

@@ -47,6 +47,7 @@ internal sealed class SimulatedCluster
         if (Plan.ChangesSettings) Plan = SimulatedOperator.AdjustPlan(Plan);
         if (Plan.UsesAllCommands) Plan = SimulatedScripter.AdjustPlanToAllCommands(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
+        if (Plan.UsesModuleTypes) Plan = ModuleRegister.AdjustPlan(Plan);
         Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };

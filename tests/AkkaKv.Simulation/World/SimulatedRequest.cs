@@ -164,7 +164,7 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
             if (reader.Read(writer.Written.Span, out var reply, out _) != OperationStatus.Done || reply!.IsError)
                 throw new SafetyViolationException($"{reply} for {operation}");
             executed++;
-            var output = Register.Of(operation.Key).OutputOf(operation.Kind, reply.IsNull ? null : reply.Text);
+            var output = Register.Of(operation.Key).OutputOf(operation.Kind, reply);
             cluster.Record(operation with { Output = output, Returned = cluster.NextLogicalTime() });
             if (operation.Kind is OperationKind.Set) cluster.Keys.RecordSeen(operation.Key, operation.Input);
         }

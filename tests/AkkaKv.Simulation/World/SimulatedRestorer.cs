@@ -70,7 +70,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
         if (_phase == Phase.Commit)
         {
             // A delayed BEGIN of an abandoned restore can drop an area, but it cannot undo a commit.
-            if (RestoredData.Check(cluster.Checks.Reference.State!) != _generation)
+            if (RestoredData.Check(cluster.Checks.Reference.State!, cluster.Plan) != _generation)
                 throw new SafetyViolationException($"R26: restore {_generation} was acknowledged and is not visible");
             Committed++;
             _phase = Phase.Idle;
@@ -87,14 +87,15 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
     {
         if (IsIdle && cluster.ClientsStop) return;
         var server = cluster.Servers[random.Next(cluster.Servers.Length)];
-        if (!server.IsUp || server.IsPaused || server.Replica!.State.Level < FeatureLevel.V3)
+        var (levelMin, chunkBytesMax) = cluster.Plan.UsesModuleTypes ? (FeatureLevel.V6, 5_000) : (FeatureLevel.V3, 400);
+        if (!server.IsUp || server.IsPaused || server.Replica!.State.Level < levelMin)
         {
             Schedule();
             return;
         }
 
         if (IsIdle) StartGeneration(server.Replica.State.Level);
-        var chunk = _stream.AsSpan(_offset, Math.Min(1 + random.Next(400), _stream.Length - _offset));
+        var chunk = _stream.AsSpan(_offset, Math.Min(1 + random.Next(chunkBytesMax), _stream.Length - _offset));
         var command = new OperationWriter();
         command.Add(_phase switch
         {
@@ -118,6 +119,7 @@ internal sealed class SimulatedRestorer(SimulatedCluster cluster, Prng random) :
         if (cluster.Plan.UsesAllCommands && level >= FeatureLevel.V6)
             records.Write(database: 9, OperationTable.Named("flushdb"), new Resp.OwnedRequest("FLUSHDB").Arguments);
         RestoredData.Write(++_generation, records);
+        if (cluster.Plan.UsesModuleTypes) RestoredData.WriteModuleTypes(_generation, records);
         (_stream, _offset, _phase) = (stream.WrittenSpan.ToArray(), 0, Phase.Begin);
     }
 }
