@@ -113,6 +113,20 @@ public sealed class SketchTests
         Assert.InRange(listed.Intersect(frequent[..20]).Count(), 18, 20);
     }
 
+    /// <summary>With a decay of 1 nothing is random. The batch must also fit the budget of an ordinary command.</summary>
+    [Fact]
+    public void Top_k_counts_a_large_batch_like_its_items_one_by_one()
+    {
+        var items = Enumerable.Range(0, 2500).Select(_ => $"{_random.Next(4000)}").ToArray();
+        _log.Do("TOPK.RESERVE", "batch", "1500", "8000", "2", "1");
+        _log.Do("COPY", "batch", "single");
+
+        var expelled = items.Select(item => _log.Do("TOPK.ADD", "single", item)[1..^1]);
+
+        Assert.Equal($"[{string.Join(", ", expelled)}]", _log.Do(["TOPK.ADD", "batch", .. items]));
+        Assert.Equal(_log.Do("DUMP", "single"), _log.Do("DUMP", "batch"));
+    }
+
     [Fact]
     public void Top_k_keeps_odd_items_through_a_dump_and_refuses_long_ones()
     {

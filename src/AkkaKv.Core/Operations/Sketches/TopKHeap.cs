@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using AkkaKv.Core.Operations.Sparse;
 using AkkaKv.Core.State.Collections;
 
@@ -11,7 +12,13 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
     private const int ListWork = 32;
 
     /// <summary>The items that the command has put at other positions; null where a position has become vacant.</summary>
-    private readonly Dictionary<int, byte[]?> _moved = [];
+    private readonly List<(int Position, byte[]? Item)> _moved = [];
+
+    /// <summary>The fingerprints of <see cref="_moved"/>. They are searched for every item, so they have an array of their own.</summary>
+    private readonly List<uint> _movedFingerprints = [];
+
+    /// <summary>The index in <see cref="_moved"/> of each position.</summary>
+    private readonly Dictionary<int, int> _movedIndexes = [];
 
     public bool Contains(ReadOnlySpan<byte> item) => draft.ChargeHash(item) && Find(item, TopKCounter.FingerprintOf(item)) is not null;
 
@@ -23,7 +30,7 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
         var expelled = found is null ? ItemAt(0) : null;
         var position = Sink(found ?? 0, counter.Count);
         draft.Write(header.Heap, position, counter.Word);
-        if (position != found) Move(item.ToArray(), position);
+        if (position != found) Move(item.ToArray(), counter.Fingerprint, position);
         return expelled;
     }
 
@@ -50,7 +57,7 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
             var below = CounterAt(child);
             if (below.Count > count || (below.Count == count && position != start)) break;
             draft.Write(header.Heap, position, below.Word);
-            Move(ItemAt(child), position);
+            Move(ItemAt(child), below.Fingerprint, position);
             position = child;
         }
 
@@ -60,10 +67,13 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
     private int? Find(ReadOnlySpan<byte> item, uint fingerprint)
     {
         var comparisonWork = 1L + (item.Length / Limits.ElementBytes);
-        if (!draft.Charge((_moved.Count * comparisonWork) + (header.Heap.Length / Limits.ElementBytes))) return null;
-        foreach (var (position, moved) in _moved)
+        if (!draft.Charge(((_moved.Count * sizeof(uint)) + header.Heap.Length) / Limits.ElementBytes)) return null;
+        var fingerprints = CollectionsMarshal.AsSpan(_movedFingerprints);
+        for (var i = 0; fingerprints[i..].IndexOf(fingerprint) is >= 0 and var distance; i++)
         {
-            if (moved is not null && item.SequenceEqual(moved)) return position;
+            i += distance;
+            if (!draft.Charge(comparisonWork)) return null;
+            if (_moved[i].Item is { } moved && item.SequenceEqual(moved)) return _moved[i].Position;
         }
 
         Span<byte> wanted = stackalloc byte[sizeof(uint)];
@@ -75,7 +85,7 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
                 offset += distance;
                 var position = (int)(((index * SparseValue.ChunkBytes) + offset) / sizeof(ulong));
                 if (!draft.Charge(SparseDraft.LookupWork + comparisonWork)) return null;
-                if (_moved.ContainsKey(position)) continue;
+                if (_movedIndexes.ContainsKey(position)) continue;
                 if (header.TryGetItem(draft.Stored, position, out var stored) && stored.SequenceEqual(item)) return position;
             }
         }
@@ -87,14 +97,24 @@ internal sealed class TopKHeap(SparseDraft draft, TopKHeader header)
 
     private byte[]? ItemAt(int position)
     {
-        if (_moved.TryGetValue(position, out var moved)) return moved;
+        if (_movedIndexes.TryGetValue(position, out var index)) return _moved[index].Item;
         var isFound = header.TryGetItem(draft.Stored, position, out var item);
         return draft.Charge(SparseDraft.LookupWork + (item.Length / Limits.ElementBytes)) && isFound ? item.ToArray() : null;
     }
 
-    private void Move(byte[]? item, int position)
+    private void Move(byte[]? item, uint fingerprint, int position)
     {
-        _moved[position] = item;
+        if (_movedIndexes.TryGetValue(position, out var index))
+        {
+            (_moved[index], _movedFingerprints[index]) = ((position, item), fingerprint);
+        }
+        else
+        {
+            _movedIndexes[position] = _moved.Count;
+            _moved.Add((position, item));
+            _movedFingerprints.Add(fingerprint);
+        }
+
         draft.Put(TopKHeader.KeyOfItem(position), item);
     }
 }
