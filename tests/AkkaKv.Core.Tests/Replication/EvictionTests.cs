@@ -72,6 +72,26 @@ public sealed class EvictionTests
         Assert.Equal(3 * Fits, keys.Count + cluster.Servers[2].Replica!.State.EvictedCount);
     }
 
+    /// <summary>The second key is found although a larger one was written before it.</summary>
+    [Theory]
+    [MemberData(nameof(Policies))]
+    public void Keys_that_alone_exceed_the_limit_evict_no_others(EvictionPolicy policy)
+    {
+        var cluster = Running(policy);
+        for (var i = 0; i < 10; i++) Write(cluster, 0, $"k{i}", "EX", "10000");
+        var keys = KeysOf(cluster, 0);
+
+        cluster.Submit(1, static writer =>
+        {
+            writer.Add("BF.RESERVE", "filter", "0.01", "1000000000");
+            writer.Add("SETRANGE", "text", $"{Max}", "x");
+        });
+        cluster.Run(200);
+
+        Assert.Equal(policy.IsVolatile() ? ["filter", .. keys, "text"] : keys, KeysOf(cluster, 2));
+        Assert.Equal(policy.IsVolatile() ? ReplyStatus.OutOfMemory : ReplyStatus.Committed, Write(cluster, 0, "next"));
+    }
+
     /// <summary>The third server is down during the writes, and needs a snapshot when it returns.</summary>
     [Theory]
     [MemberData(nameof(Policies))]

@@ -56,6 +56,22 @@ internal sealed class KeyEvictor(long seed)
         _view.Clear();
     }
 
+    /// <summary>
+    /// Returns true if one key alone exceeds the limit, and appends it if the policy may evict it. Evicting other keys cannot help then. A
+    /// short command can create such a key, and because it is the newest, all others would go before it.
+    /// </summary>
+    public static bool TryChooseOversized(KeyValueState state, MemoryLimit limit, List<(Item Item, int Database)> into)
+    {
+        for (var database = 0; database < Limits.DatabasesMax; database++)
+        {
+            if (state.TableOf(database)?.Largest.FindAbove(limit.Max) is not { } item) continue;
+            if (IsCandidate(item, limit.Policy)) into.Add((item, database));
+            return true;
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the number of keys that the policy may evict.</summary>
     public static long CandidatesIn(KeyValueState state, EvictionPolicy policy)
     {

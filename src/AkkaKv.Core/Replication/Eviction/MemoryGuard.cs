@@ -76,14 +76,16 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <param name="into">Receives the keys.</param>
     public void ChooseEvictions(KeyValueState state, long logged, Instant now, List<(Item Item, int Database)> into)
     {
-        var (max, policy) = LimitAt(state, now);
+        var limit = LimitAt(state, now);
+        var (max, policy) = limit;
         if (max == 0 || policy == EvictionPolicy.NoEviction) return;
 
         // While an area is open, most of the unapplied log is its chunks.
         var excess = state.MemoryBytes - state.StagedBytes + (state.Staging.Area is null ? logged : MovedBytes(state, max)) - max;
+        if (excess <= 0 || KeyEvictor.TryChooseOversized(state, limit, into)) return;
 
         // A little more than necessary is evicted, so that not every entry has to remove something.
-        if (excess > 0) _evictor.Choose(state, policy, excess + (max / 1024), into);
+        _evictor.Choose(state, policy, excess + (max / 1024), into);
     }
 
     /// <summary>

@@ -72,6 +72,9 @@ internal sealed class SlabHeap(ReuseRules rules)
 
     /* The writer. */
 
+    /// <summary>The items that are stored as objects, including replaced ones that have not been freed yet.</summary>
+    public IEnumerable<Item> Objects => Enumerable.Range(0, _objects.Count).Select(index => _objects[index][0]).OfType<Item>();
+
     /// <summary>Creates a record with a key, and returns its view. The caller fills the value.</summary>
     public RecordItem Allocate(in RecordHeader header, ReadOnlySpan<byte> key, ulong hash)
     {
