@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
@@ -17,6 +18,9 @@ internal static class ContentDump
         "length", "last-generated-id", "max-deleted-entry-id", "entries-added", "entries", "groups", "name", "last-delivered-id",
         "entries-read", "pending", "consumers", "seen-time", "active-time",
     ];
+
+    /// <summary>The items whose counts stand for a sketch, which cannot list its counters.</summary>
+    private static readonly string[] CountedItems = ["a", "b", "c", "z", .. Enumerable.Range(0, 50).Select(static i => $"{i}")];
 
     private delegate RespValue Query(params string[] command);
 
@@ -63,6 +67,13 @@ internal static class ContentDump
             "zset" => Render(query("ZRANGE", key, "0", "-1", "WITHSCORES")),
             "hash" => Hash(key, query),
             "stream" => Stream(query("XINFO", "STREAM", key, "FULL", "COUNT", "0")),
+            "ReJSON-RL" => Render(query("JSON.GET", key)),
+            "MBbloom--" => Filter("BF", key, query),
+            "MBbloomCF" => Filter("CF", key, query),
+            "CMSk-TYPE" => $"{Info("CMS", key, query)} {Render(query(["CMS.QUERY", key, .. CountedItems]))}",
+            "TopK-TYPE" => $"{Info("TOPK", key, query)} {Render(query("TOPK.LIST", key, "WITHCOUNT"))} "
+                + Render(query(["TOPK.COUNT", key, .. CountedItems])),
+            "TDIS-TYPE" => $"{Info("TDIGEST", key, query)} {Render(query("TDIGEST.QUANTILE", key, "0", "0.1", "0.5", "0.9", "0.99", "1"))}",
             _ => throw new InvalidDataException($"Key '{key}' has the unexpected type '{type}'."),
         };
         return $"db {database} {Printable.Of(Encoding.Latin1.GetBytes(key))} {type} expires {query("PEXPIRETIME", key).Text}: {value}";
@@ -73,6 +84,21 @@ internal static class ContentDump
         var pairs = query("HGETALL", key).Items.Chunk(2).ToList();
         var expiries = query(["HPEXPIRETIME", key, "FIELDS", $"{pairs.Count}", .. pairs.Select(pair => Latin1(pair[0].Bytes.Span))]);
         return string.Join(' ', Sorted(pairs.Select((pair, i) => $"{Render(pair[0])}={Render(pair[1])}@{expiries.Items[i].Text}")));
+    }
+
+    private static string Info(string type, string key, Query query) => string.Join(
+        ' ',
+        from pair in query($"{type}.INFO", key).Items.Chunk(2)
+        where pair[0].Text is not ("Size" or "Memory usage")
+        select $"{pair[0].Text}={Render(pair[1])}");
+
+    /// <summary>Renders the parameters of a filter, and a hash of its bytes that does not depend on how SCANDUMP divides them.</summary>
+    private static string Filter(string type, string key, Query query)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        for (var iterator = "0"; query($"{type}.SCANDUMP", key, iterator).Items is [{ Integer: > 0 } next, var piece]; iterator = next.Text)
+            hash.AppendData(piece.Bytes.Span);
+        return $"{Info(type, key, query)} {Convert.ToHexString(hash.GetHashAndReset())}";
     }
 
     /// <summary>Renders the description of a stream, of one of its groups, or of a consumer.</summary>

@@ -7,7 +7,7 @@ namespace AkkaKv.Compatibility.Tests.Recording;
 internal static partial class Corpus
 {
     /// <summary>Creates the keys that commands.txt names. Any other name that starts with @ is a key that does not exist.</summary>
-    private static readonly List<string[]> Samples = Parse("""
+    private static readonly List<string[]> Samples = Parse($$"""
         SET @string "hello world"
         SET @number 10
         RPUSH @list 3 1 2 1
@@ -23,6 +23,16 @@ internal static partial class Corpus
         XADD @stream 3-1 f v
         XGROUP CREATE @stream g 0
         XREADGROUP GROUP g c COUNT 2 STREAMS @stream >
+        JSON.SET @json $ {"n":7,"text":"t","flag":true,"list":[1,2,3],"object":{"n":0.5},"none":null}
+        JSON.SET @split $ {{RecordingWorkload.Document(40)}}
+        BF.INSERT @bloom CAPACITY 4000 ITEMS a b c
+        CF.INSERT @cuckoo CAPACITY 4000 ITEMS a a b c d e f
+        CMS.INITBYDIM @cms 512 3
+        CMS.INCRBY @cms a 1 b 20
+        TOPK.RESERVE @topk 2 256 2 0.9
+        TOPK.ADD @topk a a b c
+        TDIGEST.CREATE @digest COMPRESSION 5
+        TDIGEST.ADD @digest {{string.Join(' ', Enumerable.Range(1, 60))}}
         """);
 
     /// <summary>Splits lines into arguments. Double quotes enclose an argument with spaces or backslash escapes.</summary>

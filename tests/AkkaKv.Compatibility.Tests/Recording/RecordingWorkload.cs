@@ -65,6 +65,7 @@ internal static class RecordingWorkload
         {
             client.Require("SELECT", $"{database}");
             FillCollections(client, prefix, size);
+            FillModuleTypes(client, prefix, size);
         }
 
         client.Require(["SADD", Pool, .. Enumerable.Range(0, 2000).Select(static i => $"{i}")]);
@@ -122,6 +123,32 @@ internal static class RecordingWorkload
             client.Require("EVAL", $"return redis.call('RPUSH', KEYS[1], cjson.encode(redis.pcall({call})))", "1", "own:errors");
             client.Request("EVAL", $"return {{redis.acl_check_cmd({call}), redis.call({call})}}", "1", "own:errors");
         }
+    }
+
+    /// <summary>Returns a document with an array and about as many members as that has elements. From 40 on, both are split.</summary>
+    public static string Document(int size)
+    {
+        var numbers = Enumerable.Range(0, size).ToList();
+        var elements = numbers.Select(static i => $"{{\"n\":{i},\"text\":\"{new string('t', 100)}\"}}");
+        return $"{{\"n\":1,\"list\":[{string.Join(',', elements)}]{string.Concat(numbers.Select(static i => $",\"m{i}\":{i}.5"))}}}";
+    }
+
+    /// <summary>Writes a document, filters and sketches, unless the release lacks them. The filters grow sub-filters.</summary>
+    private static void FillModuleTypes(RawClient client, string prefix, int size)
+    {
+        if (client.Require("COMMAND", "INFO", "JSON.SET").Items is not [{ IsNull: false }]) return;
+        string[] items = ["a", "b", AllBytes, .. Enumerable.Range(0, 4 * size).Select(static i => $"{i % (1 + (i % 7 * 1000))}")];
+        client.Require("JSON.SET", $"{prefix}:json", "$", Document(size));
+        client.Require("JSON.ARRINSERT", $"{prefix}:json", "$.list", "1", "18446744073709551615");
+        client.Require("PEXPIREAT", $"{prefix}:json", FarFuture);
+        client.Require(["BF.INSERT", $"{prefix}:bloom", "CAPACITY", $"{2 * size}", "ITEMS", .. items]);
+        client.Require(["CF.INSERTNX", $"{prefix}:cuckoo", "CAPACITY", $"{size + 1}", "ITEMS", .. items]);
+        client.Require("CMS.INITBYDIM", $"{prefix}:cms", $"{size}", "3");
+        client.Require(["CMS.INCRBY", $"{prefix}:cms", .. items.SelectMany(static item => new[] { item, "3" })]);
+        client.Require("TOPK.RESERVE", $"{prefix}:topk", "20", $"{size}", "2", "0.9");
+        client.Require(["TOPK.ADD", $"{prefix}:topk", .. items]);
+        client.Require("TDIGEST.CREATE", $"{prefix}:digest");
+        client.Require(["TDIGEST.ADD", $"{prefix}:digest", .. items[3..]]);
     }
 
     private static void FillCollections(RawClient client, string prefix, int size)
