@@ -44,7 +44,7 @@ internal sealed class DeploymentAdministrator(SimulatedDeployment deployment, Pr
     {
         var (slot, targets) = (ShardedKeys.Slots[random.Next(ShardedKeys.Slots.Count)], directory.Assignable.ToList());
         var slots = SlotSet.Of([(slot, Math.Min(HashSlot.Count - 1, slot + (random.Chance(0.5) ? 0 : random.Next(4_000))))]);
-        Send(Request<ShardMove>(slots, targets[random.Next(targets.Count)], MovePlan.BytesPerSecondMin));
+        Send(Request<ShardMove>(slots, targets[random.Next(targets.Count)], deployment.Plan.BytesPerSecond));
     }
 
     /// <summary>

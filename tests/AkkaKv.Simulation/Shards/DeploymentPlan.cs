@@ -38,6 +38,9 @@ internal sealed record DeploymentPlan
 
     public MoveLimits Limits { get; init; } = MoveLimits.Default;
 
+    /// <summary>The rate of the moves that the administrator plans.</summary>
+    public long BytesPerSecond { get; private init; } = MovePlan.BytesPerSecondMin;
+
     public DeploymentFaults Faults { get; init; }
 
     /// <summary>The number of events in the phase with faults, counted from when the deployment has two shards.</summary>
@@ -99,7 +102,7 @@ internal sealed record DeploymentPlan
         };
     }
 
-    /// <summary>Returns this plan with <see cref="UsesModuleTypes"/>, and with chunks in which such values move in time.</summary>
+    /// <summary>Returns this plan with <see cref="UsesModuleTypes"/>, and with chunks and a rate at which such values can move.</summary>
     public DeploymentPlan WithModuleTypes() => this with
     {
         UsesModuleTypes = true,
@@ -108,6 +111,7 @@ internal sealed record DeploymentPlan
             .. Stores.Select(static plan => plan with { UsesModuleTypes = true, UploadChunkBytes = Math.Max(plan.UploadChunkBytes, 4000) }),
         ],
         Limits = Limits with { ChunkBytes = 32 * Limits.ChunkBytes },
+        BytesPerSecond = 8 * BytesPerSecond,
     };
 
     public bool Has(DeploymentFaults fault) => (Faults & fault) != 0;

@@ -37,7 +37,7 @@ public sealed class DeploymentScheduleTests
     public void Documents_filters_and_sketches_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
-        for (var seed = 1UL; seed <= (ulong)LongRun.Count(4, 24); seed++)
+        for (var seed = 6UL; seed < 6 + (ulong)LongRun.Count(8, 24); seed++)
         {
             var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesModuleTypes = true });
             if (DeploymentSchedules.Run(deployment) is { } failure)
@@ -46,8 +46,8 @@ public sealed class DeploymentScheduleTests
             patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
 
-        Assert.True(coverage is { Moves: > 10, MovedKeys: > 40 }, $"Too little coverage: {coverage}");
         AssertPatchesOfEveryType(patches, ofModules: true);
+        Assert.True(coverage is { Moves: > 10, MovedKeys: > 40 }, $"Too little coverage: {coverage}");
     }
 
     [Theory]

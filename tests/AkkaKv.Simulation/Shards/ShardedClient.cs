@@ -87,7 +87,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         }
 
         IsIdle = false;
-        if (random.Chance(0.25))
+        if (random.Chance(deployment.Plan.UsesModuleTypes && !deployment.IsHealed ? 0.5 : 0.25))
         {
             WriteScratch();
             return;
