@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Formats.Cbor;
 using System.Text;
 using AkkaKv.Core.DataTypes;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Core.Operations.Server;
@@ -52,6 +53,55 @@ public sealed class JsonStorageTests
 
         // A scan of the 25,000 siblings in each call would exceed the budget of an ordinary script.
         Assert.Equal("nil", log.Do(["EVAL", "for i = 1, 200 do redis.call(unpack(ARGV)) end", "1", "k", .. words]));
+    }
+
+    [Fact]
+    public void Element_of_a_long_array_of_numbers_is_reached_without_visiting_the_others()
+    {
+        var store = new JsonStore($"[{string.Join(',', Enumerable.Range(0, 10_000))}]");
+        Assert.Equal(1, store.Elements.Count);
+
+        foreach (var index in Enumerable.Range(0, 400).Append(9_999)) Assert.Equal($"{index}", store.Get($"[{index}]"));
+        Assert.Equal("[9999,0]", store.Get("$[-1,10000,-10000,-10001,20000]"));
+
+        // Visiting the elements in each call would exceed the budget of an ordinary script.
+        const string Script = "for i = 1, 30 do redis.call('JSON.ARRAPPEND', 'k', '$', i) redis.call('JSON.ARRPOP', 'k', '$', -2) end";
+        Assert.Equal("nil", store.Log.Do("EVAL", Script, "1", "k"));
+        Assert.Equal("[9998,30]", store.Get("$[9998:]"));
+    }
+
+    [Fact]
+    public void Command_that_runs_out_of_time_or_memory_at_any_point_changes_nothing()
+    {
+        var (commands, refused) = (CommandGroup.ReadAll().Single(static group => group.Name == "json").Commands, 0);
+        for (var seed = 0; seed < LongRun.Count(6, 60); seed++)
+        {
+            var random = new Random(seed);
+            var (limited, unlimited) = (TestLog.AtLevel(FeatureLevel.Current), TestLog.AtLevel(FeatureLevel.Current));
+            for (var step = 0; step < 100; step++)
+            {
+                string[] command =
+                    step % 10 == 0 ? ["JSON.SET", "doc1", "$", JsonSamples.Document(random)] : [.. random.Pick(commands).Generate(random)];
+                if (TestCommands.Validate(command) is not null) continue;
+
+                // The limit grows until the command fits. An earlier attempt that had an effect would change the result.
+                var (isTime, reply) = (random.Next(2) == 0, "");
+                for (var limit = 1L; ; limit += random.NextInt64(1, 64 + (limit / 3)), refused++)
+                {
+                    reply = limited.Run(writer =>
+                    {
+                        LargeCommand.Write(writer, isTime ? new(limit, Limits.CommandMemoryBytesMax) : new(int.MaxValue, limit));
+                        writer.Add(command);
+                    });
+                    if (reply != "-" + (isTime ? LargeCommandBudget.TimeError : LargeCommandBudget.MemoryError)) break;
+                }
+
+                Assert.Equal((seed, step, unlimited.RunEvenIfLarge(writer => writer.Add(command))), (seed, step, reply));
+                Assert.Equal(unlimited.Do("JSON.MGET", "doc1", "doc2", "$"), limited.Do("JSON.MGET", "doc1", "doc2", "$"));
+            }
+        }
+
+        Assert.True(refused > 2_000, $"{refused}");
     }
 
     [Fact]

@@ -58,6 +58,25 @@ public sealed class JsonTextTests
     }
 
     [Fact]
+    public void Long_fraction_is_kept_without_formatting_only_if_formatting_would_keep_it()
+    {
+        var (random, count, kept) = (new Random(1), LongRun.Count(5_000, 300_000), 0);
+        for (var i = 0; i < count; i++)
+        {
+            var number = Math.ScaleB(i % 16 == 0 ? 1 + (random.Next(-2, 3) * 1e-16) : random.NextDouble() - 0.5, random.Next(-20, 56));
+            var text = (i % 2 == 0 ? number : (float)number).ToString("R", CultureInfo.InvariantCulture);
+            kept += ShortestDecimal.Matches(Encoding.ASCII.GetBytes(text)) ? 1 : 0;
+            if (!text.Contains('.', StringComparison.Ordinal) || text.Contains('E', StringComparison.Ordinal)) continue;
+
+            // With an exponent, a number is always parsed and formatted.
+            foreach (var variant in (string[])[text, $"{text[..^1]}{random.Next(10)}", $"{text}{random.Next(10)}"])
+                Assert.Equal(Compact(variant + "e0"), Compact(variant));
+        }
+
+        Assert.True(kept > count / 2, $"{kept}");
+    }
+
+    [Fact]
     public void Mutated_text_is_refused_or_becomes_compact()
     {
         var (random, accepted) = (new Random(1), 0);

@@ -24,7 +24,8 @@ internal struct JsonChildren
         if (!parent.IsSplit)
         {
             _offset = parent.IsContainer ? parent.Start + 1 : parent.End;
-            while (from > 0 && MoveNext()) from--;
+            if (from > 0 && document.HoldsOnlyNumbers(parent)) _offset = parent.Start + JsonText.StartOfNumber(parent.Text, from);
+            else while (from > 0 && MoveNext()) from--;
         }
         else if (parent.Depth < JsonText.DepthMax) // Only forged elements nest deeper.
         {

@@ -39,10 +39,18 @@ internal readonly record struct JsonTree(Tree Elements, JsonBudget Budget) : ICo
     public long CountOf(in JsonNode node)
     {
         if (node.IsSplit) return node.Depth < JsonText.DepthMax ? RangeOf(node.Id).Count : 0;
+        if (HoldsOnlyNumbers(node)) return node.Text is [_, _] ? 0 : node.Text.Count((byte)',') + 1;
         var count = 0;
         foreach (var unused in ChildrenOf(node)) count++;
         return count;
     }
+
+    /// <summary>
+    /// Returns true for a packed array of numbers, which can have thousands of elements. Its commas alone give their number and places,
+    /// and the charge covers counting them.
+    /// </summary>
+    public bool HoldsOnlyNumbers(in JsonNode node) =>
+        node.Text[0] == '[' && Budget.Compare(2L * node.Text.Length) && JsonText.EndOfNumbers(node.Text) > 0;
 
     /// <summary>Returns the index in the tree of the first child of a split container, and the number of its children.</summary>
     public (long First, long Count) RangeOf(uint id)

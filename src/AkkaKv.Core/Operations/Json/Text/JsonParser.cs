@@ -129,6 +129,8 @@ internal ref struct JsonParser
 
     private string? TakeNumber(int start)
     {
+        _budget.Visit(ShortestDecimal.Cost);
+        if (ShortestDecimal.Matches(_input[start.._end])) return null;
         _budget.Visit(2 * JsonNumber.Cost);
         var number = JsonNumber.Parse(_input[start.._end]);
         if (!double.IsFinite(number.Real)) return Invalid("number out of range", start);

@@ -41,6 +41,18 @@ internal static class JsonText
     public static int EndOfNumbers(ReadOnlySpan<byte> text) =>
         text[0] == '[' && text[1..].IndexOfAnyExcept(Numbers) + 1 is var end && text[end] == ']' ? end + 1 : -1;
 
+    /// <summary>Returns the offset of an element in an array that holds only numbers; the array's length if it has fewer.</summary>
+    public static int StartOfNumber(ReadOnlySpan<byte> array, long index)
+    {
+        // The commas of whole blocks are counted with vector instructions.
+        const int BlockBytes = 256;
+        var at = 1;
+        while (array.Length - at >= BlockBytes && array.Slice(at, BlockBytes).Count((byte)',') is var commas && commas < index)
+            (at, index) = (at + BlockBytes, index - commas);
+        for (; index > 0 && at < array.Length; at++) index -= array[at] == ',' ? 1 : 0;
+        return at;
+    }
+
     public static bool IsClosing(byte character) => character is (byte)']' or (byte)'}';
 
     private static int EndOfContainer(ReadOnlySpan<byte> text, int start)
