@@ -23,6 +23,11 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
     /// <summary>Commands that change only caches, internal encodings, or state for idempotent producers.</summary>
     private static readonly FrozenSet<string> Dropped = ["PING", "REPLCONF", "SCRIPT", "PFCOUNT", "PFDEBUG", "XCFGSET", "XIDMPRECORD"];
 
+    private bool _isValkey;
+
+    /// <summary>True for Valkey and for Redis before 8, where JSON.DEL of the root's last child does not delete the key.</summary>
+    private bool _keepsEmptyDocuments;
+
     /// <summary>Returns why the store cannot apply a change, or null if it can.</summary>
     public static string? FindProblem(SourceChange change)
     {
@@ -35,12 +40,21 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
         return $"Command {Arg.Quote(change.Command[0].Span)}{key} in database {change.Database} {reason}.";
     }
 
+    /// <summary>Learns the source's product and version from a field in the header of its snapshot.</summary>
+    public void ReadHeaderField(ReadOnlyMemory<byte> name, ReadOnlySpan<byte> value)
+    {
+        _isValkey |= name.Is("valkey-ver");
+        _keepsEmptyDocuments |= _isValkey || (name.Is("redis-ver") && value is [< (byte)'8', (byte)'.', ..]);
+    }
+
     /// <summary>Returns the commands that have the same effect on the data: none, one or several.</summary>
     public IEnumerable<ReadOnlyMemory<byte>[]> Translate(ReadOnlyMemory<byte>[] command)
     {
         var name = Arg.Upper(command[0]);
         if (name is "XCFGSET" or "XIDMPRECORD" && command.Length > 1)
             warnings.AddDroppedProducers(command[1].Span);
+        if (_isValkey && JsonTranslator.DescribeValkeyDifference(name, command) is { } difference)
+            warnings.Add($"Key {Arg.Quote(command[1].Span)} may differ from the source's: {difference}.");
         return name switch
         {
             _ when Dropped.Contains(name) => [],
@@ -49,6 +63,9 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
             "MSETEX" when command.Length > 1 && ushort.TryParse(command[1].Span, out var pairs) =>
                 [WithLastExpiry(command, 2 + (2 * pairs))],
             "XNACK" when command.Length > 6 => ReleaseEntries(command),
+            "JSON.MSET" when command.Length > 1 && command.Length % 3 == 1 => JsonTranslator.SplitSets(command),
+            "JSON.DEL" or "JSON.FORGET" when command.Length == 3 && _keepsEmptyDocuments => [JsonTranslator.KeepEmptyDocument(command)],
+            "JSON.ARRPOP" when command.Length == 4 => [JsonTranslator.WithPlainIndex(command)],
             "RESTORE-ASKING" => [[Arg.Of("RESTORE"), .. command[1..]]],
             "FUNCTION" when command.Length == 3 && command[1].Is("LOAD") => [[command[0], command[1], Arg.Of("REPLACE"), command[2]]],
             _ => CommandSplitter.Split(name, command),

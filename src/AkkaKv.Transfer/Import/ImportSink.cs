@@ -27,45 +27,48 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
 
     public ImportWarnings Warnings => warnings;
 
+    /// <summary>Translates the commands that follow the source's snapshot, which tells it about the source.</summary>
+    public CommandTranslator Translator { get; } = new(warnings);
+
     /// <summary>The number of keys that were left out because they had expired.</summary>
     public long Expired { get; private set; }
 
-    /// <summary>Stages a value in its RDB encoding. Returns false if the encoding is invalid.</summary>
+    /// <summary>Stages a value in its RDB encoding. Returns the decoder's error if the encoding is invalid, or null.</summary>
     /// <param name="now">Keys and hash fields that have expired at this Unix time in milliseconds are left out; 0 keeps them.</param>
-    public bool TryAdd(SourceKey key, DumpType encoding, DataType type, ReadOnlySpan<byte> content, long now)
+    public string? Add(SourceKey key, DumpType encoding, DataType type, ReadOnlySpan<byte> content, long now)
     {
         if (key.ExpireAt <= now)
         {
             Expired++;
-            return true;
+            return null;
         }
 
         if (type is not CollectionType collection)
         {
             if (!DumpedString.TryRead(ref content, out var text, Rules.Current) || !text.TryOpen(out var value))
-                return false;
+                return DumpedElements.BadFormat;
             if (value.Length > Limits.UploadedValueBytesMax)
                 RejectTooLarge(key, type);
             else
                 Add(key, new StringItem(key.Name.Span, value, default, key.ExpireAt));
-            return true;
+            return null;
         }
 
         // Old versions of Redis could save an empty collection, and skip it when they load.
         if (content is [0])
-            return true;
+            return null;
         var decoded = collection.Decode(encoding, content, DumpLimits.Import, now);
         if (decoded.DroppedProducers)
             warnings.AddDroppedProducers(key.Name.Span);
         if (decoded.Error == Errors.TooLarge)
             RejectTooLarge(key, type);
         else if (decoded.Error is not null)
-            return false;
+            return decoded.Error;
         else if (decoded.Elements.IsEmpty && !collection.MayBeEmpty)
             Expired++;
         else
             Add(key, new CollectionItem(key.Name.ToArray(), 0, type.Code, decoded.Elements, decoded.Index, default, key.ExpireAt));
-        return true;
+        return null;
     }
 
     /// <summary>Loads a function library. Every shard of a cluster has its own copy, so a later one replaces an earlier one.</summary>

@@ -59,7 +59,7 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
         using var staging = BeginStaging();
         try
         {
-            Fill(staging, expectedKeys: 0, sink =>
+            var filled = Fill(staging, expectedKeys: 0, sink =>
             {
                 foreach (var shard in topology.Shards)
                 {
@@ -73,7 +73,7 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
 
             using var stop = new StopSignal(cancellation);
             output.WriteLine($"Imported {staging.Commit(holdExpiry: true)} keys from {Describe(topology, source)}. Following its changes.");
-            ApplyChanges(staging, topology, links, queue, stop.Token);
+            ApplyChanges(staging, topology, links, queue, filled.Translator, stop.Token);
         }
         finally
         {
@@ -129,10 +129,11 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
     }
 
     private void ApplyChanges(
-        DeploymentStaging staging, SourceTopology topology, List<ReplicationLink> links, ChangeQueue queue, CancellationToken stop)
+        DeploymentStaging staging, SourceTopology topology, List<ReplicationLink> links, ChangeQueue queue, CommandTranslator translator,
+        CancellationToken stop)
     {
         using var writer = new DeploymentWriter(staging.Map, _warnings);
-        var follower = new Follower(links, queue, Write, _warnings);
+        var follower = new Follower(links, queue, Write, translator);
         try
         {
             follower.Run(() => output.WriteLine("Up to date. To switch: stop the clients, press Ctrl-C, start them with AkkaKv."), stop);

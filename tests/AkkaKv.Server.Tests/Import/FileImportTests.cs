@@ -139,6 +139,61 @@ public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportT
         Assert.Equal("[4102444800000]; [[2-1, [LIMIT, 2]]]", target.CallAll("HPEXPIRETIME hash FIELDS 1 39999; XRANGE x - +"));
     }
 
+    [Fact]
+    public void Documents_are_imported_from_text_and_from_CBOR()
+    {
+        var large = $"[{string.Join(',', Enumerable.Range(0, 2_000).Select(static i => $"{{\"n\":{i}}}"))}]";
+        var rdb = Rdb(
+            RdbExpiry(4102444800000) + RdbDocument("text", """{"a": [1, 2.50]}""") + RdbDocument("large", large)
+            + RdbDocument("cbor", "\u00A1aa\u0082\u0001\u00F5", version: 4));
+
+        target.AssertImports(import => import.ImportFiles(Write("dump.rdb", rdb)));
+
+        Assert.Equal("""{"a":[1,2.5]}; 4102444800000; {"a":[1,true]}""", target.CallAll("JSON.GET text; PEXPIRETIME text; JSON.GET cbor"));
+        Assert.Equal($"{large}; [1999]", target.CallAll("JSON.GET large; JSON.GET large $[-1].n"));
+    }
+
+    [Fact]
+    public void Intact_documents_that_cannot_be_imported_are_named_with_the_cause()
+    {
+        var deep = new string('[', 128) + new string(']', 128);
+
+        var message = Fails("dump.rdb", Rdb(RdbDocument("old", "1", version: 0) + RdbDocument("deep", deep)));
+
+        Assert.Matches("Key 'old' .* is a JSON document .* version 0", message);
+        Assert.Matches("Key 'deep' .* nested 127 deep", message);
+    }
+
+    [Fact]
+    public void Json_commands_that_only_Redis_accepts_are_translated()
+    {
+        var aof = Requests(
+            """JSON.MSET a $ {"x":{"z":[1,2]},"y":[1,2,3]} b $ {}""", "JSON.ARRPOP a $.y last", "JSON.ARRPOP a $.y +0",
+            "JSON.MSET a $.x {} a $.x.z[1] 50 b $.no.parent 1 a $..z 60 a $.y[0] 5 a $.u 70");
+
+        target.AssertImports(import => import.ImportFiles(Write("a.aof", aof)));
+
+        Assert.Equal("""{"x":{},"y":[5],"u":70}; {}""", target.CallAll("JSON.GET a; JSON.GET b"));
+    }
+
+    [Theory]
+    [InlineData("redis-ver", "7.4.2", "{}; 4102444800000; []; -1")]
+    [InlineData("valkey-ver", "9.1.0", "{}; 4102444800000; []; -1")]
+    [InlineData("redis-ver", "8.0.0", "nil; -2; nil; -2")]
+    public void Emptied_document_stays_if_it_does_at_the_source(string product, string version, string expected)
+    {
+        var rdb = Rdb(
+            RdbAux(product, version) + RdbExpiry(4102444800000) + RdbDocument("a", """{"x":1}""") + RdbDocument("b", "[1]")
+            + RdbDocument("c", "[1,2]") + RdbDocument("d", "[1]"));
+        var commands = Requests("JSON.DEL a $.x", "JSON.FORGET b [0]", "JSON.DEL c $[0]", "JSON.DEL d .", "JSON.DEL none $.x");
+
+        var output = target.AssertImports(import => import.ImportFiles(Write("a.aof", rdb + commands + Requests("JSON.SET c $[*] 2"))));
+
+        Assert.Equal(product == "valkey-ver", output.Contains("Key 'c' may differ", StringComparison.Ordinal));
+        Assert.Equal(expected, target.CallAll("JSON.GET a; PEXPIRETIME a; JSON.GET b; PEXPIRETIME b"));
+        Assert.Equal("[2]; 0", target.CallAll("JSON.GET c; EXISTS d none"));
+    }
+
     private string Fails(string name, string content) => target.AssertFails(import => import.ImportFiles(Write(name, content)));
 
     private string Write(string name, string content)

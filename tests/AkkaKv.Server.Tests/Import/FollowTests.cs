@@ -40,6 +40,19 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
     }
 
     [Fact]
+    public async Task Document_that_Valkey_has_emptied_can_be_filled_and_renewed()
+    {
+        _source.Offer(Rdb(RdbAux("valkey-ver", "9.1.0") + RdbExpiry(1000) + RdbDocument("doc", """{"a":1}""")));
+        var following = await FollowAsync();
+
+        _source.Propagate("JSON.DEL doc $.a", "JSON.MSET doc $.b 2 doc $.no.parent 3", "PERSIST doc");
+        await _stop.CancelAsync();
+        await following;
+
+        Assert.Equal("""{"b":2}""", target.Call("JSON.GET doc"));
+    }
+
+    [Fact]
     public void Damaged_snapshot_leaves_the_store_unchanged()
     {
         _source.Offer(Rdb(RdbKey("k", "value")).Replace("value", "VALUE", StringComparison.Ordinal));

@@ -89,9 +89,11 @@ public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportT
     [Fact]
     public void Keys_without_a_usable_DUMP_are_read_with_plain_commands_or_named()
     {
-        _source.Hold(("set", "c"), ("hash", "c"), ("stream", "c"));
+        _source.Hold(("set", "c"), ("hash", "c"), ("stream", "c"), ("doc", "c"));
         foreach (var type in new[] { "set", "hash", "stream" })
             _source.Replies[$"TYPE {type}"] = $"+{type}\r\n";
+        _source.Replies["TYPE doc"] = "+ReJSON-RL\r\n";
+        _source.Replies["JSON.GET doc"] = Bulk("""{"a":[1]}""");
         _source.Replies["SSCAN set 0"] = List(Bulk("7"), Requests("a b"));
         _source.Replies["SSCAN set 7"] = List(Bulk("0"), Requests("b c"));
         _source.Replies["HSCAN"] = List(Bulk("0"), Requests("a 1 b 2"));
@@ -107,9 +109,10 @@ public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportT
 
         Assert.Equal("3; [4102444800000, -1]", target.CallAll("SCARD set; HPEXPIRETIME hash FIELDS 2 a b"));
         Assert.Equal("[[2-1, [a, 1]]]; [1, 1-1, 1-1, [[c, 1]]]", target.CallAll("XRANGE stream - +; XPENDING stream g"));
+        Assert.Equal("[1]", target.Call("JSON.GET doc .a"));
 
-        _source.Replies["TYPE set"] = "+ReJSON-RL\r\n";
+        _source.Replies["TYPE set"] = "+TSDB-TYPE\r\n";
         var message = target.AssertFails(import => import.ImportLive(_source.Address()));
-        Assert.Contains("Key 'set' in database 0 has the type 'ReJSON-RL'", message);
+        Assert.Contains("Key 'set' in database 0 has the type 'TSDB-TYPE'", message);
     }
 }

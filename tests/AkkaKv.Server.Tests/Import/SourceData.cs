@@ -27,6 +27,12 @@ internal static class SourceData
 
     public static string RdbKey(string key, string value) => $"\0{RdbText(key)}{RdbText(value)}";
 
+    /// <summary>Encodes a key of the JSON module, with one string field.</summary>
+    public static string RdbDocument(string key, string content, int version = 3) =>
+        $"\u0007{RdbText(key)}\u0081E\u00E2R8\u00DF\u0091,{(char)version}\u0005{RdbText(content)}\0";
+
+    public static string RdbAux(string name, string value) => $"\u00FA{RdbText(name)}{RdbText(value)}";
+
     public static string RdbExpiry(long time) => $"\u00FC{Encoding.Latin1.GetString(BitConverter.GetBytes(time))}";
 
     private static string WithChecksum(string data) => data + Encoding.Latin1.GetString(BitConverter.GetBytes(Crc64.Compute(Bytes(data))));

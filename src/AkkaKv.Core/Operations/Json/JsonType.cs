@@ -8,10 +8,12 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Operations.Json;
 
 /// <summary>The JSON type, see <see cref="JsonElements"/>.</summary>
-internal sealed class JsonType() : ModuleType(ItemType.Json, "ReJSON-RL", TextVersion, "json", Categories.Json)
+internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVersion, "json", Categories.Json)
 {
+    public const string ModuleName = "ReJSON-RL";
+
     /// <summary>The encoding of Redis up to 8.6 and of Valkey: the text. All later versions read it too.</summary>
-    private const int TextVersion = 3;
+    public const int TextVersion = 3;
 
     /// <summary>The encoding of Redis 8.8.</summary>
     private const int CborVersion = 4;
@@ -44,7 +46,8 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, "ReJSON-RL", TextVe
 
     protected override Tree Read(ref ModuleReader fields, int version)
     {
-        if (version is not (TextVersion or CborVersion)) fields.Fail();
+        if (version is not (TextVersion or CborVersion))
+            fields.Fail($"ERR the JSON encoding is version {version}; Redis 8.0 to 8.8 save it as {TextVersion} or {CborVersion}");
         var text = fields.ReadString();
         if (fields.Error is not null) return default;
 
@@ -56,7 +59,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, "ReJSON-RL", TextVe
         var error = JsonParser.Parse(version == TextVersion ? text : converted.Written, budget, out var value);
         var elements = JsonSplitter.Build(value.Text, budget);
         if (budget.IsExhausted) fields.Fail(LegacyErrors.TooMuchWork);
-        if (!isConverted || error is not null) fields.Fail(error == JsonErrors.TooDeep ? error : DumpedElements.BadFormat);
+        if (!isConverted || error is not null) fields.Fail(isConverted ? error! : DumpedElements.BadFormat);
         if (value.Text.Length > limits.ValueBytesMax) fields.Fail(Errors.TooLarge);
         fields.TryCharge(budget.Elements / ElementsPerWork);
         return elements;

@@ -53,7 +53,7 @@ internal sealed class FileSource(ImportSink sink)
     /// <summary>Returns the length of the complete part if the file is truncated, otherwise null.</summary>
     private long? LoadCommands(InputBuffer input)
     {
-        var (reader, translator) = (new ChangeReader(input), new CommandTranslator(sink.Warnings));
+        var reader = new ChangeReader(input);
         while (input.Peek() >= 0)
         {
             var offset = input.Offset;
@@ -75,7 +75,7 @@ internal sealed class FileSource(ImportSink sink)
                     continue;
                 }
 
-                foreach (var command in translator.Translate(change.Command))
+                foreach (var command in sink.Translator.Translate(change.Command))
                     sink.Execute(change.Database, command);
             }
         }

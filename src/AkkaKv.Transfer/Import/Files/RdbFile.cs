@@ -105,6 +105,7 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
                 var (name, value) = (ReadString(), ReadString());
                 PrecedesCommands |= (name.Is("aof-preamble") || name.Is("aof-base")) && value.Is("1");
                 IsShard |= name.Is("slot-info");
+                sink.Translator.ReadHeaderField(name, value.Span);
                 if (name.Is("repl-stream-db") && int.TryParse(value.Span, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
                     StreamDatabase = index;
                 break;
@@ -170,9 +171,16 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
     {
         var now = PrecedesCommands ? 0 : DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         if (!fits)
+        {
             sink.RejectTooLarge(key, type);
-        else if (!sink.TryAdd(key, encoding, type, content, now))
-            throw new InvalidDataException($"the value of key {Arg.Quote(key.Name.Span)} is invalid");
+        }
+        else if (sink.Add(key, encoding, type, content, now) is { } error)
+        {
+            // A module's value may be intact, but have another version or exceed a limit. The checksum shows whether it is damaged.
+            if (encoding != DumpType.Module)
+                throw new InvalidDataException($"the value of key {Arg.Quote(key.Name.Span)} is invalid");
+            sink.Reject(key, $"is a {type.Noun} that was refused: {error}");
+        }
     }
 
     private ReadOnlyMemory<byte> ReadString() => _scanner.ReadString() ?? throw new InvalidDataException("a name is longer than 512 MiB");

@@ -87,14 +87,14 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
         if (!PlainKeyReader.Supports(type))
             sink.Reject(key, $"has the type '{type}'");
         else if (new PlainKeyReader(source, key.Name).Read(type) is { } payload && !TryAdd(key, payload))
-            sink.Reject(key, $"is a {type} that is invalid or has a value of more than 512 MiB");
+            sink.Reject(key, $"is a {type} that is invalid, is nested too deeply, or has a value of more than 512 MiB");
     }
 
     private bool TryAdd(SourceKey key, ReadOnlySpan<byte> payload)
     {
         if (!DumpFormat.HasValidChecksum(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
             return false;
-        return DumpFormat.TypeOf(payload, Rules.Current) is { } type && sink.TryAdd(key, (DumpType)code, type, content, now: 0);
+        return DumpFormat.TypeOf(payload, Rules.Current) is { } type && sink.Add(key, (DumpType)code, type, content, now: 0) is null;
     }
 
     private void LoadLibraries()

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Operations.Rdb;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
@@ -17,7 +18,7 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
     private readonly DumpWriter _dump = new();
 
     /// <param name="type">A reply of TYPE.</param>
-    public static bool Supports(string type) => type is "string" or "list" or "set" or "zset" or "hash" or "stream";
+    public static bool Supports(string type) => type is "string" or "list" or "set" or "zset" or "hash" or "stream" or JsonType.ModuleName;
 
     /// <summary>Returns null if the key has been deleted meanwhile.</summary>
     /// <exception cref="IOException">The source refuses a command.</exception>
@@ -30,6 +31,7 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
             "set" => Write(DumpType.Set, Scan("SSCAN", step: 1), member => _dump.WriteString(member[0].Bytes.Span)),
             "zset" => Write(DumpType.SortedSet, Scan("ZSCAN", step: 2), WriteScoredMember),
             "hash" => ReadHash(),
+            JsonType.ModuleName => ReadDocument(),
             _ => ReadStream(),
         };
         return exists ? _dump.Complete(Version).ToArray() : null;
@@ -41,6 +43,17 @@ internal sealed class PlainKeyReader(SourceConnection source, ReadOnlyMemory<byt
         _dump.WriteType(DumpType.String);
         _dump.WriteString(value.Bytes.Span);
         return !value.IsNull;
+    }
+
+    private bool ReadDocument()
+    {
+        var text = Call("JSON.GET");
+        _dump.WriteType(DumpType.Module);
+        _dump.WriteNumber((long)ModuleId.Of(JsonType.ModuleName, JsonType.TextVersion).Bits);
+        var fields = new ModuleWriter(_dump);
+        fields.WriteString(text.Bytes.Span);
+        fields.End();
+        return !text.IsNull;
     }
 
     private List<RespValue> ReadList()

@@ -5,14 +5,12 @@ namespace AkkaKv.Transfer;
 /// <summary>Applies the replication streams of the source's shards to the target, until it is asked to stop and has caught up.</summary>
 /// <param name="write">Applies atomic units of changes to the target, and returns when they are committed there.</param>
 internal sealed class Follower(
-    IReadOnlyList<ReplicationLink> links, ChangeQueue queue, Action<IReadOnlyList<List<SourceChange>>> write, ImportWarnings warnings)
+    IReadOnlyList<ReplicationLink> links, ChangeQueue queue, Action<IReadOnlyList<List<SourceChange>>> write, CommandTranslator translator)
 {
     /// <summary>Stream bytes in one batch. Even the shortest elements stay near what one transaction may write.</summary>
     private const int BatchBytes = 128 * 1024;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-
-    private readonly CommandTranslator _translator = new(warnings);
 
     /// <summary>The number of the source's commands that have been applied.</summary>
     public long Applied { get; private set; }
@@ -78,7 +76,7 @@ internal sealed class Follower(
             RequireShardLocal(change.Command);
         return CommandTranslator.FindProblem(change) is { } problem
             ? throw new IOException(problem)
-            : _translator.Translate(change.Command).Select(command => change with { Command = command });
+            : translator.Translate(change.Command).Select(command => change with { Command = command });
     }
 
     /// <summary>The streams of shards have no order among each other, and a command for a whole shard would hit all keys here.</summary>

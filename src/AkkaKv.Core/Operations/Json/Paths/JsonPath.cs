@@ -15,6 +15,9 @@ internal sealed record JsonPath(byte[] Source, bool IsLegacy, List<JsonStep> Ste
     /// <summary>True if the path names one place, whatever the document holds.</summary>
     public bool IsStatic => Steps.TrueForAll(static step => step is { IsRecursive: false, Selectors: [JsonName or JsonIndex] });
 
+    /// <summary>True if JSON.SET adds the last name of the path when the path matches nothing.</summary>
+    public bool CanAddMember => IsStatic && Steps is [.., { Selectors: [JsonName] }];
+
     /// <summary>The start of the path, for an error.</summary>
     public string Text => Errors.Quote(Source);
 
