@@ -66,6 +66,9 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
             "JSON.MSET" when command.Length > 1 && command.Length % 3 == 1 => JsonTranslator.SplitSets(command),
             "JSON.DEL" or "JSON.FORGET" when command.Length == 3 && _keepsEmptyDocuments => [JsonTranslator.KeepEmptyDocument(command)],
             "JSON.ARRPOP" when command.Length == 4 => [JsonTranslator.WithPlainIndex(command)],
+
+            // An item that a full filter refuses must not end the import. BF.MADD has that error inside its reply.
+            "BF.ADD" => [[Arg.Of("BF.MADD"), .. command[1..]]],
             "RESTORE-ASKING" => [[Arg.Of("RESTORE"), .. command[1..]]],
             "FUNCTION" when command.Length == 3 && command[1].Is("LOAD") => [[command[0], command[1], Arg.Of("REPLACE"), command[2]]],
             _ => CommandSplitter.Split(name, command),

@@ -176,6 +176,20 @@ public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportT
         Assert.Equal("""{"x":{},"y":[5],"u":70}; {}""", target.CallAll("JSON.GET a; JSON.GET b"));
     }
 
+    [Fact]
+    public void Commands_on_filters_and_sketches_are_imported_past_a_full_filter()
+    {
+        var aof = Requests(
+            "BF.RESERVE bf 0.001 1 NONSCALING", "BF.ADD bf a", "BF.ADD bf b", "CF.ADD cf a", "CMS.INITBYDIM cms 9 2", "CMS.INCRBY cms a 5",
+            "TOPK.RESERVE top 2", "TOPK.ADD top a", "TDIGEST.CREATE digest", "TDIGEST.ADD digest 1 3");
+
+        target.AssertImports(import => import.ImportFiles(Write("a.aof", aof)));
+
+        Assert.Equal(
+            "[1, 0]; 1; [5]; [a]; 3",
+            target.CallAll("BF.MEXISTS bf a b; CF.EXISTS cf a; CMS.QUERY cms a; TOPK.LIST top; TDIGEST.MAX digest"));
+    }
+
     [Theory]
     [InlineData("redis-ver", "7.4.2", "{}; 4102444800000; []; -1")]
     [InlineData("valkey-ver", "9.1.0", "{}; 4102444800000; []; -1")]
