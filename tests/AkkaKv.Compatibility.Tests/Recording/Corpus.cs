@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
@@ -55,7 +56,8 @@ internal static partial class Corpus
         {
             string[] Numbered(string[] line) => [.. line.Select(argument => argument is ['@', .. var key] ? $"{key}:{number}" : argument)];
             var setup = Samples.Where(sample => sample.Intersect(command).Any(static argument => argument is ['@', ..])).ToList();
-            client.Pipeline([.. setup.Select(Numbered), Numbered(command), draw]);
+            var replies = client.Pipeline([.. setup.Select(Numbered), Numbered(command), draw]);
+            if (replies.Take(setup.Count).Any(IsRefusedBeforeUpgrade)) setup = [];
             client.Pipeline([["MULTI"], Numbered(command), draw, ["EXEC"]]);
             client.Require("EVALSHA", probe, "0", JsonSerializer.Serialize(setup), JsonSerializer.Serialize(command));
         }
@@ -76,6 +78,10 @@ internal static partial class Corpus
         foreach (var library in new[] { "_G", "string", "table", "math", "coroutine", "bit", "cjson", "cmsgpack", "struct", "redis" })
             client.Require("EVAL", Read("libraries.lua"), "0", library);
     }
+
+    /// <summary>Until all servers are upgraded, the samples of the newest types cannot exist. Their commands are still probed.</summary>
+    private static bool IsRefusedBeforeUpgrade(RespValue reply) =>
+        reply.IsError && (reply.HasErrorPrefix("TRYAGAIN") || reply.Text.StartsWith("ERR unknown command", StringComparison.Ordinal));
 
     private static void RequireEveryCommand(RawClient client, List<string[]> commands)
     {
