@@ -186,7 +186,7 @@ public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportT
         target.AssertImports(import => import.ImportFiles(Write("a.aof", aof)));
 
         Assert.Equal(
-            "[1, 0]; 1; [5]; [a]; 3",
+            "[t, f]; t; [5]; [a]; 3",
             target.CallAll("BF.MEXISTS bf a b; CF.EXISTS cf a; CMS.QUERY cms a; TOPK.LIST top; TDIGEST.MAX digest"));
     }
 
