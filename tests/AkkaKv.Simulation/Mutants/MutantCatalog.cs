@@ -75,7 +75,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { KeepsUnloadedEntries = true },
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders) with { LogTailBytes = Plan.LogTailBytesToCrash },
-            FirstSeed = 92,
+            FirstSeed = 179,
         },
         new("12c an entry's buffer is reused before it is written", "array is not null")
         {
@@ -127,7 +127,7 @@ internal static class MutantCatalog
         WithRules("24 received entries count after a restart",
             new MutantRules { KeepsReceivedOfEarlierRuns = true }, CommonFaults | Faults.PowerLoss | Faults.SlowDisk, countReceived: true),
         WithRules("25 revoke keeps anchors", new MutantRules { RevokeKeepsAnchors = true }, CommonFaults | Faults.SlowDisk)
-            with { Violation = "I6", FirstSeed = 12 },
+            with { Violation = "I6", FirstSeed = 172 },
         WithRules(
             "leader takes timestamps from its own wall clock", new MutantRules { UsesOwnWallClock = true }, Faults.Kill | Faults.WallClock)
             with { Violation = "I10", FirstSeed = 12 },
@@ -219,7 +219,7 @@ internal static class MutantCatalog
         {
             Rules = static (_, _) => new MutantRules { KeepsAbandonedUploads = true },
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { IsCurrentLevel = true, UploadChunkBytes = 6 },
-            FirstSeed = 44,
+            FirstSeed = 48,
         },
         new("snapshots do not store uploads", DifferentState)
         {

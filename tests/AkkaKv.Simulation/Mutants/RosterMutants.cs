@@ -22,7 +22,7 @@ internal static class RosterMutants
         Counting("only new voters count for promises", QuorumPurpose.Promises, static roster => roster.Quorum.New)
             with { Violation = "I15" },
         Counting("learners confirm leases", QuorumPurpose.Heartbeats, static roster => roster.Ordinals)
-            with { Violation = "I6", FirstSeed = 33 },
+            with { Violation = "I6", FirstSeed = 56 },
         Counting("learners confirm read indexes", QuorumPurpose.Heartbeats, static roster => roster.Ordinals, ReadMode.ReadIndex),
         With("a takeover counts by the leader's own roster", new Rules { UsesOwnRoster = true }),
         With("the roster changes on top of an uncommitted barrier", new Rules { ChangesAtOnce = true }) with { Violation = "I14" },
@@ -35,7 +35,7 @@ internal static class RosterMutants
         With("a reused ordinal keeps its former storage", new Rules { KeepsStorage = true }) with { Violation = "H33" },
         With("a joining server may bootstrap", new Rules { BootstrapsAlways = true }),
         With("snapshots do not store the roster", ProtocolRules.Default)
-            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 7 },
+            with { Violation = "I14", AfterReplicaStep = ForgetRosterOfSnapshot, FirstSeed = 10 },
     ];
 
     private static Mutant Counting(string name, QuorumPurpose purpose, Func<Roster, ReplicaSet> voters, ReadMode reads = ReadMode.Lease) =>

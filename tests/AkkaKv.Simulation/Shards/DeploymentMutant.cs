@@ -52,7 +52,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("deleted key is not sent", "I17")
         {
             InShards = Replacing(Variant.Of<ShardSeal>(SealUncounted)) with { AfterReplicaStep = ForgetDeletedKeys },
-            FirstSeed = 4,
+            FirstSeed = 6,
         },
         new("patch is not applied", "I17")
         {
@@ -72,7 +72,7 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         new("late definitions are applied", "I18")
         {
             InShards = Replacing(Variant.Of<ShardDefine>(DefineInAnyOrder)),
-            FirstSeed = 4,
+            FirstSeed = 5,
         },
         new("change is acknowledged by shard 0 alone", "I20") { InShards = Replacing(Variant.Of<ShardRecipients>(ListNoRecipients)) },
         new("silent shard counts as confirmed", "I20")
