@@ -1,6 +1,7 @@
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Operations;
+using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Replication;
 
@@ -90,6 +91,28 @@ public sealed class EvictionTests
 
         Assert.Equal(policy.IsVolatile() ? ["filter", .. keys, "text"] : keys, KeysOf(cluster, 2));
         Assert.Equal(policy.IsVolatile() ? ReplyStatus.OutOfMemory : ReplyStatus.Committed, Write(cluster, 0, "next"));
+    }
+
+    [Fact]
+    public void Keys_above_a_lowered_limit_are_chosen_together_and_forgotten_once_they_are_gone()
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        for (var i = 1; i <= 8; i++) log.Do("SETRANGE", $"k{i}", $"{i * 100_000}", "x");
+
+        Assert.Equal(["k7", "k8"], Oversized(650_000));
+        log.Do("DEL", "k8");
+        log.Do("SETRANGE", "k1", "900000", "x");
+        log.Do("SETRANGE", "k7", "900000", "x");
+        Assert.Equal(["k1", "k7"], Oversized(650_000));
+        Assert.Equal(["k1", "k3", "k4", "k5", "k6", "k7"], Oversized(250_000));
+        Assert.Empty(Oversized(10_000_000));
+
+        IEnumerable<string> Oversized(long max)
+        {
+            var chosen = new List<(Item Item, int Database)>();
+            Assert.Equal(max < 900_000, KeyEvictor.TryChooseOversized(log.State, new MemoryLimit(max, EvictionPolicy.AllKeysLru), chosen));
+            return chosen.Select(static key => TestLog.Text(key.Item.Key.ToArray())).Order(StringComparer.Ordinal);
+        }
     }
 
     /// <summary>The third server is down during the writes, and needs a snapshot when it returns.</summary>

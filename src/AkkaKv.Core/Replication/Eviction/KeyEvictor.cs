@@ -57,19 +57,23 @@ internal sealed class KeyEvictor(long seed)
     }
 
     /// <summary>
-    /// Returns true if one key alone exceeds the limit, and appends it if the policy may evict it. Evicting other keys cannot help then. A
-    /// short command can create such a key, and because it is the newest, all others would go before it.
+    /// Returns true if a key alone exceeds the limit, and appends such keys if the policy may evict them. Evicting other keys cannot help
+    /// then. A short command can create such a key, and because it is the newest, all others would go before it.
     /// </summary>
     public static bool TryChooseOversized(KeyValueState state, MemoryLimit limit, List<(Item Item, int Database)> into)
     {
+        var any = false;
         for (var database = 0; database < Limits.DatabasesMax; database++)
         {
-            if (state.TableOf(database)?.Largest.FindAbove(limit.Max) is not { } item) continue;
-            if (IsCandidate(item, limit.Policy)) into.Add((item, database));
-            return true;
+            foreach (var item in state.TableOf(database)?.LargeKeys.Above(limit.Max) ?? [])
+            {
+                any = true;
+                if (IsCandidate(item, limit.Policy)) into.Add((item, database));
+                if (into.Count >= SampleMax / SamplesPerKeyMin) return true;
+            }
         }
 
-        return false;
+        return any;
     }
 
     /// <summary>Returns the number of keys that the policy may evict.</summary>

@@ -55,14 +55,14 @@ internal sealed class KeyTable
     {
         (_hash, Heap) = (hash, new SlabHeap(rules));
         Expiries = new ExpiryIndex(Heap);
-        Largest = new LargestKey(this);
+        LargeKeys = new LargeKeys(this);
     }
 
     public SlabHeap Heap { get; }
 
     public ExpiryIndex Expiries { get; }
 
-    public LargestKey Largest { get; }
+    public LargeKeys LargeKeys { get; }
 
     /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => Volatile.Read(ref _count);
@@ -207,7 +207,7 @@ internal sealed class KeyTable
         var memory = sign * item.Memory;
         ItemMemory += memory;
         if (item.Location.Address.IsObject && item.Type != ItemType.String) LargeCollectionBytes += memory.Bytes;
-        if (item.Location.Address.IsObject && sign > 0) Largest.OnLinked(item, memory.Bytes);
+        if (item.Location.Address.IsObject) LargeKeys.OnChange(item, sign * memory.Bytes, isLinked: sign > 0);
         SnapshotBytes += sign * item.SnapshotBytes;
     }
 
