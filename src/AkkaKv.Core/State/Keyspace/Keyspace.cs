@@ -140,16 +140,16 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Returns the tree writer, set to the collection of a key.</summary>
-    /// <param name="isJournaled">See <see cref="Restoration.Journaled"/>.</param>
+    /// <param name="isJournaled">See <see cref="RollbackMethod.Journaled"/>.</param>
     public TreeWriter WriterFor(scoped in WriteTarget target, bool isJournaled = false)
     {
         var writer = owner.Writer;
         if (!owner.Views.Any && !_undoLog.IsRecording) writer.EndBorrows();
         var item = target.Item;
-        var restoration = isJournaled ? Restoration.Journaled
-            : item is not null && _undoLog.MustPreserve(item) ? Restoration.Borrowed
-            : Restoration.None;
-        writer.SetItem(item as CollectionItem, item is not null && MayBeViewed(item), restoration);
+        var rollback = isJournaled ? RollbackMethod.Journaled
+            : item is not null && _undoLog.MustPreserve(item) ? RollbackMethod.Borrowed
+            : RollbackMethod.None;
+        writer.SetItem(item as CollectionItem, item is not null && MayBeViewed(item), rollback);
         return writer;
     }
 

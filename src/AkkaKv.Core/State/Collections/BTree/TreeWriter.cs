@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.State.Collections;
 
 /// <summary>How a rollback gets the old trees of an item back.</summary>
-internal enum Restoration : byte
+internal enum RollbackMethod : byte
 {
     /// <summary>No rollback needs them.</summary>
     None,
@@ -58,7 +58,7 @@ internal sealed class TreeWriter
     /// <summary>The item whose trees are about to be changed; null for an absent key.</summary>
     private CollectionItem? _item;
     private bool _isBorrowed;
-    private Restoration _restoration;
+    private RollbackMethod _rollback;
 
     /// <summary>
     /// The <see cref="CollectionItem.OwnedSince"/> for the replacement of the current item; null until the item is acquired.
@@ -67,10 +67,10 @@ internal sealed class TreeWriter
 
     /// <summary>Selects the item to modify, or none. After a change the caller must replace that item.</summary>
     /// <param name="isBorrowed">True if a view needs the item unchanged.</param>
-    public void SetItem(CollectionItem? item, bool isBorrowed = false, Restoration restoration = Restoration.None)
+    public void SetItem(CollectionItem? item, bool isBorrowed = false, RollbackMethod rollback = RollbackMethod.None)
     {
         if (item is null || item != _item) _ownedSince = null;
-        (_item, _isBorrowed, _restoration) = (item, isBorrowed, restoration);
+        (_item, _isBorrowed, _rollback) = (item, isBorrowed, rollback);
     }
 
     /// <summary>
@@ -119,7 +119,7 @@ internal sealed class TreeWriter
         }
 
         if (hasReaders || _isBorrowed) _borrowedBefore = _readBefore = ++_generation;
-        else if (_restoration == Restoration.Borrowed) _borrowedBefore = ++_generation;
+        else if (_rollback == RollbackMethod.Borrowed) _borrowedBefore = ++_generation;
         return item.OwnedSince;
     }
 
@@ -137,7 +137,7 @@ internal sealed class TreeWriter
     private bool TryReserve(ref TreeCursor cursor, int end, int length, out Tree tree, out Span<byte> buffer)
     {
         Invariant.Holds(_item is not null || _ownedSince is not null || cursor.Tree.IsEmpty);
-        Acquire();
+        Acquire(); // Also if the caller then copies the path: the copy shares the other nodes.
         tree = cursor.Tree;
         buffer = default;
         if (!TreeSplicer.KeepsShape(cursor, length - (end - cursor.Start))) return false;
@@ -148,7 +148,7 @@ internal sealed class TreeWriter
     /// <summary>Does the work of <see cref="TryReserve"/>, and returns the page, which nothing else can see.</summary>
     private byte[] Reserve(ref TreeCursor cursor, int end, int length, out Tree tree)
     {
-        var ownedSince = Math.Max(Acquire(), _restoration == Restoration.Journaled ? _readBefore : _borrowedBefore);
+        var ownedSince = Math.Max(Acquire(), _rollback == RollbackMethod.Journaled ? _readBefore : _borrowedBefore);
         var (old, growth) = (cursor.CurrentPage, length - (end - cursor.Start));
         tree = cursor.Tree;
         var countDelta = (length > 0 ? 1 : 0) - (end > cursor.Start ? 1 : 0);

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.State.Collections;
 /// </remarks>
 /// <param name="value">The value to change.</param>
 /// <param name="writer">The writer that is set to the value's item.</param>
-/// <param name="isJournaled">True if a rollback may need the old value, see <see cref="Restoration.Journaled"/>.</param>
+/// <param name="isJournaled">True if a rollback may need the old value, see <see cref="RollbackMethod.Journaled"/>.</param>
 internal sealed class SparseWriter(SparseValue value, TreeWriter writer, bool isJournaled)
 {
     /// <summary>The memory of a journal entry without its bytes, with the spare capacity of the list.</summary>
