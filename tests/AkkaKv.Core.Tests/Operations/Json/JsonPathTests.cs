@@ -22,6 +22,10 @@ public sealed class JsonPathTests
     [InlineData("$.n[3:1]", "[]")]
     [InlineData("$.o.é-$", "[2]")]
     [InlineData("""$.o["a\"b",'a"b','\u00e9-$']""", "[3,3,2]")]
+    [InlineData("$.o.n", "[1.0]")]
+    [InlineData("$.n", "[[10,20,30,40]]")]
+    [InlineData("$.n.0", "[]")]
+    [InlineData("$.o..n", "[1.0]")]
     [InlineData("$.o.*", "[1.0,2,3]")]
     [InlineData("$..n", "[[10,20,30,40],1.0]")]
     [InlineData("$.l[0]..*", """[1,"abc",[1,2],1,2]""")]
@@ -110,9 +114,13 @@ public sealed class JsonPathTests
 
             // A small budget ends parsing and evaluation at every possible point.
             var budget = new JsonBudget(random.Next(4) == 0 ? random.Next(300) : 100_000, 1_000_000);
-            if (JsonPathParser.Parse(Encoding.UTF8.GetBytes(text), budget, out var path) is not null) continue;
+            var member = JsonPathEvaluator.FindByNames(new JsonTree(document, JsonBudget.Unlimited()), Encoding.UTF8.GetBytes(text));
+            var error = JsonPathParser.Parse(Encoding.UTF8.GetBytes(text), budget, out var path);
+            Assert.True(error is null || member is null, text);
+            if (error is not null) continue;
             var matches = JsonPathEvaluator.Select(new JsonTree(document, budget), path);
             Assert.All(matches, static node => Assert.True(JsonParser.IsCompact(node.Text)));
+            if (member is not null && !budget.IsExhausted) Assert.Equal([member.Value], matches);
             valid++;
         }
 

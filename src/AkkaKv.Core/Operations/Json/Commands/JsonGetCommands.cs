@@ -16,6 +16,12 @@ internal sealed class JsonGet() : JsonCommand(
         }
 
         using var text = new JsonBuffer(budget);
+        if (x.Count == 3 && !document.IsEmpty && JsonPathEvaluator.FindByNames(document, x[2]) is { IsSplit: false } member)
+        {
+            x.Reply.Bulk(text.Add('[').Add(member.Text).Add(']').Written);
+            return null;
+        }
+
         var formatter = new JsonFormatter(document, text);
         var paths = new List<JsonPath>();
         var error = ReadArguments(x.Arguments, budget, ref formatter, paths);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 
 namespace AkkaKv.Core.Operations.Json;
@@ -7,6 +8,12 @@ internal sealed class JsonPathEvaluator
 {
     /// <summary>The memory of a value in a list that grows by doubling.</summary>
     private const int NodeBytes = 64;
+
+    /// <summary>The longest path that <see cref="FindByNames"/> follows.</summary>
+    private const int NamesBytesMax = 126;
+
+    private static readonly SearchValues<byte> Names =
+        SearchValues.Create("._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
 
     private readonly JsonTree _document;
     private readonly JsonBudget _budget;
@@ -26,6 +33,27 @@ internal sealed class JsonPathEvaluator
         var evaluator = new JsonPathEvaluator(document);
         evaluator.Follow(document.Root, path.Steps);
         return evaluator._nodes;
+    }
+
+    /// <summary>
+    /// Finds the match of the most common kind of path, such as <c>$.user.name</c>, without the objects of a parsed path. Returns null if
+    /// the path is of another kind or has no match.
+    /// </summary>
+    public static JsonNode? FindByNames(JsonTree document, ReadOnlySpan<byte> path)
+    {
+        if (path is not [(byte)'$', (byte)'.', .. var names] || names.Length > NamesBytesMax || names.ContainsAnyExcept(Names)) return null;
+        Span<byte> quoted = stackalloc byte[NamesBytesMax + 2];
+        var node = document.Root;
+        foreach (var range in names.Split((byte)'.'))
+        {
+            var name = names[range];
+            name.CopyTo(quoted[1..]);
+            quoted[0] = quoted[name.Length + 1] = (byte)'"';
+            if (name.IsEmpty || document.FindMember(node, quoted[..(name.Length + 2)]) is not { } member) return null;
+            node = member;
+        }
+
+        return node;
     }
 
     /// <summary>Adds the values at the end of steps to the list.</summary>
