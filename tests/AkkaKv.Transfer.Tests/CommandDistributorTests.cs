@@ -44,6 +44,15 @@ public sealed class CommandDistributorTests
         Assert.Equal($"0: {command}", Distribute(new CommandDistributor([SlotSet.All]), command));
     }
 
+    [Fact]
+    public void Script_that_stands_for_a_JSON_command_goes_to_the_shard_of_its_key()
+    {
+        var script = JsonTranslator.KeepEmptyDocument(Arg.Command("JSON.DEL", "c", "$.member"));
+
+        Assert.True(script[0].Is("EVAL"));
+        Assert.Equal([new RoutedCommand(1, script)], Three.Distribute(script));
+    }
+
     private static string Distribute(CommandDistributor distributor, string command) => string.Join(
         "; ",
         distributor.Distribute(Arg.Command(command.Split(' '))).Select(static routed =>

@@ -33,6 +33,9 @@ internal static class JsonTranslator
     public static ReadOnlyMemory<byte>[] KeepEmptyDocument(ReadOnlyMemory<byte>[] command) =>
         Parse(command[2]) is { IsRoot: false } ? Arg.Command("EVAL", DeleteAndKeepScript, 1, command[1], command[2]) : command;
 
+    /// <summary>Returns true for a script of <see cref="KeepEmptyDocument"/>, which accesses only the key that it names.</summary>
+    public static bool IsOwnScript(ReadOnlyMemory<byte>[] command) => command is [_, var script, ..] && script.Is(DeleteAndKeepScript);
+
     /// <summary>Translates JSON.ARRPOP with an index. Redis takes the last element if the index is no integer.</summary>
     public static ReadOnlyMemory<byte>[] WithPlainIndex(ReadOnlyMemory<byte>[] command) =>
         long.TryParse(command[3].Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var index)

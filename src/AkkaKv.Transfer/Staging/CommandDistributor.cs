@@ -41,7 +41,8 @@ internal sealed class CommandDistributor
         // PUBLISH reaches all shards from any, and any shard refuses a malformed command.
         if (OperationTable.Find(arguments) is not { } operation || !operation.Accepts(command.Length))
             return [new RoutedCommand(ShardOf(command.ElementAtOrDefault(1).Span), command)];
-        if (operation.Keys.IsIncomplete || (operation.Name == "sort" && SlotCheck.FindForbidden(operation, arguments) is not null))
+        var isForeignScript = operation.Keys.IsIncomplete && !JsonTranslator.IsOwnScript(command);
+        if (isForeignScript || (operation.Name == "sort" && SlotCheck.FindForbidden(operation, arguments) is not null))
             throw Refuse(command, "may access keys that it does not name");
 
         var shards = new HashSet<int>();

@@ -89,14 +89,14 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     {
         using var source = new MockSource();
         using var stop = new CancellationTokenSource();
-        source.Offer(Rdb(RdbKey("a", "1") + RdbKey("b", "1") + RdbKey("c", "1")));
+        source.Offer(Rdb(RdbAux("redis-ver", "7.4.2") + RdbKey("a", "1") + RdbKey("b", "1") + RdbKey("c", "1")));
         var import = new Importer([shards[^1].Address], isForced: true, TextWriter.Null);
         var following = Task.Run(() => import.Follow(source.Address(), stop.Token));
         await shards[0].EventuallyAsync(() => following.IsCompleted || source.Received.Contains($"REPLCONF ACK {source.Offset}"), "loaded");
 
         source.Propagate(
             "SELECT 1", "MSET a 1 b 1 c 1", "FLUSHDB", "SELECT 0", "MULTI", "INCR a", "INCR b", "EXEC", "MSET d 4 e 5 f 6", "DEL c e",
-            "RENAME d {a}d", "PUBLISH news 1");
+            "RENAME d {a}d", "PUBLISH news 1", "JSON.MSET {a}j $ [1] {b}j $ [1,2]", "JSON.DEL {a}j $[0]", "JSON.DEL {b}j $[0]");
         source.PropagateEncoded(List(Bulk("FUNCTION"), Bulk("LOAD"), Bulk(Library)));
         await stop.CancelAsync();
 
@@ -105,6 +105,8 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Assert.Equal(
             ["a=2", "b=2", "c=nil", "d=nil", "e=nil", "f=6", "{a}d=4"],
             values.Where(static value => !value.Contains("MOVED", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+        Assert.Single(shards, static shard => shard.Call("JSON.GET {a}j") == "[]");
+        Assert.Single(shards, static shard => shard.Call("JSON.GET {b}j") == "[2]");
         Assert.All(shards, static shard => Assert.Equal("1", shard.Call("FCALL followed 0")));
         Assert.All(shards, static shard => Assert.DoesNotMatch("db[1-9]", shard.Call("INFO keyspace")));
     }
