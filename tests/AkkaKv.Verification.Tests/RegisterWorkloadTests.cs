@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace AkkaKv.Verification.Tests;
 
-/// <summary>Tests how the workload finds out whether a store has documents, filters and sketches.</summary>
+/// <summary>Tests how the workload finds out whether a store has documents, filters and sketches, and keeps them.</summary>
 public sealed class RegisterWorkloadTests
 {
     [Theory]
@@ -23,6 +23,21 @@ public sealed class RegisterWorkloadTests
         Assert.Contains(workload.Histories, static key => key.Type is ModuleKeyType);
     }
 
+    [Fact]
+    public async Task Sketch_that_is_lost_after_its_creation_is_a_violation()
+    {
+        var store = new RefusingStore { RefusalOfModules = "ERR item exists", RefusalOfCounts = "CMS: key does not exist" };
+        await using var workload = new RegisterWorkload(_ => [store], "test", clients: 32, seed: 1);
+        await UntilAsync(() => store.Commands.ContainsKey("CMS.INCRBY"));
+        await workload.StopAsync();
+        var report = new HistoryReport();
+
+        report.Check([.. workload.Histories.SelectMany(static key => key.Operations)]);
+
+        Assert.Contains(ModuleKeyType.NoKey, Assert.Single(report.Violations), StringComparison.Ordinal);
+        Assert.True(HistoryCheck.RetryAsync(store, "CMS.QUERY", "key", "item").IsCompleted, "A final read must not wait for the key.");
+    }
+
     private static async Task UntilAsync(Func<bool> condition)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -34,12 +49,19 @@ public sealed class RegisterWorkloadTests
     {
         public required string RefusalOfModules { get; set; }
 
+        public string? RefusalOfCounts { get; init; }
+
         public ConcurrentDictionary<string, bool> Commands { get; } = [];
 
         public Task<Outcome> ExecuteAsync(params string[] command)
         {
             Commands[command[0]] = true;
-            return Task.FromResult(new Outcome(OutcomeKind.Refused, null, command[0].Contains('.') ? RefusalOfModules : "LOADING"));
+            var refusal = command[0] switch
+            {
+                "CMS.INCRBY" or "CMS.QUERY" when RefusalOfCounts is not null => RefusalOfCounts,
+                var name => name.Contains('.') ? RefusalOfModules : "LOADING",
+            };
+            return Task.FromResult(new Outcome(OutcomeKind.Refused, null, refusal));
         }
 
         public void Dispose()

@@ -59,19 +59,21 @@ internal static class HistoryCheck
         return report;
     }
 
+    private static bool IsAnswer(Outcome outcome) => outcome.IsDone || ModuleKeyType.ShowsAbsence(outcome);
+
     private static async Task AddFinalReadsAsync(ICommandClient client, int server, RegisterWorkload workload, HistoryReport report)
     {
         foreach (var key in workload.Histories)
         {
             var read = new RecordedOperation(FinalReaderIdBase + server, OperationKind.Get, key.Name, null, null, null, 0, 0);
             var (outcome, invoked) = await RetryAsync(client, key.Type.Command(read));
-            if (!outcome.IsDone)
+            if (!IsAnswer(outcome))
             {
                 report.Gaps.Add($"The final read of {key.Name} failed at server {server}: {outcome}");
                 continue;
             }
 
-            var value = key.Type.Output(OperationKind.Get, outcome.Reply!);
+            var value = outcome.IsDone ? key.Type.Output(OperationKind.Get, outcome.Reply!) : ModuleKeyType.NoKey;
             key.Add(read with { Output = value, Invoked = invoked, Returned = Stopwatch.GetTimestamp() });
         }
     }
@@ -108,7 +110,7 @@ internal static class HistoryCheck
         {
             var invoked = Stopwatch.GetTimestamp();
             var outcome = await client.ExecuteAsync(command);
-            if (outcome.IsDone || Stopwatch.GetElapsedTime(start) > RetryTimeout) return (outcome, invoked);
+            if (IsAnswer(outcome) || Stopwatch.GetElapsedTime(start) > RetryTimeout) return (outcome, invoked);
             await Task.Delay(50);
         }
     }

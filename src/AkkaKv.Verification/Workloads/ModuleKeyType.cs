@@ -10,6 +10,9 @@ namespace AkkaKv.Verification;
 /// </summary>
 internal abstract class ModuleKeyType : ContestedKeyType
 {
+    /// <summary>The output of a read that does not find the key. No history explains it.</summary>
+    public const string NoKey = "(no key)";
+
     private const string Item = "item";
 
     /// <summary>The types of a workload's contested keys, one per key.</summary>
@@ -28,13 +31,21 @@ internal abstract class ModuleKeyType : ContestedKeyType
         || outcome.Reason.StartsWith("ERR unknown command", StringComparison.Ordinal)
         || outcome.Reason.StartsWith("TRYAGAIN the cluster is being upgraded", StringComparison.Ordinal);
 
+    /// <summary>Returns whether an operation was refused because its key is absent, which is a read of <see cref="NoKey"/>.</summary>
+    public static bool ShowsAbsence(Outcome outcome) => outcome is
+    {
+        Kind: OutcomeKind.Refused,
+        Reason: "CMS: key does not exist" or "Cuckoo filter was not found" or "ERR new objects must be created at the root"
+            or "ERR could not perform this operation on a key that doesn't exist",
+    };
+
     private static string Digits(RespValue reply) => reply.Integer.ToString(CultureInfo.InvariantCulture);
 
     private static string Quote(string? value) => $"\"{value}\"";
 
     /// <summary>Converts a JSON array of strings to the list that <see cref="RegisterModel"/> expects.</summary>
     private static string? ElementsOf(RespValue reply) =>
-        reply.IsNull ? "(no document)" : reply.Text == "[]" ? null : reply.Text.Trim('[', ']').Replace("\"", "", StringComparison.Ordinal);
+        reply.IsNull ? NoKey : reply.Text == "[]" ? null : reply.Text.Trim('[', ']').Replace("\"", "", StringComparison.Ordinal);
 
     /// <summary>A member of an object that is too large to be stored as text.</summary>
     private sealed class MemberKeyType : ModuleKeyType

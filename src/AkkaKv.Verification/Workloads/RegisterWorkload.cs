@@ -134,6 +134,8 @@ internal sealed class RegisterWorkload : IAsyncDisposable
         var returned = Stopwatch.GetTimestamp();
         if (outcome.IsDone)
             key.Add(operation with { Output = key.Type.Output(operation.Kind, outcome.Reply!), Invoked = invoked, Returned = returned });
+        else if (ModuleKeyType.ShowsAbsence(outcome))
+            key.Add(new RecordedOperation(number, OperationKind.Get, key.Name, null, null, ModuleKeyType.NoKey, invoked, returned));
         else if (outcome.Kind == OutcomeKind.Unknown)
             key.Add(operation with { Invoked = invoked });
         return outcome;
