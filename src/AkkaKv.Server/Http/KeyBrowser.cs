@@ -73,7 +73,8 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
             var isRefused = lost.Message.Contains("WRONGPASS", StringComparison.Ordinal);
             return (isRefused ? StatusCodes.Status401Unauthorized : StatusCodes.Status503ServiceUnavailable, Problem(lost.Message));
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or NullReferenceException or FormatException)
+        catch (Exception e) when (
+            e is JsonException or ArgumentException or InvalidOperationException or NullReferenceException or FormatException)
         {
             return (StatusCodes.Status400BadRequest, Problem("malformed request: expected 'database', and 'commands' or 'document'"));
         }

@@ -45,6 +45,10 @@ internal static class KeyBrowserChecks
             using var response = await http.PostAsJsonAsync(new Uri("/keys", UriKind.Relative), Request("doc", [step], from: 0));
             Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         }
+
+        using var repeatedName = new StringContent("""{"database":1,"database":1}""", Encoding.UTF8, "application/json");
+        using var refusal = await http.PostAsync(new Uri("/keys", UriKind.Relative), repeatedName);
+        Assert.Equal(HttpStatusCode.BadRequest, refusal.StatusCode);
     }
 
     private static async Task CheckPermissionsAsync(HttpClient http, RawClient client)
