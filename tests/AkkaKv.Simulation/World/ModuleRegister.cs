@@ -57,7 +57,7 @@ internal abstract class ModuleRegister : Register
 
     public sealed override string? ValueOf(Item? item, string name) => item is null ? null : ValueOf(item);
 
-    /// <summary>Writes a script, which creates the key if necessary. Like a transaction, it copies what it changes.</summary>
+    /// <summary>Writes a script, which creates the key if necessary. Like a transaction, it prepares for a rollback.</summary>
     public sealed override void Write(
         OperationWriter commands, OperationKind kind, string name, string value, string? expected, int? milliseconds) => commands.Add(
     [
