@@ -93,6 +93,17 @@ public sealed class AttackTests
     public void Step_limit_cannot_be_caught(string script) =>
         Assert.Equal(LuaStatus.OutOfSteps, Run(script, Limits).Status);
 
+    /// <summary>An empty loop ends at once, and must cost what a loop that is executed step by step costs.</summary>
+    [Theory]
+    [InlineData("while true do end")]
+    [InlineData("while true do local i = 1 end")]
+    public void Endless_loop_costs_all_steps(string script)
+    {
+        var outcome = Run(script, Limits);
+
+        Assert.Equal((LuaStatus.OutOfSteps, Limits.Steps), (outcome.Status, outcome.Steps));
+    }
+
     [Theory]
     [InlineData("while true do pcall(string.rep, 'x', 1e9) end")]
     [InlineData("pcall(function() local s = 'x' while true do s = s .. s end end) return 'continued'")]

@@ -133,6 +133,8 @@ public sealed partial class LuaMachine
                     r[i.A] = new LuaValue(!r[i.B].IsTrue);
                     continue;
                 case Opcode.Jump:
+                    // A jump to itself changes nothing until the steps run out. The outcome is the same without spending that time.
+                    if (i.C == -1) meter.Charge(meter.StepsLeft + 1);
                     pc += i.C;
                     continue;
                 case Opcode.Test:

@@ -59,7 +59,7 @@ internal static class NoisyNeighborCommand
         new("DUMP of a million", "DUMP", "zset"),
         new("KEYS", "KEYS", "*"),
         new("COMMAND DOCS of 100,000", ["COMMAND", "DOCS", .. Enumerable.Repeat("set", 100_000)]),
-        new("EVAL without an end (infinite loop)", "EVAL", "while true do end", "0"),
+        new("EVAL without an end (infinite loop)", "EVAL", "while true do local i = 1 end", "0"),
         new("EVAL that makes strings", "EVAL", "local t = {} for i = 1, 1e7 do t[i] = string.rep('x', 1000000) .. i end", "0"),
     ];
 
