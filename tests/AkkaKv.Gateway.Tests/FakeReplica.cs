@@ -312,7 +312,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         private void Apply(long session, long sequence, int count, ReadOnlyMemory<byte> commands)
         {
-            var payload = new ArrayBufferWriter<byte>();
+            var payload = new ArrayBufferWriter<byte>(RequestCodec.HeaderBytes + commands.Length);
             RequestCodec.Write(payload, session, sequence, sequence, count, commands.Span);
             var index = new LogIndex(_replica.State.AppliedIndex.Value + 1);
             var entry = new Entry(

@@ -157,7 +157,7 @@ internal sealed class RawClient : IDisposable
         while (true)
         {
             var status = _reader.Read(Unread, out var value, out var consumed);
-            Assert.NotEqual(OperationStatus.InvalidData, status);
+            Assert.False(status == OperationStatus.InvalidData, "The reply is not valid RESP.");
             if (status == OperationStatus.Done)
             {
                 _start += consumed;
@@ -174,7 +174,10 @@ internal sealed class RawClient : IDisposable
     {
         while (Unread.Length < wire.Length)
             Assert.True(Receive(), $"The server closed the connection after {Encoding.Latin1.GetString(Unread)}");
-        Assert.Equal(wire, Encoding.Latin1.GetString(Unread[..wire.Length]));
+
+        // xUnit compares strings one character at a time, so it only describes a difference.
+        if (Encoding.Latin1.GetString(Unread[..wire.Length]) is var received && received != wire)
+            Assert.Equal(wire, received);
         _start += wire.Length;
     }
 

@@ -26,7 +26,7 @@ internal sealed class TestLog : IResultSink
 
     private readonly OperationWriter _writer = new();
     private readonly OperationReader _reader = new();
-    private readonly List<(long Session, long Sequence, RequestOutcome Outcome, string Results)> _decided = [];
+    private (RequestOutcome Outcome, string Results)? _last;
     private long _sequence;
 
     public TestLog(KeyValueState? state = null)
@@ -38,7 +38,7 @@ internal sealed class TestLog : IResultSink
     public KeyValueState State { get; private set; }
 
     /// <summary>The results of the last request.</summary>
-    public string LastResults => _decided[^1].Results;
+    public string LastResults => _last!.Value.Results;
 
     public long Session { get; set; }
 
@@ -67,7 +67,7 @@ internal sealed class TestLog : IResultSink
             if (results is [LargeCommand.Mark]) return TooLarge;
             writer.Clear();
             ReplyTranscoder.Copy(ref results, writer);
-            Assert.Equal(OperationStatus.Done, reader.Read(writer.Written.Span, out var reply, out _));
+            Assert.True(reader.Read(writer.Written.Span, out var reply, out _) == OperationStatus.Done, "The reply is not valid RESP.");
             texts.Add(reply!.Kind == RespKind.BulkString ? $"\"{Text(reply.Bytes.Span)}\"" : reply.ToString());
         }
 
@@ -75,14 +75,14 @@ internal sealed class TestLog : IResultSink
     }
 
     public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
-        _decided.Add((sessionId, sequence, outcome, ResultsText(results.Span)));
+        _last = (outcome, ResultsText(results.Span));
 
     /// <summary>Applies one request of the session in an entry of its own, and returns its results.</summary>
     public string Run(Action<OperationWriter> write)
     {
         var (outcome, results) = Request(Session, ++_sequence, _sequence, write);
         if (outcome == RequestOutcome.SlotPaused && State.Shard!.IsPausing) return results;
-        Assert.Equal(RequestOutcome.Executed, outcome);
+        if (outcome != RequestOutcome.Executed) Assert.Fail($"The request was not executed: {outcome}");
         if (results != Deferred) return results;
         var script = new OperationWriter();
         write(script);
@@ -120,15 +120,14 @@ internal sealed class TestLog : IResultSink
         var entry = NextEntry(RequestBytes(session, sequence, low, write));
         State.MarkPending(entry);
         State.Apply(entry, this);
-        var (_, _, outcome, results) = _decided[^1];
-        return (outcome, results);
+        return _last!.Value;
     }
 
     /// <summary>Encodes one request.</summary>
     public ReadOnlyMemory<byte> RequestBytes(long session, long sequence, long low, Action<OperationWriter> write)
     {
         write(_writer);
-        var output = new ArrayBufferWriter<byte>();
+        var output = new ArrayBufferWriter<byte>(RequestCodec.HeaderBytes + _writer.Written.Length);
         var count = _writer.Count;
         RequestCodec.Write(output, session, sequence, low, count, _writer.Take().Span);
         Assert.True(RequestCodec.Validate(output.WrittenSpan, _reader, Rules.Current));

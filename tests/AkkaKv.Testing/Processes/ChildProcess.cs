@@ -137,7 +137,9 @@ internal sealed partial class ChildProcess : IDisposable
 
     public void Dispose()
     {
-        _process.Kill(entireProcessTree: true);
+        // The search for children reads the status of every process, and finds none of a process that has exited.
+        if (!HasExited)
+            _process.Kill(entireProcessTree: true);
         _process.WaitForExit();
         _process.Dispose();
     }
