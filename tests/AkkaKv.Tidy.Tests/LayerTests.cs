@@ -13,7 +13,8 @@ public sealed class LayerTests
     private static readonly (string Name, string[] Folders)[] Layers =
     [
         ("foundation", ["", "Checksums/", "Cluster/", "Log/", "Time/"]),
-        ("state machine", ["Access/", "Clients/", "DataTypes/", "Notifications/", "Operations/", "Sharding/", "Staging/", "State/"]),
+        ("state machine",
+            ["Access/", "Clients/", "DataTypes/", "Notifications/", "Operations/", "Search/", "Sharding/", "Staging/", "State/"]),
         ("protocol", ["Replication/"]),
         ("shard coordination", ["Sharding/Agent/"]),
     ];

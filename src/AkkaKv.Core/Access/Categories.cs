@@ -32,5 +32,6 @@ internal enum Categories
     Cms = 1 << 24,
     TopK = 1 << 25,
     TDigest = 1 << 26,
+    Search = 1 << 27,
     All = -1,
 }

@@ -135,10 +135,12 @@ public sealed record Selector
     }
 
     /// <summary>Returns true if all keys with this prefix may be read.</summary>
-    public bool AllowsPrefix(ReadOnlySpan<byte> prefix)
+    public bool AllowsPrefix(ReadOnlySpan<byte> prefix) => AllowsPrefix(prefix, KeyRights.Read);
+
+    internal bool AllowsPrefix(ReadOnlySpan<byte> prefix, KeyRights rights)
     {
         foreach (var pattern in Keys)
-            if ((pattern.Rights & KeyRights.Read) != 0 && pattern.Pattern.Covers(prefix)) return true;
+            if ((pattern.Rights & rights) == rights && pattern.Pattern.Covers(prefix)) return true;
         return false;
     }
 

@@ -122,10 +122,12 @@ public sealed record User(string Name)
     public bool MayHear(ReadOnlySpan<byte> channel, bool isPattern) => MaySubscribe(channel, isPattern);
 
     /// <summary>Returns true if the user may read all keys with this prefix.</summary>
-    public bool MayReadAll(ReadOnlySpan<byte> prefix)
+    public bool MayReadAll(ReadOnlySpan<byte> prefix) => MayAccessAll(prefix, KeyRights.Read);
+
+    internal bool MayAccessAll(ReadOnlySpan<byte> prefix, KeyRights rights)
     {
         foreach (var selector in Selectors)
-            if (selector.AllowsPrefix(prefix)) return true;
+            if (selector.AllowsPrefix(prefix, rights)) return true;
         return false;
     }
 

@@ -38,6 +38,13 @@ internal static class Varint
     public static void WriteVarint(this IBufferWriter<byte> output, long value) =>
         output.Advance(Write(output.GetSpan(BytesMax), (ulong)value));
 
+    /// <summary>Writes a length and that many bytes.</summary>
+    public static void WriteCounted(this IBufferWriter<byte> output, ReadOnlySpan<byte> bytes)
+    {
+        output.WriteVarint(bytes.Length);
+        output.Write(bytes);
+    }
+
     /// <summary>
     /// Takes a number from the front of <paramref name="source"/>. At malformed bytes, it consumes nothing and returns false.
     /// </summary>

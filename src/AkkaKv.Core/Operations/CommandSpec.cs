@@ -120,6 +120,7 @@ internal abstract class CommandSpec
             "connection" => Categories.Connection,
             "transactions" => Categories.Transaction,
             "scripting" => Categories.Scripting,
+            "search" => Categories.Search,
             _ => DataTypeTable.FindGroup(group)?.Category ?? (keys.IsWholeStore ? Categories.Keyspace : Categories.None),
         };
     }

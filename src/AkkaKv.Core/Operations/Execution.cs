@@ -40,7 +40,7 @@ internal ref struct Execution
         : this(null, context, reply)
     {
         Budget.LimitRead(context.Inputs);
-        Database = context.Database;
+        (Database, Caller) = (context.Database, context.Inputs.Caller);
         Arguments = arguments;
     }
 
@@ -48,7 +48,7 @@ internal ref struct Execution
     public Execution(ScriptContext context, Operation operation, RequestArguments arguments, ReplyWriter reply)
         : this(context.Apply, context.Read, reply)
     {
-        Budget.WorkEnd = context.WorkLeft;
+        (Budget.WorkEnd, Caller) = (context.WorkLeft, context.Caller);
         _scriptSeed = context.Random.NextBelow(long.MaxValue);
         Enter(new OperationFrame(operation, arguments, context.ValueBytesMax, context.Database));
     }
@@ -117,7 +117,7 @@ internal ref struct Execution
     /// <summary>A non-negative seed for <see cref="CommandFlags.Nondeterministic"/> commands; the same on all replicas.</summary>
     public readonly long RandomSeed => _scriptSeed ?? (IsInLog ? Log.RandomSeed(Reply.Length) : _read.Inputs.RandomSeed);
 
-    /// <summary>The user whose permissions limit the commands of a script; null for no limit.</summary>
+    /// <summary>The user whose permissions limit a command that <see cref="Operation.NeedsCaller"/>; null for no limit.</summary>
     public User? Caller { get; set; }
 
     /// <summary>True if the entry has marked all keys, so that a script may write keys that it does not declare.</summary>

@@ -44,6 +44,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>The default keyspace event of the command's writes. <see cref="Execution.Event"/> overrides it.</summary>
     internal KeyEvent Event => new(EventName, EventKind);
 
+    /// <summary>True if the command checks permissions while it runs, so that the log must name a restricted user with it.</summary>
+    public virtual bool NeedsCaller => false;
+
     public bool IsInternal => Is(CommandFlags.Internal);
 
     /// <summary>Redis's name for the event, if it is not the command's name.</summary>

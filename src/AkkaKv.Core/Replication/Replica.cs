@@ -329,7 +329,7 @@ internal sealed class Replica : IReplicaView
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var compactsAt = !IsExecutingLargeEntry && State.Compact() ? now + CompactionPause : Instant.Never;
+        var compactsAt = !IsExecutingLargeEntry && (State.Compact() | StepIndexes(now)) ? now + CompactionPause : Instant.Never;
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
 
@@ -788,6 +788,14 @@ internal sealed class Replica : IReplicaView
         _snapshots.Sender.CloseAll();
         _status.Publish(_clock.Now);
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
+    }
+
+    /// <summary>Continues to build the search indexes. Returns true if there may be more to do.</summary>
+    private bool StepIndexes(Instant now)
+    {
+        if (State.IsMetadataOnly) return false;
+        if (State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
+        return State.Indexes.Step(mayBuild: !State.IsReplaying);
     }
 
     private Instant Wake(Instant now)

@@ -46,6 +46,9 @@ public sealed partial class KeyValueState
     /// </summary>
     public LogIndex ReplayedUpTo { get; internal set; }
 
+    /// <summary>True while the log has unapplied entries that predate the start of this replica.</summary>
+    internal bool IsReplaying => AppliedIndex < LogIndex.Min(ReplayedUpTo, LastLogIndex);
+
     [Obsolete("Use ReplayedUpTo.")]
     public LogIndex OldUpTo => ReplayedUpTo;
 
@@ -152,16 +155,21 @@ public sealed partial class KeyValueState
     /// <exception cref="InvariantException">The entry is out of order, its timestamp decreases, or its payload is malformed.</exception>
     internal void Apply(Entry entry, IResultSink sink)
     {
-        Execute(entry, sink);
+        Execute(entry, sink, isOffThread: false);
         Publish(entry);
     }
 
-    /// <summary>Returns true if a marked entry contains a large command, and should be executed off the replication thread.</summary>
-    /// <param name="isUpload">True if the first such command is the commit of an upload.</param>
+    /// <summary>
+    /// Returns true if a marked entry should be executed off the replication thread: it contains a large command, or it may have to wait
+    /// for an index (rule R34).
+    /// </summary>
+    /// <param name="isUpload">True if the first large command is the commit of an upload.</param>
     internal bool IsLarge(Entry entry, out bool isUpload)
     {
         isUpload = false;
-        if (entry.Index > _lastLarge || entry.Kind != EntryKind.Requests) return false;
+        if (entry.Kind != EntryKind.Requests) return false;
+        var waitsForIndex = Indexes.HasBacklog || (Indexes.HasLongBuild && MaySearch(entry));
+        if (entry.Index > _lastLarge) return waitsForIndex;
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
             var commands = request.Commands;
@@ -170,26 +178,28 @@ public sealed partial class KeyValueState
             return true;
         }
 
-        return false;
+        return waitsForIndex;
     }
 
     /// <summary>
     /// The first half of <see cref="Apply"/>, which may run on another thread. Until <see cref="Publish"/>, the replica's thread may only
     /// mark and truncate entries, and use the members for readers.
     /// </summary>
-    internal void Execute(Entry entry, IResultSink sink)
+    internal void Execute(Entry entry, IResultSink sink, bool isOffThread = true)
     {
         Invariant.Holds(!IsMetadataOnly);
         Invariant.Holds(entry.Index.Value == _applied + 1);
         Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
         BeginWrite();
+        Indexes.BeginEntry(isOffThread);
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
+        Indexes.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
         CompactSlabs();
         if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);
     }
@@ -413,6 +423,22 @@ public sealed partial class KeyValueState
         var scope = WrittenKeys.Collect(command, _queuedReader, new KeyMarker(this, index));
         if ((scope & WriteScope.AllKeys) != 0) _pending.MarkAll(index);
         if ((scope & WriteScope.Users) != 0) Volatile.Write(ref _usersPending, index.Value);
+    }
+
+    /// <summary>Returns true if an entry has a search command or a script, which may call one.</summary>
+    private bool MaySearch(Entry entry)
+    {
+        for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
+        {
+            for (var commands = request.Commands; _reader.TryRead(ref commands, out var command);)
+            {
+                if (command.Operation.NeedsCaller) return true;
+                foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments, _queuedReader))
+                    if (inner.Operation.NeedsCaller || inner.Operation.Is(CommandFlags.Script)) return true;
+            }
+        }
+
+        return false;
     }
 
     private void ApplyBarrier(Entry entry)

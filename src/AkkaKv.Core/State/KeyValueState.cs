@@ -1,6 +1,7 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Core.State;
@@ -92,6 +93,8 @@ public sealed partial class KeyValueState : IWholeState
 
     internal KeyReads Reads { get; }
 
+    internal IndexMaintainer Indexes => _databases.Indexes;
+
     internal ScriptEnginePool ReadingEngines { get; } = new();
 
     /// <summary>
@@ -181,7 +184,7 @@ public sealed partial class KeyValueState : IWholeState
 
     /// <summary>
     /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
-    /// one that has loaded a snapshot.
+    /// one that has loaded a snapshot, once they have built their search indexes.
     /// </summary>
     public long MemoryBytes => DataBytes + _sessions.MemoryBytes + StagedBytes;
 
@@ -190,11 +193,12 @@ public sealed partial class KeyValueState : IWholeState
     /// </summary>
     internal long SnapshotBytes => _databases.SnapshotBytes + _sessions.MemoryBytes + (Staging.Area?.SnapshotBytes ?? 0);
 
-    /// <summary>The part of <see cref="MemoryBytes"/> that keys, scripts and functions occupy.</summary>
-    internal long DataBytes => _databases.Memory.At(Rules);
+    /// <summary>The part of <see cref="MemoryBytes"/> that keys, indexes, scripts and functions occupy.</summary>
+    internal long DataBytes => _databases.Memory.At(Rules) + Indexes.MemoryBytes;
 
-    /// <summary>The memory of the collections that are no records, including staged ones.</summary>
-    internal long LargeCollectionBytes => _databases.LargeCollectionBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
+    /// <summary>The memory of the collections that are no records, including staged ones and search indexes.</summary>
+    internal long LargeCollectionBytes =>
+        _databases.LargeCollectionBytes + Indexes.MemoryBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
 
     /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
     internal long LockBytes => _databases.LockMemory.At(Rules);

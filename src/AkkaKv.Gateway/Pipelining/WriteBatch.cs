@@ -121,6 +121,10 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, valueBytesMax, database), user);
             HasScripts = true;
         }
+        else if (operation.NeedsCaller && !user.IsUnrestricted)
+        {
+            gateway.Scripts.Write(_commands, new OperationFrame(operation, arguments, settings.ValueBytesMax, database), user);
+        }
         else
         {
             _commands.Write(operation, arguments, settings.ValueBytesMax, database);

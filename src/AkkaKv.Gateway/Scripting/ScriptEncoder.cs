@@ -22,7 +22,7 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
     /// <summary>Returns true if the user's scripts currently need neither permissions nor subscriber counts.</summary>
     public bool NeedsNoContext(User user) => user.IsUnrestricted && gateway.Channels.IsEmpty;
 
-    /// <summary>Encodes one script command.</summary>
+    /// <summary>Encodes one script command, or a restricted user's command that <see cref="Operation.NeedsCaller"/>.</summary>
     /// <param name="writer">Receives the command.</param>
     /// <param name="script">The command as the client sent it.</param>
     /// <param name="user">The client's user.</param>
@@ -33,7 +33,8 @@ internal sealed class ScriptEncoder(GatewayContext gateway)
         if (state.Rules.HasScriptContext)
         {
             var permissions = name is not null && state.Users is null ? _configuredPermissions.GetValueOrDefault(name) : null;
-            var subscribers = script.Operation.Is(CommandFlags.ReadOnly) ? default : CountSubscribers(script.Arguments);
+            var mayPublish = script.Operation is ScriptOperation && !script.Operation.Is(CommandFlags.ReadOnly);
+            var subscribers = mayPublish ? CountSubscribers(script.Arguments) : default;
             if (permissions is not null || !subscribers.IsEmpty)
             {
                 ScriptInContext.Write(writer, script, name, permissions, subscribers);

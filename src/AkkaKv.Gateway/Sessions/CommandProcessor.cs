@@ -410,6 +410,7 @@ internal sealed class CommandProcessor : IDisposable
             Waits.ReadOnReplica(Continuation.AfterReplicaRead, _reads.Scope, _reads.OnReplica),
         ReadOutcome.NeedsReplica => Waits.Suspend(Continuation.AfterPermit),
         ReadOutcome.SlotPaused => WaitForSlot() ?? _current.Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
+        ReadOutcome.IndexBehind => WaitForIndex(),
         _ => ProcessorStep.Continue,
     };
 
@@ -432,6 +433,11 @@ internal sealed class CommandProcessor : IDisposable
         !Waits.IsDraining && _current.Slots.NextCheck(_gateway.View.State.Shard, _loop.Now, _gateway.Settings.RequestTimeout) is { } until
             ? Waits.WaitFor(WaitReason.Slot, until)
             : null;
+
+    private ProcessorStep WaitForIndex() =>
+        !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, Requests.Arguments[1], _loop.Now) is { } until
+            ? Waits.WaitFor(WaitReason.Index, until)
+            : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, Requests.Arguments[1]));
 
     private ProcessorStep RefuseDeferred()
     {

@@ -26,6 +26,8 @@ internal sealed class CurrentCommand(
     /// <summary>The command's wait for a moving slot.</summary>
     public SlotGate Slots { get; } = new();
 
+    public IndexWait Index { get; } = new();
+
     public Route ChooseRoute(CommandSpec command, RequestArguments arguments) =>
         CommandRouter.Choose(command, arguments, GetRoutingFlags(command, arguments));
 
@@ -78,6 +80,7 @@ internal sealed class CurrentCommand(
         _client.EndCommand(command);
         context.Condition.End();
         Slots.EndCommand();
+        Index.End();
         reads.EndCommand();
         writes.ReleaseBuffer();
         Progress = RoutingFlags.None;

@@ -53,4 +53,7 @@ internal enum WaitReason : byte
 
     /// <summary>The command's slot is changing its owner.</summary>
     Slot,
+
+    /// <summary>The command's search index is being built or updated.</summary>
+    Index,
 }

@@ -1,6 +1,8 @@
 using AkkaKv.Core;
+using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -25,6 +27,9 @@ internal enum ReadOutcome : byte
 
     /// <summary>The slot is changing its owner, so the read must wait and start over.</summary>
     SlotPaused,
+
+    /// <summary>This server's search index is being built or updated, so the read must wait and start over.</summary>
+    IndexBehind,
 }
 
 /// <summary>
@@ -91,7 +96,11 @@ internal sealed class ReadExecutor : IDisposable
 
     private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
 
-    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment : BasicEnvironment;
+    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
+        : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller }
+        : BasicEnvironment;
+
+    private User? Caller => _context.Client.User is { IsUnrestricted: false } user ? user : null;
 
     /// <summary>Omits the time and the settings, which most reads do not need.</summary>
     private ReadEnvironment BasicEnvironment =>
@@ -107,6 +116,7 @@ internal sealed class ReadExecutor : IDisposable
         Policy = ClusterConfig.MemoryLimitOf(_gateway.View).Policy,
         Observer = _context.Client.ActiveTracker,
         Settings = _gateway.View.State.Settings,
+        Caller = Caller,
     };
 
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
@@ -317,15 +327,19 @@ internal sealed class ReadExecutor : IDisposable
         var arguments = _requests.Arguments;
         var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
         Keys = readSet.CountKeys();
-        if (readSet.IsInline)
-        {
-            var isDone = operation.TryReadInline(arguments, readSet, _context.Replies, Environment, out var work);
-            _context.CountWork(work);
-            if (isDone)
-                return;
-        }
+        if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index))
+            Outcome = ReadOutcome.IndexBehind;
+        else if (!readSet.IsInline || !TryReadInline(readSet))
+            Escalate(operation is ScriptOperation ? null : readSet);
+        if (_pinned is null)
+            readSet.Dispose();
+    }
 
-        Escalate(operation is ScriptOperation ? null : readSet);
+    private bool TryReadInline(ReadSet readSet)
+    {
+        var isDone = Operation.TryReadInline(_requests.Arguments, readSet, _context.Replies, Environment, out var work);
+        _context.CountWork(work);
+        return isDone;
     }
 
     private void Escalate(ReadSet? pinned)

@@ -37,6 +37,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>The union of the flags of the queued data commands.</summary>
     private CommandFlags _flags;
+    private bool _needsCaller;
     private bool _hasMessages;
     private bool _changesSubscriptions;
 
@@ -142,6 +143,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         {
             _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
             HasScripts |= operation is ScriptOperation;
+            _needsCaller |= operation.NeedsCaller;
             OnlyReads &= operation.IsReadOnly(arguments);
             Writes |= ClientPause.IsWrite(operation, arguments);
             _flags |= operation.Flags;
@@ -193,7 +195,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         var logsMessages = LogsMessages;
         (_prepared, UnloggedCommands) = (null, LocalCommands);
-        if (!HasScripts || (gateway.Scripts.NeedsNoContext(user) && !logsMessages))
+        var namesUser = _needsCaller && !user.IsUnrestricted;
+        if (!namesUser && (!HasScripts || (gateway.Scripts.NeedsNoContext(user) && !logsMessages)))
             return true;
 
         var (reader, prepared, unlogged) = (new OperationReader(), new OperationWriter(), new List<QueuedCommand>());
@@ -211,7 +214,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             else
             {
                 Invariant.Holds(reader.TryRead(ref commands, out var command));
-                if (command.Operation is ScriptOperation)
+                if (command.Operation is ScriptOperation || (namesUser && command.Operation.NeedsCaller))
                     gateway.Scripts.Write(prepared, command, user);
                 else
                     prepared.Write(command.Operation, command.Arguments, command.ValueBytesMax, command.Database);
@@ -261,7 +264,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public long? Read(KeyValueState state, ReplyWriter replies, in ReadEnvironment environment)
     {
         var writer = new OperationWriter();
-        WriteTo(writer);
+        Transaction.Begin(writer, _commands, Watched.Count); // The environment names the user, so no command needs an envelope.
+        Watched.WriteTo(writer);
         var written = writer.Written;
         Invariant.Holds(new OperationReader().TryRead(ref written, out var transaction));
         if (state.Shard?.Admit(transaction.Operation, transaction.Arguments, replies) is { } access and not SlotAccess.Served)

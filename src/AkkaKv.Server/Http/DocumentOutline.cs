@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using AkkaKv.Core.State.Collections;
 using DocumentNode = AkkaKv.Core.Operations.Json.JsonNode;
-using JsonBudget = AkkaKv.Core.Operations.Json.JsonBudget;
+using WorkBudget = AkkaKv.Core.Operations.WorkBudget;
 using JsonTree = AkkaKv.Core.Operations.Json.JsonTree;
 
 namespace AkkaKv.Server.Http;
@@ -24,7 +24,7 @@ internal static class DocumentOutline
     /// <param name="from">The position of the first child.</param>
     public static JsonObject? Of(Tree elements, JsonArray path, uint from)
     {
-        var document = new JsonTree(elements, JsonBudget.Unlimited());
+        var document = new JsonTree(elements, WorkBudget.Unlimited());
         var node = document.Root;
         foreach (var step in path)
         {

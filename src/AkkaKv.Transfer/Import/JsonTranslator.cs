@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 using AkkaKv.RespClient;
 
@@ -52,5 +53,5 @@ internal static class JsonTranslator
     };
 
     private static JsonPath? Parse(ReadOnlyMemory<byte> text) =>
-        JsonPathParser.Parse(text.Span, JsonBudget.Unlimited(), out var path) is null ? path : null;
+        JsonPathParser.Parse(text.Span, WorkBudget.Unlimited(), out var path) is null ? path : null;
 }

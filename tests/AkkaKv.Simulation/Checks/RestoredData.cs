@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Operations.Sketches;
 using AkkaKv.Core.Staging;
@@ -35,7 +36,7 @@ internal static class RestoredData
     public static void WriteModuleTypes(long generation, RecordWriter writer)
     {
         var text = $"[{string.Join(',', Enumerable.Repeat($"[{generation},\"{new string('.', 500)}\"]", Elements))}]";
-        var document = JsonSplitter.Build(Encoding.ASCII.GetBytes(text), JsonBudget.Unlimited());
+        var document = JsonSplitter.Build(Encoding.ASCII.GetBytes(text), WorkBudget.Unlimited());
         writer.Write(Database, new CollectionItem([3], 0, ItemType.Json, document, null, default, Item.NoExpiry));
 
         var (header, sketch) = (new CountMinHeader(Width: 512, Depth: 3), new SparseBuilder());

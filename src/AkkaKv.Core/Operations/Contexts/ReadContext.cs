@@ -1,3 +1,4 @@
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -23,6 +24,8 @@ internal readonly struct ReadContext
     public KeyValueState? State { get; }
 
     public PointInTimeView? View => _readSet?.View;
+
+    public IndexSnapshot? Index => _readSet?.Index;
 
     public int Database => _readSet?.Database ?? Inputs.Database;
 

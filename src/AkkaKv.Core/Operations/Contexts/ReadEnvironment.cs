@@ -34,6 +34,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>The cluster's settings. Set only for commands with <see cref="CommandFlags.Nondeterministic"/>.</summary>
     public ClusterSettings? Settings { get; init; }
 
+    /// <summary>See <see cref="Execution.Caller"/>. Set only for transactions, and for commands that need it.</summary>
+    public Access.User? Caller { get; init; }
+
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
 }

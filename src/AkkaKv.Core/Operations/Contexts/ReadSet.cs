@@ -1,3 +1,5 @@
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -44,6 +46,7 @@ internal sealed class ReadSet : IDisposable
         _keys = operation.Keys;
         IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
         if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
+        if (operation is IndexRead) (Index, IsSlow) = (IndexSnapshot.Open(state, arguments[1]), true);
         if (_keys.IsWholeStore || _keys.IsIncomplete || operation.Is(CommandFlags.Composed))
         {
             State = state;
@@ -74,6 +77,9 @@ internal sealed class ReadSet : IDisposable
 
     /// <summary>The view for a command that iterates over all keys as of one instant.</summary>
     internal PointInTimeView? View { get; }
+
+    /// <summary>The index that a search command names.</summary>
+    internal IndexSnapshot? Index { get; }
 
     /// <summary>
     /// The live state, for other reads of keys that are not known in advance. It keeps changing, which SCAN allows; a transaction runs
@@ -145,6 +151,7 @@ internal sealed class ReadSet : IDisposable
     public void Dispose()
     {
         View?.Dispose();
+        Index?.Dispose();
         _hold?.Dispose();
     }
 

@@ -25,7 +25,11 @@ internal readonly record struct Area(Coordinates Center, double Width, double He
     }
 
     /// <summary>Returns rank ranges that contain every member in the area and few others.</summary>
-    public List<RankRange> Find(SortedSetValue set)
+    public List<RankRange> Find(SortedSetValue set) =>
+        [.. Cover().Select(cell => new RankRange(set.CountBelow(cell.Start, orEqual: false), set.CountBelow(cell.End, orEqual: false)))];
+
+    /// <summary>Returns ascending ranges of scores, each without its end, that contain every point in the area and few others.</summary>
+    public IEnumerable<(ulong Start, ulong End)> Cover()
     {
         var latitudes = Sphere.LatitudesIn(Height) * Margin;
         var south = Math.Max(Center.Latitude - latitudes, -Coordinates.LatitudeMax);
@@ -43,15 +47,8 @@ internal readonly record struct Area(Coordinates Center, double Width, double He
                 for (var y = low >> shift; y <= high >> shift; y++) cells.Add(Coordinates.Interleave(x, y));
         }
 
-        // The scores in a cell share a unique bit prefix, so each cell is one rank range.
-        var ranges = new List<RankRange>();
-        foreach (var cell in cells)
-        {
-            var start = set.CountBelow(cell << (2 * shift), orEqual: false);
-            ranges.Add(new RankRange(start, set.CountBelow((cell + 1) << (2 * shift), orEqual: false)));
-        }
-
-        return ranges;
+        // The scores in a cell share a unique bit prefix, so each cell is one range.
+        return cells.Select(cell => (cell << (2 * shift), (cell + 1) << (2 * shift)));
     }
 
     /// <summary>Returns the longitude span of the area, split in two if it crosses the antimeridian.</summary>

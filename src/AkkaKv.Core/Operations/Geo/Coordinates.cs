@@ -19,12 +19,14 @@ internal readonly record struct Coordinates(double Longitude, double Latitude)
 
     private const string Alphabet = "0123456789bcdefghjkmnpqrstuvwxyz";
 
+    public bool IsValid => Math.Abs(Longitude) <= LongitudeMax && Math.Abs(Latitude) <= LatitudeMax;
+
     /// <summary>Validates a longitude and latitude pair. Returns the error reply, or null if it is valid.</summary>
     public static string? Check(RequestArguments arguments, int at)
     {
         if (!FloatText.TryParse(arguments[at], out var longitude) || !FloatText.TryParse(arguments[at + 1], out var latitude))
             return Errors.NotAFloat;
-        return Math.Abs(longitude) <= LongitudeMax && Math.Abs(latitude) <= LatitudeMax
+        return new Coordinates(longitude, latitude).IsValid
             ? null
             : string.Create(CultureInfo.InvariantCulture, $"ERR invalid longitude,latitude pair {longitude:F6},{latitude:F6}");
     }

@@ -29,7 +29,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
     {
         // The text is shorter than the elements, unless forged ones refer to a container twice, which could multiply without end.
         var elements = ((CollectionItem)item).Elements;
-        var document = new JsonTree(elements, new JsonBudget(long.MaxValue, elements.Bytes));
+        var document = new JsonTree(elements, new WorkBudget(long.MaxValue, elements.Bytes));
         using var text = new JsonBuffer(document.Budget);
         new JsonFormatter(document, text).Write(document.Root);
         if (document.Budget.IsExhausted) throw new InvalidDataException($"key '{Errors.Quote(item.Key)}' {ItemValidator.IsMalformed}");
@@ -38,7 +38,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
 
     protected override void Write(ref Execution x, Tree elements, ModuleWriter fields)
     {
-        var document = new JsonTree(elements, JsonBudget.Of(x.Budget));
+        var document = new JsonTree(elements, WorkBudget.Of(x.Budget));
         using var text = new JsonBuffer(document.Budget);
         new JsonFormatter(document, text).Write(document.Root);
         if (document.Budget.TrySettle(ref x.Budget)) fields.WriteString(text.Written);
@@ -53,7 +53,7 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
 
         var limits = fields.Limits;
         var elementsMax = ElementsPerWork * Math.Min(limits.WorkMax, long.MaxValue / ElementsPerWork);
-        var budget = new JsonBudget(elementsMax, 2 * Math.Min(limits.UnpackedBytesMax, int.MaxValue));
+        var budget = new WorkBudget(elementsMax, 2 * Math.Min(limits.UnpackedBytesMax, int.MaxValue));
         using var converted = new JsonBuffer(budget);
         var isConverted = version == TextVersion || CborConverter.TryConvert(text, converted, budget);
         var error = JsonParser.Parse(version == TextVersion ? text : converted.Written, budget, out var value);

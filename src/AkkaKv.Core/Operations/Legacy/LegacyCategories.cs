@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Legacy;
 internal static class LegacyCategories
 {
     private const Categories Added =
-        Categories.Json | Categories.Bloom | Categories.Cuckoo | Categories.Cms | Categories.TopK | Categories.TDigest;
+        Categories.Json | Categories.Bloom | Categories.Cuckoo | Categories.Cms | Categories.TopK | Categories.TDigest | Categories.Search;
 
     /// <summary>Returns a rule of ACL SETUSER with these categories misspelled, so that it fails as it does on an older server.</summary>
     public static string Hide(string rule) =>

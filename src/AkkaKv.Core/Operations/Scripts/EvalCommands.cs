@@ -53,6 +53,8 @@ internal abstract class ScriptOperation : Operation
         Categories &= ~Access.Categories.Write;
     }
 
+    public sealed override bool NeedsCaller => true;
+
     private const CommandFlags Common = CommandFlags.Script | CommandFlags.NoScript | CommandFlags.MovableKeys
         | CommandFlags.Nondeterministic;
 

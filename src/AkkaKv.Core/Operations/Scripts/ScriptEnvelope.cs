@@ -3,7 +3,10 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Scripts;
 
-/// <summary>A log command whose first argument is one encoded script command. The script may write to any key (rule R24).</summary>
+/// <summary>
+/// A log command whose first argument is one encoded script command, or another that <see cref="Operation.NeedsCaller"/>. The script may
+/// write to any key (rule R24).
+/// </summary>
 internal abstract class ScriptEnvelope : Operation
 {
     private protected const string Malformed = "ERR malformed script";
@@ -25,8 +28,9 @@ internal abstract class ScriptEnvelope : Operation
     internal override string? CheckAt(Rules rules, RequestArguments arguments)
     {
         var script = arguments[1];
-        return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty && command.Operation is ScriptOperation
-            && command.IsDecodableAt(rules) && command.ValueBytesMax <= rules.ValueBytesMax
+        return new OperationReader().TryRead(ref script, out var command) && script.IsEmpty
+            && command.Operation.NeedsCaller && command.Operation.Level <= rules.Level && command.IsDecodableAt(rules)
+            && command.ValueBytesMax <= rules.ValueBytesMax
             ? command.Operation.Validate(command.Arguments, Limits.KeyBytesMax, rules.ValueBytesMax, rules)
             : Malformed;
     }

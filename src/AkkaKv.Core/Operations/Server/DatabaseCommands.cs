@@ -1,12 +1,14 @@
+using AkkaKv.Core.Search;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Server;
 
-internal sealed class FlushAll() : FlushOperation(56, "FLUSHALL [ASYNC|SYNC]", "Removes all keys from all databases.")
+internal sealed class FlushAll() : FlushOperation(56, "FLUSHALL [ASYNC|SYNC]", "Removes all keys from all databases, and all indexes.")
 {
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Log.Databases.Clear());
+        x.DropIndexes();
         x.Log.Databases.NotifyAll();
         x.Reply.Ok();
     }
@@ -17,6 +19,7 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Keyspace.Clear());
+        if (x.Database == 0) x.DropIndexes();
         x.Log.Databases.Notifier.AddAll(x.Database);
         x.Reply.Ok();
     }
@@ -44,6 +47,7 @@ internal sealed class SwapDb() : Operation(
     {
         var (databases, one, other) = (x.Log.Databases, (int)x.Integer(1), (int)x.Integer(2));
         databases.Swap(one, other);
+        if ((one == 0) != (other == 0)) x.RebuildIndexes();
         databases.Notifier.AddAll(one);
         databases.Notifier.AddAll(other);
         x.Reply.Ok();

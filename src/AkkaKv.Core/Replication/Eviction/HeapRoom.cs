@@ -19,8 +19,10 @@ internal readonly record struct HeapRoom(long HeapBytes)
     /// <summary>True if the operator has set the limits of a command, so that <see cref="Limit"/> does not lower them.</summary>
     public bool KeepsLimits { get; init; }
 
-    /// <summary>Returns true if the heap has room for data of this size, and twice the reserve.</summary>
-    public bool Fits(long bytes) => HeapBytes == 0 || bytes <= HeapBytes - (2 * HeapBytes / ReserveDivisor);
+    /// <summary>The most data for which the heap has room, beside twice the reserve.</summary>
+    public long DataBytesMax => HeapBytes == 0 ? long.MaxValue : HeapBytes - (2 * HeapBytes / ReserveDivisor);
+
+    public bool Fits(long bytes) => bytes <= DataBytesMax;
 
     /// <summary>Returns a limit for one command, or less if the heap has no room for that beside the data.</summary>
     public long Limit(long bytesMax, long dataBytes) => HeapBytes == 0 || KeepsLimits

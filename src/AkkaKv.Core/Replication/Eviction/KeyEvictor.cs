@@ -95,9 +95,12 @@ internal sealed class KeyEvictor(long seed)
         {
             if (state.TableOf(database) is not { Count: > 0 } table) continue;
             var expiries = table.Expiries;
-            bytes += database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
+            var own = database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
                 ? table.Memory.At(state.Rules)
                 : (expiries.LockMemory + (policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(state.Rules);
+
+            // The search indexes shrink with their documents.
+            bytes += own + (database == 0 ? (long)(state.Indexes.MemoryBytes * ((double)own / table.Memory.At(state.Rules))) : 0);
         }
 
         return bytes;

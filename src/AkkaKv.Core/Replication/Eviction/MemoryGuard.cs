@@ -1,3 +1,4 @@
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -125,6 +126,14 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max + RestoreAllowance(state, max) - used - logged;
         return left <= 0 || waiting > left / Servers;
+    }
+
+    /// <summary>Returns what the other data leaves to the search indexes. Eviction makes room for a new one.</summary>
+    public IndexRoom IndexRoomAt(KeyValueState state, Instant now)
+    {
+        var (limit, others) = (LimitAt(state, now), state.MemoryBytes - state.Indexes.MemoryBytes);
+        var max = limit.Max + (Evicts(state, limit) ? limit.Max / EvictionLagDivisor : 0);
+        return new IndexRoom(max == 0 ? long.MaxValue : max - others, settings.HeapRoom.DataBytesMax - others);
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>

@@ -5,10 +5,12 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Proposes the removal of expired keys (R14), evicted keys (R23) and abandoned staging areas (R26). Only the leader's server does so, and
-/// the removals go through the log, so all replicas remove the same keys.
+/// the removals go through the log, so all replicas remove the same keys. The end of an index's build takes the same way (R34).
 /// </summary>
 internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready)
 {
+    private const int AnnouncementsMax = 64;
+
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
 
@@ -30,10 +32,10 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
         // A log that is being replayed contains the evictions for its own writes.
-        var isReplaying = state.AppliedIndex < LogIndex.Min(state.ReplayedUpTo, log.Last.Index);
-        if (!isReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
+        if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
         foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
+        foreach (var index in state.Indexes.Unannounced.Take(AnnouncementsMax)) forwarder.Announce(index);
         forwarder.Propose(epoch, ready, now);
     }
 }

@@ -1,6 +1,8 @@
 using System.Buffers;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
@@ -156,6 +158,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     {
         if (_commands.Length < Limits.EntryBytesTarget) RemovalIfUnchanged.Write<T>(_commands, item, database);
     }
+
+    /// <summary>Adds to the next proposal that this server has built an index.</summary>
+    public void Announce(ListedIndex index) => IndexBuilt.Write(_commands, index);
 
     /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
     public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);

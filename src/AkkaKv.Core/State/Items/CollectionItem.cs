@@ -11,7 +11,7 @@ namespace AkkaKv.Core.State;
 /// <param name="ownedSince">See <see cref="OwnedSince"/>; null if any part of the trees may be shared.</param>
 internal sealed class CollectionItem(
     byte[] key, ulong hash, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, long? ownedSince = null)
-    : Item(hash, version)
+    : Item(hash, version), ITreeOwner
 {
     /// <summary>
     /// Guards the trees against in-place writes. Code that reads them on a thread other than the replica's, or holds them across a write,
@@ -24,6 +24,8 @@ internal sealed class CollectionItem(
     /// The oldest <see cref="TreeWriter"/> generation whose nodes and pages are not shared with a pinned tree; 0 if nothing is shared.
     /// </summary>
     public long OwnedSince { get; } = ownedSince ?? 0;
+
+    ref TreeOwnership ITreeOwner.Ownership => ref Ownership;
 
     public override ReadOnlySpan<byte> Key => key;
 

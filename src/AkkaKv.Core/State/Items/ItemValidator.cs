@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.State;
@@ -31,6 +32,7 @@ internal static class ItemValidator
     /// <summary>Applies the additional rules for a field of one of the hashes in the script database.</summary>
     public static bool IsScriptField(ReadOnlySpan<byte> table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Rules rules) =>
         ScriptTables.HoldsSources(table) ? IsScript(NameTree.In(key), value, rules)
+        : table.SequenceEqual(IndexTable.Name) ? new IndexEntry(value).IsValid
         : !table.SequenceEqual(Libraries.All) || IsLibrary(NameTree.In(key), value);
 
     /// <summary>Returns an error message that names an item and its problem.</summary>

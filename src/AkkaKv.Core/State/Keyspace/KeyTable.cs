@@ -64,6 +64,9 @@ internal sealed class KeyTable
 
     public LargeKeys LargeKeys { get; }
 
+    /// <summary>Null unless something is derived from the keys. It stays with the table when that is flushed or swapped.</summary>
+    public ITableObserver? Observer { get; set; }
+
     /// <summary>The number of keys, including expired keys that have not been removed yet.</summary>
     public long Count => Volatile.Read(ref _count);
 
@@ -139,6 +142,7 @@ internal sealed class KeyTable
     public void Link(Item? old, Item item)
     {
         var (number, address) = (NumberOf(item.Hash), item.Location.Address);
+        Observer?.OnChanging(old, item);
         Preserve(item.Hash, old?.Location.Address ?? default, address);
         if (_partitions[number] is not { } partition)
         {
@@ -165,6 +169,7 @@ internal sealed class KeyTable
     public void Unlink(Item item)
     {
         var number = NumberOf(item.Hash);
+        Observer?.OnChanging(item, null);
         Preserve(item.Hash, item.Location.Address, default);
         var partition = _partitions[number]!;
         partition.Remove(item.Hash, item.Location.Address);
@@ -200,7 +205,8 @@ internal sealed class KeyTable
         return _views[^1];
     }
 
-    private static int NumberOf(ulong hash) => (int)(hash >> PartitionShift);
+    /// <summary>Returns the number of the partition for a hash.</summary>
+    public static int NumberOf(ulong hash) => (int)(hash >> PartitionShift);
 
     private void Account(Item item, int sign)
     {

@@ -16,6 +16,7 @@ internal static class Modules
     [
         ("ReJSON", Categories.Json),
         ("bf", Categories.Bloom | Categories.Cuckoo | Categories.Cms | Categories.TopK | Categories.TDigest),
+        ("search", Categories.Search),
     ];
 
     /// <summary>Returns the categories of a module's commands; none for an unknown module.</summary>

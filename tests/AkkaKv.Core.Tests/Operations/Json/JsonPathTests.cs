@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Tests.State;
 
@@ -113,8 +114,8 @@ public sealed class JsonPathTests
                 text = text[..at] + (random.Next(8) == 0 ? "" : random.Pick(tokens) + text[Math.Min(text.Length, at + random.Next(2))..]);
 
             // A small budget ends parsing and evaluation at every possible point.
-            var budget = new JsonBudget(random.Next(4) == 0 ? random.Next(300) : 100_000, 1_000_000);
-            var member = JsonPathEvaluator.FindByNames(new JsonTree(document, JsonBudget.Unlimited()), Encoding.UTF8.GetBytes(text));
+            var budget = new WorkBudget(random.Next(4) == 0 ? random.Next(300) : 100_000, 1_000_000);
+            var member = JsonPathEvaluator.FindByNames(new JsonTree(document, WorkBudget.Unlimited()), Encoding.UTF8.GetBytes(text));
             var error = JsonPathParser.Parse(Encoding.UTF8.GetBytes(text), budget, out var path);
             Assert.True(error is null || member is null, text);
             if (error is not null) continue;
@@ -134,13 +135,13 @@ public sealed class JsonPathTests
         for (var i = 0; i < count; i++)
         {
             var source = random.Pick(["", "", "(?i)", "(?s)", "(?m)"]) + Alternatives(random, depth: 2);
-            Assert.Null(PatternCompiler.Compile(Encoding.UTF8.GetBytes(source), JsonBudget.Unlimited(), out var pattern));
+            Assert.Null(PatternCompiler.Compile(Encoding.UTF8.GetBytes(source), WorkBudget.Unlimited(), out var pattern));
             var reference = new Regex(source, RegexOptions.CultureInvariant);
             for (var j = 0; j < 10; j++)
             {
                 // The runtime's $ also matches before a final line feed.
                 var text = new string(random.GetItems<char>("aabBéÉж1 -\n", random.Next(7))).TrimEnd('\n');
-                var isMatch = pattern!.IsMatch(Encoding.UTF8.GetBytes(text), JsonBudget.Unlimited());
+                var isMatch = pattern!.IsMatch(Encoding.UTF8.GetBytes(text), WorkBudget.Unlimited());
                 Assert.True(reference.IsMatch(text) == isMatch, $"/{source}/ on '{text}'");
                 matched += isMatch ? 1 : 0;
             }

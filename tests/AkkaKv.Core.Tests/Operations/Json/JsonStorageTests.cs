@@ -196,7 +196,7 @@ public sealed class JsonStorageTests
         var mixture = default(Tree);
         for (var documents = 0; documents < 2 || mixture.Count < 30; documents++)
         {
-            var elements = JsonSplitter.Build(Encoding.ASCII.GetBytes(JsonSamples.Document(random)), JsonBudget.Unlimited());
+            var elements = JsonSplitter.Build(Encoding.ASCII.GetBytes(JsonSamples.Document(random)), WorkBudget.Unlimited());
             for (var cursor = elements.First; cursor.IsFound && elements.Count > 1; cursor.MoveNext())
             {
                 var key = cursor.Key.ToArray();

@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -34,7 +35,7 @@ internal sealed class JsonStore
     public void AssertElementsAreExact()
     {
         for (var cursor = Elements.First; cursor.IsFound; cursor.MoveNext()) Assert.True(JsonElements.IsValid(cursor.Key, cursor.Value));
-        var document = new JsonTree(Elements, JsonBudget.Unlimited());
+        var document = new JsonTree(Elements, WorkBudget.Unlimited());
         Assert.Equal(1 + CountInside(document, document.Root), Elements.Count);
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Json;
 
 namespace AkkaKv.Core.Tests.Operations.Json;
@@ -84,7 +85,7 @@ public sealed class JsonTextTests
         {
             var text = Encoding.ASCII.GetBytes(JsonSamples.Value(random).Replace("xx", "", StringComparison.Ordinal));
             text[random.Next(text.Length)] = random.Pick("\"\\,:[]{} 0e-.u\0"u8.ToArray().Append((byte)0xC3).ToArray());
-            if (JsonParser.Parse(text, JsonBudget.Unlimited(), out var value) is not null) continue;
+            if (JsonParser.Parse(text, WorkBudget.Unlimited(), out var value) is not null) continue;
             Assert.True(JsonParser.IsCompact(value.Text));
             accepted++;
         }
@@ -108,7 +109,7 @@ public sealed class JsonTextTests
 
     private static string Compact(string text)
     {
-        Assert.Null(JsonParser.Parse(Encoding.ASCII.GetBytes(text), JsonBudget.Unlimited(), out var value));
+        Assert.Null(JsonParser.Parse(Encoding.ASCII.GetBytes(text), WorkBudget.Unlimited(), out var value));
         return Encoding.ASCII.GetString(value.Text);
     }
 }

@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Json;
 internal abstract class JsonInsertCommand(int code, string line, string summary, int firstValue)
     : JsonUpdateCommand(code, line, summary, Grows, JsonKind.Array)
 {
-    protected override string? ParseOperand(in Execution x, JsonBudget budget, out JsonLiteral operand)
+    protected override string? ParseOperand(in Execution x, WorkBudget budget, out JsonLiteral operand)
     {
         using var array = new JsonBuffer(budget).Add('[');
         operand = default;

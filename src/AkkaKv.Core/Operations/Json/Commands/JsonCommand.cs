@@ -3,9 +3,9 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Json;
 
-/// <summary>A JSON command. It may fail or exhaust its budget until it stores a document; its reply is then discarded.</summary>
+/// <summary>A JSON command.</summary>
 internal abstract class JsonCommand(int code, string line, string summary, CommandFlags flags, KeySpec? keys = null)
-    : Operation(code, "json", line, summary, flags, keys ?? KeySpec.One)
+    : BudgetedOperation(code, "json", line, summary, flags, keys ?? KeySpec.One)
 {
     /// <summary>The flags of a command that can make a document larger.</summary>
     protected const CommandFlags Grows = CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue;
@@ -13,23 +13,15 @@ internal abstract class JsonCommand(int code, string line, string summary, Comma
     /// <summary>A read starts inline whatever the size of the document, because most paths touch little of it.</summary>
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection) => 0;
 
-    internal sealed override void Run(ref Execution x)
-    {
-        var (budget, start) = (JsonBudget.Of(x.Budget), x.Reply.Length);
-        var error = Run(ref x, budget);
-        if (error is not null || budget.IsExhausted) x.Reply.Truncate(start);
-        if (budget.TrySettle(ref x.Budget) && error is not null) x.Reply.Error(error);
-    }
-
     /// <summary>Parses the path in an argument. Without that argument, it is the root.</summary>
-    protected static string? ParsePath(in Execution x, int index, JsonBudget budget, out JsonPath path)
+    protected static string? ParsePath(in Execution x, int index, WorkBudget budget, out JsonPath path)
     {
         path = JsonPath.LegacyRoot;
         return index < x.Count ? JsonPathParser.Parse(x[index], budget, out path) : null;
     }
 
     /// <summary>Gets the document of an item, which is empty for an absent key. Returns the error for another type, or null.</summary>
-    protected static string? Open(Item? item, JsonBudget budget, out JsonTree document)
+    protected static string? Open(Item? item, WorkBudget budget, out JsonTree document)
     {
         var isDocument = item?.Type == ItemType.Json;
         document = new JsonTree(isDocument ? ((CollectionItem)item!).Elements : default, budget);
@@ -73,7 +65,4 @@ internal abstract class JsonCommand(int code, string line, string summary, Comma
         var isTooLarge = Is(CommandFlags.GrowsValue) && elements.Bytes > Math.Max(x.ValueBytesMax, editor.Document.Elements.Bytes);
         return error ?? (isTooLarge ? JsonErrors.TooLarge(x.ValueBytesMax) : null);
     }
-
-    /// <summary>Executes the command, and writes its reply unless it returns an error.</summary>
-    protected abstract string? Run(ref Execution x, JsonBudget budget);
 }

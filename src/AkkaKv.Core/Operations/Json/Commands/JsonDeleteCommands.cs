@@ -6,7 +6,7 @@ internal abstract class JsonDeleteCommand(int code, string name, string summary)
 {
     private protected override string EventName => "json.del";
 
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         var target = x.LookupForWrite(x[1]);
         if (Open(target.Item, budget, out var document) is { } wrongType) return wrongType;
@@ -46,7 +46,7 @@ internal sealed class JsonClear() : JsonCommand(
     private static readonly byte[] EmptyObject = "{}"u8.ToArray();
     private static readonly byte[] Zero = "0"u8.ToArray();
 
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         var target = x.LookupForWrite(x[1]);
         if (Open(target.Item, budget, out var document) is { } wrongType) return wrongType;

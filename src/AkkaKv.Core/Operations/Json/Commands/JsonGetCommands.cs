@@ -6,7 +6,7 @@ internal sealed class JsonGet() : JsonCommand(
     520, "JSON.GET key [INDENT indent] [NEWLINE newline] [SPACE space] [path [path ...]]", "Returns the values at paths as JSON text.",
     CommandFlags.ReadOnly)
 {
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         if (Open(x.Find(x[1]), budget, out var document) is { } wrongType) return wrongType;
         if (x.Count == 2 && !document.IsEmpty)
@@ -40,7 +40,7 @@ internal sealed class JsonGet() : JsonCommand(
         return isLegacy && matches.Count == 0 ? JsonErrors.Missing(path) : null;
     }
 
-    private static string? ReadArguments(RequestArguments arguments, JsonBudget budget, ref JsonFormatter formatter, List<JsonPath> paths)
+    private static string? ReadArguments(RequestArguments arguments, WorkBudget budget, ref JsonFormatter formatter, List<JsonPath> paths)
     {
         for (var i = 2; i < arguments.Count && budget.Visit(JsonTree.LookupCost); i++)
         {
@@ -83,7 +83,7 @@ internal sealed class JsonMGet() : JsonCommand(
     521, "JSON.MGET key [key ...] path", "Returns the values at a path in several documents.", CommandFlags.ReadOnly,
     new KeySpec(1, -2, 1))
 {
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         if (ParsePath(x, x.Count - 1, budget, out var path) is { } error) return error;
         using var text = new JsonBuffer(budget);

@@ -10,7 +10,7 @@ namespace AkkaKv.Core.Operations.Json;
 internal abstract class JsonReadCommand(int code, string line, string summary, JsonKind? kind, KeySpec? keys = null)
     : JsonCommand(code, line, summary, CommandFlags.ReadOnly, keys)
 {
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         if (Open(x.Find(x[Keys.First]), budget, out var document) is { } wrongType) return wrongType;
         if (ParsePath(x, Keys.First + 1, budget, out var path) is { } invalid) return invalid;
@@ -129,7 +129,7 @@ internal sealed class JsonStrLen() : JsonReadCommand(
 /// <summary>In RESP3, the whole reply is the only element of an array.</summary>
 internal sealed class JsonTypeOf() : JsonReadCommand(533, "JSON.TYPE key [path]", "Returns the types of the values at a path.", kind: null)
 {
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         foreach (var isResp3 in x.Reply.PerProtocol())
         {

@@ -45,7 +45,7 @@ internal static class JsonReplies
         else reply.Double(number.Real);
     }
 
-    public static void String(ReplyWriter reply, ReadOnlySpan<byte> quoted, JsonBudget budget)
+    public static void String(ReplyWriter reply, ReadOnlySpan<byte> quoted, WorkBudget budget)
     {
         if (budget.Allocate(FrameBytes + quoted.Length)) reply.Bulk(JsonString.ContentOf(quoted, budget));
     }

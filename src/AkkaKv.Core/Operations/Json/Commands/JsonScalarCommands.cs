@@ -12,7 +12,7 @@ internal sealed class JsonStrAppend() : JsonUpdateCommand(
 
     protected override int PathIndexIn(in Execution x) => x.Count > 3 ? 2 : x.Count;
 
-    protected override string? ParseOperand(in Execution x, JsonBudget budget, out JsonLiteral operand) =>
+    protected override string? ParseOperand(in Execution x, WorkBudget budget, out JsonLiteral operand) =>
         JsonParser.Parse(x[x.Count - 1], budget, out operand)
         ?? (operand.Node.Kind == JsonKind.String ? null : JsonErrors.Unexpected("string", operand.Node));
 
@@ -59,7 +59,7 @@ internal sealed class JsonToggle() : JsonUpdateCommand(
 internal abstract class JsonArithmeticCommand(int code, string name, string summary)
     : JsonUpdateCommand(code, name + " key path value", summary, Grows, JsonKind.Number)
 {
-    protected override string? ParseOperand(in Execution x, JsonBudget budget, out JsonLiteral operand) =>
+    protected override string? ParseOperand(in Execution x, WorkBudget budget, out JsonLiteral operand) =>
         JsonParser.Parse(x[3], budget, out operand) ?? (operand.Node.Kind == JsonKind.Number ? null : "ERR bad input number");
 
     protected override string? Update(in Execution x, JsonEditor editor, in JsonNode node, JsonLiteral operand, out JsonResult result)
@@ -115,7 +115,7 @@ internal abstract class JsonArithmeticCommand(int code, string name, string summ
         }
     }
 
-    private static void ReplyText(ReplyWriter reply, List<JsonResult> results, bool isLegacy, JsonBudget budget)
+    private static void ReplyText(ReplyWriter reply, List<JsonResult> results, bool isLegacy, WorkBudget budget)
     {
         using var text = new JsonBuffer(budget).Add(isLegacy ? [] : "["u8);
         foreach (var result in results) text.Separate().Add(result.Value is { } value ? value.Text : "null"u8);

@@ -10,11 +10,11 @@ internal abstract class JsonPutCommand(int code, string line, string summary, Ke
     : JsonCommand(code, line, summary, Grows, keys)
 {
     /// <summary>Gets the document of an item. If the path replaces all of it, the item may be a view, and the document is empty.</summary>
-    protected static string? Open(Item? item, JsonPath path, JsonBudget budget, out JsonTree document) =>
+    protected static string? Open(Item? item, JsonPath path, WorkBudget budget, out JsonTree document) =>
         Open(path.IsRoot && item?.Type == ItemType.Json ? null : item, budget, out document);
 
     /// <summary>Parses the path and the value that follows it.</summary>
-    protected static string? Parse(in Execution x, int index, JsonBudget budget, out JsonPath path, out JsonLiteral value)
+    protected static string? Parse(in Execution x, int index, WorkBudget budget, out JsonPath path, out JsonLiteral value)
     {
         var error = ParsePath(x, index, budget, out path);
         return JsonParser.Parse(x[index + 1], budget, out value) ?? error;
@@ -87,7 +87,7 @@ internal sealed class JsonSet() : JsonPutCommand(
 {
     protected override string? Check(RequestArguments arguments) => ReadOptions(arguments, out _, out _);
 
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         ReadOptions(x.Arguments, out var condition, out var format);
         if ((Parse(x, 2, budget, out var path, out var value) ?? format?.RoundArrays(ref value, budget)) is { } invalid) return invalid;
@@ -128,7 +128,7 @@ internal sealed class JsonMSet() : JsonPutCommand(
 
     protected override string? Check(RequestArguments arguments) => arguments.Count % 3 == 1 ? null : Errors.WrongNumberOfArguments(Name);
 
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         var documents = new OrderedDictionary<string, JsonTree>(StringComparer.Ordinal);
         for (var i = 1; i < x.Count && budget.Visit(KeyCost) && budget.Allocate(2L * x[i].Length); i += 3)
@@ -151,7 +151,7 @@ internal sealed class JsonMSet() : JsonPutCommand(
 
 internal sealed class JsonMerge() : JsonPutCommand(524, "JSON.MERGE key path value", "Applies a merge patch (RFC 7396) at a path.")
 {
-    protected override string? Run(ref Execution x, JsonBudget budget)
+    protected override string? Run(ref Execution x, WorkBudget budget)
     {
         var target = x.LookupForWrite(x[1]);
         if (Parse(x, 2, budget, out var path, out var patch) is { } invalid) return invalid;

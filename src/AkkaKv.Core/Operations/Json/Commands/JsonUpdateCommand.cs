@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Operations.Json;
 internal abstract class JsonUpdateCommand(int code, string line, string summary, CommandFlags flags, JsonKind kind)
     : JsonCommand(code, line, summary, flags)
 {
-    protected sealed override string? Run(ref Execution x, JsonBudget budget)
+    protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
         var target = x.LookupForWrite(x[1]);
         if (Open(target.Item, budget, out var document) is { } wrongType) return wrongType;
@@ -39,7 +39,7 @@ internal abstract class JsonUpdateCommand(int code, string line, string summary,
     protected virtual int PathIndexIn(in Execution x) => 2;
 
     /// <summary>Parses the JSON among the arguments. Returns the error reply, or null.</summary>
-    protected virtual string? ParseOperand(in Execution x, JsonBudget budget, out JsonLiteral operand)
+    protected virtual string? ParseOperand(in Execution x, WorkBudget budget, out JsonLiteral operand)
     {
         operand = default;
         return null;

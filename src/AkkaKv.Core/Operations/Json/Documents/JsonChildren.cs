@@ -8,7 +8,7 @@ internal struct JsonChildren
     private const int ChildCost = 2;
 
     private readonly JsonNode _parent;
-    private readonly JsonBudget _budget;
+    private readonly WorkBudget _budget;
     private JsonNode _current;
 
     /// <summary>The offset of the next child of a packed container.</summary>
@@ -38,7 +38,7 @@ internal struct JsonChildren
     public readonly JsonNode Current => _current;
 
     /// <summary>Takes the child at an offset in a packed container, and moves the offset to the next one.</summary>
-    public static bool TryTakePacked(in JsonNode parent, ref int offset, JsonBudget budget, out JsonNode child)
+    public static bool TryTakePacked(in JsonNode parent, ref int offset, WorkBudget budget, out JsonNode child)
     {
         child = default;
         if (offset >= parent.End - 1 || !budget.Visit(ChildCost)) return false;

@@ -15,7 +15,7 @@ internal sealed class JsonEditor(JsonTree document)
     /// <summary>The memory of a change, with its claim.</summary>
     private const int ChangeBytes = 128;
 
-    private readonly JsonBudget _budget = document.Budget;
+    private readonly WorkBudget _budget = document.Budget;
     private readonly JsonSplitter _splitter = new(document);
     private readonly Dictionary<(byte[] Page, int Start), bool> _claimed = [];
     private readonly List<JsonSplice> _splices = [];

@@ -36,7 +36,7 @@ internal static class JsonMerger
     }
 
     /// <summary>Returns the result of merging a patch into nothing.</summary>
-    private static byte[] WithoutNulls(in JsonNode patch, JsonBudget budget)
+    private static byte[] WithoutNulls(in JsonNode patch, WorkBudget budget)
     {
         using var output = new JsonBuffer(budget);
         WriteWithoutNulls(new JsonTree(default, budget), patch, output);

@@ -17,14 +17,14 @@ internal sealed class JsonSplitter(JsonTree document)
     private const int ElementCost = 12;
     private const int ElementBytes = 48;
 
-    private readonly JsonBudget _budget = document.Budget;
+    private readonly WorkBudget _budget = document.Budget;
     private uint _lastId = document.IsEmpty ? 0 : JsonElements.IdOf(Page.LastKeyOf(document.Elements.LastPage));
 
     /// <summary>True if a container got no id, which takes terabytes of writes to one document. The edits are then incomplete.</summary>
     public bool IsOutOfIds { get; private set; }
 
     /// <summary>Returns the elements of a new document.</summary>
-    public static Tree Build(ReadOnlySpan<byte> text, JsonBudget budget)
+    public static Tree Build(ReadOnlySpan<byte> text, WorkBudget budget)
     {
         if (text.Length <= PackedBytesMax && Page.Join([], JsonElements.RootKey, text, []) is var page) return new Tree(page, page.Length);
         using var edit = new TreeEdit(changes: 1);

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Operations.Json;
 /// <summary>
 /// Reads one version of a document, and charges a budget for that. A document that is being staged lacks elements; they read as absent.
 /// </summary>
-internal readonly record struct JsonTree(Tree Elements, JsonBudget Budget) : ICollectionValue<JsonTree>
+internal readonly record struct JsonTree(Tree Elements, WorkBudget Budget) : ICollectionValue<JsonTree>
 {
     /// <summary>The cost of a descent through the tree, in visited elements.</summary>
     public const int LookupCost = 16;
@@ -30,7 +30,7 @@ internal readonly record struct JsonTree(Tree Elements, JsonBudget Budget) : ICo
         }
     }
 
-    public static JsonTree Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements, JsonBudget.Unlimited());
+    public static JsonTree Of(Tree elements, ICollectionIndex? index, long timestamp) => new(elements, WorkBudget.Unlimited());
 
     /// <summary>Returns the children of a container from an index on; none for a scalar.</summary>
     public JsonChildren ChildrenOf(in JsonNode node, long from = 0) => new(this, node, from);

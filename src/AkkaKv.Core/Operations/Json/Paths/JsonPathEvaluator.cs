@@ -16,7 +16,7 @@ internal sealed class JsonPathEvaluator
         SearchValues.Create("._0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"u8);
 
     private readonly JsonTree _document;
-    private readonly JsonBudget _budget;
+    private readonly WorkBudget _budget;
     private readonly List<JsonNode> _nodes = [];
 
     /// <summary>The most values that the list has held. Only those are charged as memory.</summary>

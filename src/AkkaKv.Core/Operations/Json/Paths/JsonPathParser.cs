@@ -31,10 +31,10 @@ internal ref struct JsonPathParser
     private JsonPathReader _reader;
     private int _depth;
 
-    private JsonPathParser(ReadOnlySpan<byte> text, JsonBudget budget) => _reader = new JsonPathReader(text, budget);
+    private JsonPathParser(ReadOnlySpan<byte> text, WorkBudget budget) => _reader = new JsonPathReader(text, budget);
 
     /// <summary>Returns the error reply, or null. The path is the root after an error, and if the budget is exhausted.</summary>
-    public static string? Parse(ReadOnlySpan<byte> text, JsonBudget budget, out JsonPath path)
+    public static string? Parse(ReadOnlySpan<byte> text, WorkBudget budget, out JsonPath path)
     {
         path = text is [(byte)'.'] ? JsonPath.LegacyRoot : JsonPath.Root;
         if (text is [(byte)'.' or (byte)'$']) return null;

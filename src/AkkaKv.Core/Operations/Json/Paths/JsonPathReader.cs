@@ -4,7 +4,7 @@ using System.Globalization;
 namespace AkkaKv.Core.Operations.Json;
 
 /// <summary>Takes the tokens of a path. After a failure it keeps its <see cref="Error"/> and is at the end, so parsing stops.</summary>
-internal ref struct JsonPathReader(ReadOnlySpan<byte> text, JsonBudget budget)
+internal ref struct JsonPathReader(ReadOnlySpan<byte> text, WorkBudget budget)
 {
     /// <summary>The memory of the objects that a token becomes.</summary>
     private const int TokenBytes = 64;
@@ -18,7 +18,7 @@ internal ref struct JsonPathReader(ReadOnlySpan<byte> text, JsonBudget budget)
 
     public string? Error { get; private set; }
 
-    public readonly JsonBudget Budget => budget;
+    public readonly WorkBudget Budget => budget;
 
     /// <summary>Skips spaces, and returns the next character; -1 at the end.</summary>
     public int Peek()

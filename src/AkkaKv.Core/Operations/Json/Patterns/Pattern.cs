@@ -39,7 +39,7 @@ internal sealed class Pattern(PatternInstruction[] program)
     private long _round;
 
     /// <summary>Returns true if any part of a text matches.</summary>
-    public bool IsMatch(ReadOnlySpan<byte> text, JsonBudget budget)
+    public bool IsMatch(ReadOnlySpan<byte> text, WorkBudget budget)
     {
         _pending.Clear();
         for (var previous = NoCharacter; ;)
@@ -69,9 +69,9 @@ internal sealed class Pattern(PatternInstruction[] program)
     };
 
     /// <summary>Follows the pending instructions, and lists those that come after the character. Returns true on a match.</summary>
-    private bool Advance(int previous, int character, JsonBudget budget)
+    private bool Advance(int previous, int character, WorkBudget budget)
     {
-        var otherCase = character == NoCharacter ? character : CharacterSet.OtherCase(character);
+        var otherCase = character == NoCharacter ? character : LetterCase.ToOther(character);
         _round++;
         _next.Clear();
         while (_pending.TryPop(out var index) && budget.Visit(2))

@@ -17,11 +17,11 @@ internal ref struct PatternCompiler
     private static readonly CharacterSet LineFeed = CharacterSet.Of("\n\n");
 
     private readonly List<PatternInstruction> _program = [];
-    private readonly JsonBudget _budget;
+    private readonly WorkBudget _budget;
     private PatternReader _reader;
     private Modes _modes;
 
-    private PatternCompiler(ReadOnlySpan<byte> text, JsonBudget budget)
+    private PatternCompiler(ReadOnlySpan<byte> text, WorkBudget budget)
     {
         _reader = new PatternReader(text);
         _budget = budget;
@@ -39,7 +39,7 @@ internal ref struct PatternCompiler
     }
 
     /// <summary>Returns the problem of an invalid expression, or null. There is no pattern then, or if the budget is exhausted.</summary>
-    public static string? Compile(ReadOnlySpan<byte> text, JsonBudget budget, out Pattern? pattern)
+    public static string? Compile(ReadOnlySpan<byte> text, WorkBudget budget, out Pattern? pattern)
     {
         pattern = null;
         if (!budget.Visit((long)text.Length * ByteCost)) return null;

@@ -14,7 +14,7 @@ internal static class CborConverter
     private const ulong BrainFloatTag = 0x10000;
 
     /// <summary>Returns false if the bytes are not CBOR, or hold something that JSON lacks.</summary>
-    public static bool TryConvert(ReadOnlySpan<byte> cbor, JsonBuffer output, JsonBudget budget)
+    public static bool TryConvert(ReadOnlySpan<byte> cbor, JsonBuffer output, WorkBudget budget)
     {
         if (!budget.Allocate(cbor.Length)) return false;
         var reader = new CborReader(cbor.ToArray(), CborConformanceMode.Lax);
@@ -28,7 +28,7 @@ internal static class CborConverter
         }
     }
 
-    private static bool TryWrite(CborReader reader, JsonBuffer output, JsonBudget budget)
+    private static bool TryWrite(CborReader reader, JsonBuffer output, WorkBudget budget)
     {
         if (!budget.Visit(ItemCost) || reader.CurrentDepth > JsonText.DepthMax) return false;
         switch (reader.PeekState())
@@ -59,7 +59,7 @@ internal static class CborConverter
     }
 
     /// <summary>A name that is no string gives invalid JSON, which the parser then rejects.</summary>
-    private static bool TryWriteContainer(CborReader reader, JsonBuffer output, JsonBudget budget)
+    private static bool TryWriteContainer(CborReader reader, JsonBuffer output, WorkBudget budget)
     {
         var isMap = reader.PeekState() == CborReaderState.StartMap;
         _ = isMap ? reader.ReadStartMap() : reader.ReadStartArray();
@@ -75,7 +75,7 @@ internal static class CborConverter
         return true;
     }
 
-    private static bool TryWriteNumbers(ulong tag, ReadOnlySpan<byte> numbers, JsonBuffer output, JsonBudget budget)
+    private static bool TryWriteNumbers(ulong tag, ReadOnlySpan<byte> numbers, JsonBuffer output, WorkBudget budget)
     {
         // The little-endian tags: unsigned integers, signed integers, then floats.
         var size = tag switch
@@ -97,7 +97,7 @@ internal static class CborConverter
         return true;
     }
 
-    private static bool TryWriteNumber(ulong tag, ReadOnlySpan<byte> bytes, JsonBuffer output, JsonBudget budget)
+    private static bool TryWriteNumber(ulong tag, ReadOnlySpan<byte> bytes, JsonBuffer output, WorkBudget budget)
     {
         var (format, real) = tag switch
         {

@@ -22,7 +22,7 @@ internal sealed record FloatFormat(string Name, int DigitsMax, Func<double, doub
     }
 
     /// <summary>Rounds all arrays in a value that hold only numbers. Returns the error reply, or null.</summary>
-    public string? RoundArrays(ref JsonLiteral value, JsonBudget budget)
+    public string? RoundArrays(ref JsonLiteral value, WorkBudget budget)
     {
         using var output = new JsonBuffer(budget);
         if (!TryWrite(new JsonTree(default, budget), value.Node, output)) return $"ERR value out of range for {Name}";
@@ -31,7 +31,7 @@ internal sealed record FloatFormat(string Name, int DigitsMax, Func<double, doub
     }
 
     /// <summary>Writes the shortest number that rounds to the same value of this format. Returns false if it has no such value.</summary>
-    public bool TryWrite(double value, JsonBuffer output, JsonBudget budget)
+    public bool TryWrite(double value, JsonBuffer output, WorkBudget budget)
     {
         var rounded = Round(value);
         if (!double.IsFinite(rounded)) return false;

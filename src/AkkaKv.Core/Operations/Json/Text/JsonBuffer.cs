@@ -3,7 +3,7 @@ using System.Buffers;
 namespace AkkaKv.Core.Operations.Json;
 
 /// <summary>Collects text in a pooled array, and charges for it. It stops growing when the budget is exhausted.</summary>
-internal sealed class JsonBuffer(JsonBudget budget) : IDisposable
+internal sealed class JsonBuffer(WorkBudget budget) : IDisposable
 {
     private const int InitialBytes = 1024;
 

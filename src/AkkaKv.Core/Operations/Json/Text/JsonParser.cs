@@ -23,7 +23,7 @@ internal ref struct JsonParser
     private const int ErrorCost = 2_000;
 
     private readonly ReadOnlySpan<byte> _input;
-    private readonly JsonBudget _budget;
+    private readonly WorkBudget _budget;
     private readonly JsonBuffer _output;
 
     /// <summary>True for text from a snapshot. Its numbers stay, so that loading does not depend on how the runtime rounds.</summary>
@@ -38,7 +38,7 @@ internal ref struct JsonParser
     private int _end;
     private int _depth;
 
-    private JsonParser(ReadOnlySpan<byte> input, JsonBudget budget, JsonBuffer output, Span<ulong> names, bool isStored)
+    private JsonParser(ReadOnlySpan<byte> input, WorkBudget budget, JsonBuffer output, Span<ulong> names, bool isStored)
     {
         _input = input;
         _names = names;
@@ -46,7 +46,7 @@ internal ref struct JsonParser
     }
 
     /// <summary>Returns the error reply, or null. The text is <c>null</c> after an error, and if the budget is exhausted.</summary>
-    public static string? Parse(ReadOnlySpan<byte> input, JsonBudget budget, out JsonLiteral value)
+    public static string? Parse(ReadOnlySpan<byte> input, WorkBudget budget, out JsonLiteral value)
     {
         value = new JsonLiteral("null"u8.ToArray(), 0);
         if (!budget.Scan(input.Length)) return null;
@@ -65,7 +65,7 @@ internal ref struct JsonParser
     /// <summary>Returns true for compact text.</summary>
     public static bool IsCompact(ReadOnlySpan<byte> text)
     {
-        var budget = JsonBudget.Unlimited();
+        var budget = WorkBudget.Unlimited();
         using var output = new JsonBuffer(budget);
         var parser = new JsonParser(text, budget, output, names: [], isStored: true);
         if (parser.Read() is not null) return false;

@@ -35,11 +35,11 @@ internal static class JsonString
     }
 
     /// <summary>Returns the content of a string in compact text.</summary>
-    public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> quoted, JsonBudget budget) =>
+    public static ReadOnlySpan<byte> ContentOf(ReadOnlySpan<byte> quoted, WorkBudget budget) =>
         budget.Compare(quoted.Length) && TryUnescape(quoted[1..^1], budget, out var content) ? content : default;
 
     /// <summary>Returns false for an invalid <c>\u</c> escape. An unknown escape, which a path may contain, stays as it is.</summary>
-    public static bool TryUnescape(ReadOnlySpan<byte> text, JsonBudget budget, out ReadOnlySpan<byte> content)
+    public static bool TryUnescape(ReadOnlySpan<byte> text, WorkBudget budget, out ReadOnlySpan<byte> content)
     {
         content = text;
         if (!text.Contains((byte)'\\') || !budget.Scan(text.Length)) return true;

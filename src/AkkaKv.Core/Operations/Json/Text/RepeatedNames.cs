@@ -8,7 +8,7 @@ internal static class RepeatedNames
     /// <summary>The memory of a member in the dictionary, without its name.</summary>
     private const int MemberBytes = 128;
 
-    public static byte[] Remove(byte[] text, JsonBudget budget)
+    public static byte[] Remove(byte[] text, WorkBudget budget)
     {
         using var output = new JsonBuffer(budget);
         Write(new JsonTree(default, budget), JsonNode.Of(text), output);

@@ -1,5 +1,14 @@
 namespace AkkaKv.Core.State.Collections;
 
+/// <summary>One version of some trees, which readers on other threads may enter until a <see cref="TreeWriter"/> acquires it.</summary>
+internal interface ITreeOwner
+{
+    ref TreeOwnership Ownership { get; }
+
+    /// <inheritdoc cref="CollectionItem.OwnedSince"/>
+    long OwnedSince { get; }
+}
+
 /// <summary>How a rollback gets the old trees of an item back.</summary>
 internal enum RollbackMethod : byte
 {
@@ -41,12 +50,13 @@ internal enum RollbackMethod : byte
 /// tree, and regaining it after a borrow, thus takes constant time. A write that must split or merge pages falls back to path copying.
 /// </para>
 /// </remarks>
-internal sealed class TreeWriter
+/// <param name="pool">A pool that other writers on the same thread share; null for one of its own.</param>
+internal sealed class TreeWriter(PagePool? pool = null)
 {
-    private readonly PagePool _pool = new();
+    private readonly PagePool _pool = pool ?? new();
 
     /// <summary>The items that had active readers when they were acquired. At most one per reading thread still has any.</summary>
-    private readonly List<CollectionItem> _beingRead = [];
+    private readonly List<ITreeOwner> _beingRead = [];
     private long _generation;
 
     /// <summary>Nodes older than this generation may be borrowed, in any collection; 0 if nothing is borrowed.</summary>
@@ -56,7 +66,7 @@ internal sealed class TreeWriter
     private long _readBefore;
 
     /// <summary>The item whose trees are about to be changed; null for an absent key.</summary>
-    private CollectionItem? _item;
+    private ITreeOwner? _item;
     private bool _isBorrowed;
     private RollbackMethod _rollback;
 
@@ -65,9 +75,12 @@ internal sealed class TreeWriter
     /// </summary>
     private long? _ownedSince;
 
+    /// <summary>True if something may still read an acquired item, as of the last <see cref="EndBorrows"/>.</summary>
+    public bool HasBorrowers => _borrowedBefore != 0;
+
     /// <summary>Selects the item to modify, or none. After a change the caller must replace that item.</summary>
     /// <param name="isBorrowed">True if a view needs the item unchanged.</param>
-    public void SetItem(CollectionItem? item, bool isBorrowed = false, RollbackMethod rollback = RollbackMethod.None)
+    public void SetItem(ITreeOwner? item, bool isBorrowed = false, RollbackMethod rollback = RollbackMethod.None)
     {
         if (item is null || item != _item) _ownedSince = null;
         (_item, _isBorrowed, _rollback) = (item, isBorrowed, rollback);
@@ -108,7 +121,7 @@ internal sealed class TreeWriter
         return tree;
     }
 
-    private long AcquireFrom(CollectionItem item)
+    private long AcquireFrom(ITreeOwner item)
     {
         if (!item.Ownership.TryAcquire()) return ++_generation;
         var hasReaders = item.Ownership.HasReaders;

@@ -1,14 +1,17 @@
-namespace AkkaKv.Core.Operations.Json;
+namespace AkkaKv.Core.Operations;
 
 /// <summary>
-/// The work and memory that one JSON command may use. Once it is exhausted, every loop ends early and all results are meaningless, so the
-/// caller must check <see cref="IsExhausted"/> before it stores or replies anything.
+/// The work and memory of a command that learns its cost as it goes. Once the budget is exhausted, every loop ends early and all results
+/// are meaningless, so the caller must check <see cref="IsExhausted"/> before it stores or replies anything.
 /// </summary>
 /// <param name="elementsMax">The work, in visited elements (see <see cref="Limits.ElementWorkBytes"/>).</param>
-internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
+internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
 {
     /// <summary>Finding the structure of text takes this many times as long as copying it.</summary>
     private const int ScanCost = 8;
+
+    /// <summary>More than any limit, and small enough that sums do not overflow.</summary>
+    private const long VisitsMax = 1L << 48;
 
     /// <summary>Work is counted in copied bytes. No budget allows more memory than one array holds.</summary>
     private readonly long _workMax = Math.Min(elementsMax, long.MaxValue / Limits.ElementBytes) * Limits.ElementBytes;
@@ -21,12 +24,12 @@ internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
 
     public bool IsExhausted { get; private set; }
 
-    public static JsonBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);
+    public static WorkBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);
 
-    public static JsonBudget Unlimited() => new(long.MaxValue, long.MaxValue);
+    public static WorkBudget Unlimited() => new(long.MaxValue, long.MaxValue);
 
     /// <summary>Charges for visited values. Like the other charges, it returns false if the budget is exhausted.</summary>
-    public bool Visit(long values) => Charge(values * Limits.ElementBytes);
+    public bool Visit(long values) => Charge(Math.Min(values, VisitsMax) * Limits.ElementBytes);
 
     public bool Scan(long bytes) => Charge(bytes * ScanCost);
 
@@ -38,6 +41,12 @@ internal sealed class JsonBudget(long elementsMax, long memoryBytesMax)
         _memoryBytes += bytes;
         IsExhausted |= _memoryBytes > _memoryBytesMax;
         return Charge(bytes);
+    }
+
+    /// <summary>Hides where an exhausted budget ran out, for a command whose order of work differs between servers.</summary>
+    public void ForgetCause()
+    {
+        if (IsExhausted) (_work, _memoryBytes) = (_workMax, 0);
     }
 
     /// <summary>Passes the work on to the command's budget. If it was too much, the command is refused and the result is false.</summary>

@@ -1,0 +1,20 @@
+namespace AkkaKv.Core.Operations;
+
+/// <summary>
+/// A command that works within a <see cref="WorkBudget"/>. It may fail or exhaust that until it changes something; its reply is then
+/// discarded.
+/// </summary>
+internal abstract class BudgetedOperation(int code, string group, string line, string summary, CommandFlags flags, KeySpec keys)
+    : Operation(code, group, line, summary, flags, keys)
+{
+    internal sealed override void Run(ref Execution x)
+    {
+        var (budget, start) = (WorkBudget.Of(x.Budget), x.Reply.Length);
+        var error = Run(ref x, budget);
+        if (error is not null || budget.IsExhausted) x.Reply.Truncate(start);
+        if (budget.TrySettle(ref x.Budget) && error is not null) x.Reply.Error(error);
+    }
+
+    /// <summary>Executes the command, and writes its reply unless it returns an error.</summary>
+    protected abstract string? Run(ref Execution x, WorkBudget budget);
+}

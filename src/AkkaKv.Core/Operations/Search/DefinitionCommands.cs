@@ -1,0 +1,167 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Operations.Search;
+
+/// <summary>A command that changes the <see cref="IndexTable"/>.</summary>
+internal abstract class DefinitionCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys = default)
+    : SearchCommand(code, line, summary, CommandFlags.Write | flags, keys)
+{
+    /// <summary>The cost of decoding or encoding one byte of a definition, in elements.</summary>
+    private const int CodingCost = 2;
+
+    /// <summary>Finds an index by its name or an alias, and checks the user's permissions for it. Returns the error, or null.</summary>
+    /// <param name="own">The index's own name; null if there is no such index.</param>
+    protected static string? Find(
+        in Execution x, ReadOnlySpan<byte> name, WorkBudget budget, out byte[]? own, out IndexDefinition definition)
+    {
+        var cursor = x.GetIndexes().Resolve(name);
+        own = cursor.IsFound ? NameTree.At(cursor).ToArray() : null;
+        definition = cursor.IsFound ? DefinitionCodec.Decode(new IndexEntry(cursor.Value).Content)! : new IndexDefinition();
+        return cursor.IsFound && budget.Visit(CodingCost * cursor.Value.Length) ? Authorize(x, definition, budget) : null;
+    }
+
+    /// <summary>Stores a definition, and replies. Returns the error, or null.</summary>
+    protected static string? Define(ref Execution x, scoped ReadOnlySpan<byte> name, IndexDefinition definition, WorkBudget budget)
+    {
+        var encoded = budget.IsExhausted ? [] : DefinitionCodec.Encode(definition);
+        if (encoded.Length > SchemaParser.BytesMax) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
+        return budget.Visit(CodingCost * encoded.Length) ? Put(ref x, name, x.NewIndexEntry(encoded), budget) : null;
+    }
+
+    /// <summary>Stores an entry, and replies. Returns the error, or null.</summary>
+    protected static string? Put(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> entry, WorkBudget budget)
+    {
+        var table = x.GetIndexes().Put(name, entry);
+        if (name.Length > IndexTable.NameBytesMax) return Errors.TooLong("the name", IndexTable.NameBytesMax);
+        if (table.Count > Math.Max(IndexTable.EntriesMax, x.GetIndexes().Count))
+            return $"ERR a store can have {IndexTable.EntriesMax} indexes and aliases";
+        if (budget.IsExhausted) return null;
+        x.SetIndexes(table);
+        x.Reply.Ok();
+        return null;
+    }
+
+    /// <summary>Returns false if the arguments alone are more than a definition may have.</summary>
+    protected static bool MayParse(in Execution x, WorkBudget budget)
+    {
+        var bytes = 0L;
+        for (var i = 1; i < x.Count; i++) bytes += 1 + x[i].Length;
+        return bytes <= 4 * SchemaParser.BytesMax && budget.Visit(bytes);
+    }
+}
+
+internal sealed class FtCreate() : DefinitionCommand(
+    640,
+    "FT.CREATE index [ON HASH|JSON] [PREFIX count prefix [prefix ...]] [LANGUAGE language] [LANGUAGE_FIELD field] [SCORE score] "
+        + "[SCORE_FIELD field] [PAYLOAD_FIELD field] [STOPWORDS count [stopword ...]] SCHEMA field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR "
+        + "[option ...]",
+    "Creates an index on hashes or JSON documents.", CommandFlags.DenyOutOfMemory)
+{
+    protected override string? Execute(ref Execution x, WorkBudget budget)
+    {
+        if (x.Database != 0) return "Cannot create index on db != 0";
+        if (x.GetIndexes().Find(x[1]).IsFound) return "Index already exists";
+        if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
+        var reader = new ArgumentReader(x.Arguments, first: 2);
+        var definition = SchemaParser.ReadDefinition(ref reader, budget);
+        return reader.Error ?? Authorize(x, definition, budget) ?? Define(ref x, x[1], definition, budget);
+    }
+}
+
+/// <summary>The index is built again, so queries wait as they do after FT.CREATE.</summary>
+internal sealed class FtAlter() : DefinitionCommand(
+    641, "FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR [option ...]",
+    "Adds fields to an index.", CommandFlags.DenyOutOfMemory)
+{
+    protected override string? Execute(ref Execution x, WorkBudget budget)
+    {
+        if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
+        if (name is null) return "Unknown index name";
+        if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
+        var reader = new ArgumentReader(x.Arguments, first: 2);
+        reader.TryTake("SKIPINITIALSCAN"u8);
+        if (!reader.TryTake("SCHEMA"u8) || !reader.TryTake("ADD"u8)) return "ALTER must be followed by SCHEMA ADD";
+        definition = SchemaParser.ReadFields(ref reader, budget, definition);
+        return reader.Error ?? Define(ref x, name, definition, budget);
+    }
+}
+
+internal sealed class FtDropIndex() : DefinitionCommand(
+    642, "FT.DROPINDEX index [DD]", "Removes an index with its aliases, and optionally its documents.", CommandFlags.Dangerous,
+    KeySpec.WholeStore)
+{
+    /// <summary>The cost of finding and removing one document, in elements.</summary>
+    private const int RemovalCost = 64;
+
+    protected override string? Execute(ref Execution x, WorkBudget budget)
+    {
+        // Some clients send an empty argument in place of DD.
+        var deletes = x.Count == 3 && x.Arguments.Is(2, "DD"u8);
+        if (x.Count > 3 || (x.Count == 3 && !deletes && !x[2].IsEmpty)) return "Unknown argument";
+        if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
+        if (name is null) return "Unknown Index name";
+        if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
+        if (deletes) DeleteDocuments(ref x, name, budget);
+        if (budget.IsExhausted) return null;
+
+        var table = x.GetIndexes().Remove(name);
+        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (new IndexEntry(cursor.Value) is { IsAlias: true } alias && alias.Content.SequenceEqual(name))
+                table = table.Remove(NameTree.At(cursor));
+        }
+
+        x.SetIndexes(table);
+        x.Reply.Ok();
+        return null;
+    }
+
+    private static void DeleteDocuments(ref Execution x, byte[] name, WorkBudget budget)
+    {
+        using var index = OpenInLog(ref x, name, budget, mayBeLarge: true);
+        if (index.Content?.Documents is not { } documents || !budget.Visit(RemovalCost * documents.Count)) return;
+        var keys = new List<byte[]>();
+        for (var cursor = documents.First; cursor.IsFound && !budget.IsExhausted; cursor.MoveNext())
+        {
+            keys.Add(new DocumentRecord(cursor.Value).Key.ToArray());
+            budget.Allocate(HeapSize.OfBytes(keys[^1].Length));
+        }
+
+        if (budget.IsExhausted) return;
+
+        // The order of ids differs between servers. The index need not follow its own end.
+        keys.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        x.Log.Databases.Indexes.Discard(index.Listed!.Index);
+        x.SelectDatabase(0);
+        foreach (var key in keys) x.Remove(x.Peek(key));
+    }
+}
+
+/// <summary>Records that the leader's server has built an index, unless that build has been superseded (rule R34).</summary>
+internal sealed class IndexBuilt() : Operation(
+    643, "server", "INDEXBUILT index since", "Marks an index as built.", CommandFlags.Internal, KeySpec.None)
+{
+    public override int Level => FeatureLevel.V6;
+
+    public static void Write(OperationWriter writer, ListedIndex index)
+    {
+        writer.Begin(OperationTable.Get<IndexBuilt>(), 2);
+        writer.Add(index.Name);
+        writer.Add(index.BuildingSince.Value);
+    }
+
+    internal override void Run(ref Execution x)
+    {
+        var table = x.GetIndexes();
+        if (table.Find(x[1]) is { IsFound: true } cursor && new IndexEntry(cursor.Value) is { IsBuilding: true } entry
+            && entry.BuildingSince.Value == x.Integer(2))
+        {
+            x.SetIndexes(table.Put(x[1], IndexEntry.OfIndex(entry.Content, LogIndex.Zero)));
+        }
+
+        x.Reply.Ok();
+    }
+}

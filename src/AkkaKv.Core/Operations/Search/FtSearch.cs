@@ -1,0 +1,29 @@
+using AkkaKv.Core.Search;
+
+namespace AkkaKv.Core.Operations.Search;
+
+internal sealed class FtSearch() : IndexQuery(
+    650,
+    "FT.SEARCH index query [NOCONTENT] [VERBATIM] [WITHPAYLOADS] [WITHSORTKEYS] [FILTER field min max] "
+        + "[GEOFILTER field longitude latitude radius M|KM|MI|FT] [INKEYS count key [key ...]] [INFIELDS count field [field ...]] "
+        + "[RETURN count field [field ...]] [SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] "
+        + "[DIALECT dialect]",
+    "Returns the documents that match a query.")
+{
+    protected override string? Read(ref Execution x, IndexReader reader)
+    {
+        var options = new SearchOptions(reader.Definition, reader.Budget);
+        if (options.Read(x.Arguments) is { } badOption) return badOption;
+        if (QueryParser.Parse(x[2], reader.Definition, options.Query, reader.Budget, out var query) is { } badQuery) return badQuery;
+        var results = new SearchResults(reader, query, options);
+        if (results.Error is not null) return results.Error;
+
+        var ids = reader.Find(options.Filters.Count == 0 ? query.Filter : new AndNode([query.Filter, .. options.Filters]));
+        if (query.Nearest is { } nearest) ids = nearest.Among(reader, ids);
+        var first = (int)Math.Min(options.Offset, ids.Count);
+        var count = Math.Min(options.Count, ids.Count - first);
+        var hits = new Ranking(results.SortKey, options.IsDescending).Top(reader, ids, count == 0 ? 0 : first + count);
+        results.Write(x.Reply, ids.Count, hits.Skip(first));
+        return null;
+    }
+}

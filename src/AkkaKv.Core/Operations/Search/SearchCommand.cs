@@ -1,0 +1,92 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Search;
+
+namespace AkkaKv.Core.Operations.Search;
+
+/// <summary>
+/// A command on search indexes. It names no keys, so it needs permission for all keys with the prefixes of its index. That is checked when
+/// it runs, because the name may stand for another index by then.
+/// </summary>
+internal abstract class SearchCommand(int code, string line, string summary, CommandFlags flags, KeySpec keys)
+    : BudgetedOperation(code, GroupName, line, summary, flags, keys)
+{
+    public const string GroupName = "search";
+
+    public sealed override int Level => FeatureLevel.V6;
+
+    public sealed override bool NeedsCaller => true;
+
+    /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
+    protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
+    {
+        if (x.Caller is not { } user || !budget.Visit((long)user.KeyPatternCount * definition.Prefixes.Count)) return null;
+        return definition.Prefixes.All(prefix => user.MayAccessAll(prefix, rights))
+            ? null
+            : "NOPERM User does not have the required permissions for all keys of the index";
+    }
+
+    /// <summary>Opens an index in the log. One that is being built is finished now, if the budget allows that.</summary>
+    /// <param name="mayBeLarge">True to ask for the budget of a large command, instead of treating the index as being built.</param>
+    protected static IndexSnapshot OpenInLog(ref Execution x, scoped ReadOnlySpan<byte> name, WorkBudget budget, bool mayBeLarge = false)
+    {
+        if (x.GetIndexes().Resolve(name) is not { IsFound: true } cursor) return IndexSnapshot.InLog(null, isCurrent: false, x.ExpiryTime);
+        var (indexes, own) = (x.Log.Databases.Indexes, State.Collections.NameTree.At(cursor).ToArray());
+        var entry = new IndexEntry(cursor.Value);
+        var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
+        var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.Table.ItemMemory.Bytes : 0;
+        var isCurrent = (mayBeLarge || build <= Limits.CommandElementsMax / 2)
+            && budget.Visit(build + (IndexReader.IndexingCost * Math.Max(0, indexes.UnpaidBytes))) && budget.Compare(cursor.Value.Length);
+        if (isCurrent) indexes.Complete(listed.Index);
+        return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime);
+    }
+
+    protected sealed override string? Run(ref Execution x, WorkBudget budget)
+    {
+        var error = x.Shard is null ? Execute(ref x, budget) : "ERR search indexes are not supported in a deployment of shards";
+        if (x.IsInLog) budget.ForgetCause();
+        return error;
+    }
+
+    /// <inheritdoc cref="Run(ref Execution, WorkBudget)"/>
+    protected abstract string? Execute(ref Execution x, WorkBudget budget);
+}
+
+/// <summary>A read of the index that its first argument names.</summary>
+internal abstract class IndexRead(int code, string line, string summary)
+    : SearchCommand(code, line, summary, CommandFlags.ReadOnly, KeySpec.WholeStore)
+{
+    /// <summary>Returns the error for an index that this server, or the cluster, is still building.</summary>
+    public static string BuildingError(ReadOnlySpan<byte> name) =>
+        $"LOADING the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
+
+    /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
+    public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
+
+    protected sealed override string? Execute(ref Execution x, WorkBudget budget)
+    {
+        // A script or transaction has no snapshot of its own.
+        using var own = x.IsInLog ? OpenInLog(ref x, x[1], budget) : x.Read.Index is null ? IndexSnapshot.Open(x.Read.State!, x[1]) : null;
+        var index = own ?? x.Read.Index!;
+
+        // It cannot wait either, so it continues in the log.
+        if (!x.IsInLog && own is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
+        if (budget.IsExhausted) return null;
+        if (index.Listed is not { Index.Definition: var definition }) return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1]);
+        return Authorize(x, definition, budget) ?? Read(ref x, index, budget);
+    }
+
+    /// <summary>Redis's commands differ in this error, and clients compare it.</summary>
+    protected virtual string UnknownError(ReadOnlySpan<byte> name) => $"{Errors.Quote(name)}: no such index";
+
+    /// <summary>Reads an index that exists, but may be behind.</summary>
+    protected abstract string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget);
+}
+
+/// <summary>A read that needs all documents of its index. It never answers from a part of them.</summary>
+internal abstract class IndexQuery(int code, string line, string summary) : IndexRead(code, line, summary)
+{
+    protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
+        index.IsBehind ? BuildingError(x[1]) : Read(ref x, new IndexReader(index, budget));
+
+    protected abstract string? Read(ref Execution x, IndexReader reader);
+}

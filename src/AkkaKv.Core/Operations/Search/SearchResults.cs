@@ -1,0 +1,179 @@
+using System.Globalization;
+using System.Text;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Search;
+
+/// <summary>Resolves the names in SORTBY and RETURN, and writes the reply of FT.SEARCH.</summary>
+internal sealed class SearchResults
+{
+    private const int RowBytes = 128;
+    private const int ColumnCost = 16;
+
+    private readonly IndexReader _reader;
+    private readonly SearchOptions _options;
+    private readonly IndexField? _sortField;
+
+    /// <summary>What precedes the whole document, or what RETURN names. A column has either distances or a path.</summary>
+    private readonly List<(byte[] Name, VectorDistances? Distances, DocumentPath? Path)> _columns = [];
+
+    public SearchResults(IndexReader reader, Query query, SearchOptions options)
+    {
+        (_reader, _options, SortKey) = (reader, options, query.Nearest?.Distances);
+        var definition = reader.Definition;
+        if (!reader.Budget.Visit((long)query.Distances.Count * (definition.Fields.Count + (options.Returned?.Count ?? 0)))) return;
+        if (query.Distances.FirstOrDefault(one => definition.FindField(one.Name) is not null) is { } conflict)
+            Error = $"Property `{Errors.Quote(conflict.Name)}` already exists in schema";
+        if (options.SortBy is { } name)
+        {
+            _sortField = definition.FindField(name) is { Kind: not FieldKind.Vector } field ? field : null;
+            SortKey = _sortField is null ? DistancesNamed(query, name) : new FieldSortKey(_sortField);
+            if (SortKey is null) Error = $"Property `{Errors.Quote(name)}` not loaded nor in schema";
+        }
+
+        foreach (var distances in options.Returned is null ? query.Distances : []) _columns.Add((distances.Name!, distances, null));
+        if (options.Returned is null && _sortField?.Path.Json is not null) _columns.Add((_sortField.Name, null, _sortField.Path));
+        foreach (var (identifier, shown) in options.Returned ?? [])
+        {
+            if (DistancesNamed(query, identifier) is { } distances) _columns.Add((shown, distances, null));
+            else if (PathOf(identifier) is { } path) _columns.Add((shown, null, path));
+        }
+    }
+
+    /// <summary>The error reply if a name cannot be resolved; otherwise null.</summary>
+    public string? Error { get; }
+
+    /// <summary>Without SORTBY, the nearest documents come first.</summary>
+    public ISortKey? SortKey { get; }
+
+    /// <summary>Redis shows 12 digits.</summary>
+    public static byte[] Format(double number) => Encoding.ASCII.GetBytes(
+        double.IsInfinity(number) ? (number > 0 ? "inf" : "-inf") : number.ToString("g12", CultureInfo.InvariantCulture));
+
+    public void Write(ReplyWriter reply, int total, IEnumerable<Hit> hits)
+    {
+        var rows = hits.TakeWhile(_ => _reader.Budget.Allocate(RowBytes)).Select(RowOf).ToList();
+        if (_reader.Budget.IsExhausted) return;
+        foreach (var isResp3 in reply.PerProtocol())
+        {
+            if (isResp3) WriteResp3(reply, total, rows);
+            else WriteResp2(reply, total, rows);
+        }
+    }
+
+    private static VectorDistances? DistancesNamed(Query query, byte[] name) =>
+        query.Distances.FirstOrDefault(one => name.AsSpan().SequenceEqual(one.Name));
+
+    private static void WriteValue(ReplyWriter reply, ReadOnlyMemory<byte>? value)
+    {
+        if (value is { } bytes) reply.Bulk(bytes.Span);
+        else reply.Null();
+    }
+
+    private static void WriteFields(ReplyWriter reply, List<NamedValue> fields)
+    {
+        foreach (var (name, value) in fields)
+        {
+            reply.Bulk(name.Span);
+            WriteValue(reply, value);
+        }
+    }
+
+    /// <summary>Returns null for a name that can be in no document. Like Redis, the reply then leaves it out.</summary>
+    private DocumentPath? PathOf(byte[] identifier)
+    {
+        var definition = _reader.Definition;
+        if (definition.FindField(identifier) is { } field) return field.Path;
+        var isPossible = definition.KeyType == ItemType.Hash || identifier is [(byte)'$', ..];
+        return isPossible && DocumentPath.Parse(identifier, definition.KeyType, _reader.Budget, out var path) is null ? path : null;
+    }
+
+    private Row RowOf(Hit hit)
+    {
+        var (budget, listsMatches, fields) = (_reader.Budget, _options.Query.Dialect >= 3, new List<NamedValue>());
+        CollectionItem? document = null;
+        for (var i = 0; _options.HasContent && i < _columns.Count && budget.Visit(ColumnCost); i++)
+        {
+            var (name, distances, path) = _columns[i];
+            ReadOnlyMemory<byte>? value = null;
+            if (distances?.Of(_reader, hit.Id, isCharged: true) is { } distance) value = Format(distance);
+            var exists = path is null
+                ? value is not null
+                : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
+            if (exists && budget.Allocate(name.Length)) fields.Add(new NamedValue(name, value));
+        }
+
+        var payloadField = _reader.Definition.PayloadField;
+        if (_options.HasContent && _options.Returned is null)
+        {
+            DocumentParts.AddAll(document ??= _reader.Load(hit.Key), listsMatches, budget, fields);
+            if (payloadField is not null) fields.RemoveAll(field => field.Name.Span.SequenceEqual(payloadField.Text));
+        }
+
+        ReadOnlyMemory<byte>? payload = null;
+        if (_options.WithPayloads && payloadField is not null)
+            DocumentParts.TryGet(document ?? _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
+        budget.Allocate(hit.Key.Length);
+        return new Row(hit, payload, fields);
+    }
+
+    /// <summary>Redis marks a number with <c>#</c> and a string with <c>$</c>. A number that it takes from a whole hash is a string.</summary>
+    private ReadOnlyMemory<byte>? SortKeyOf(Hit hit)
+    {
+        if (hit.Value is not { } value || _options.SortBy is null) return null;
+        var isString = value.Text is not null
+            || (_sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable) && _options.Returned is null);
+        return (byte[])[(byte)(isString ? '$' : '#'), .. value.Text ?? Format(value.Number)];
+    }
+
+    private void WriteResp2(ReplyWriter reply, int total, List<Row> rows)
+    {
+        var perRow = 1 + (_options.WithPayloads ? 1 : 0) + (_options.WithSortKeys ? 1 : 0) + (_options.HasContent ? 1 : 0);
+        reply.Array(1 + (perRow * rows.Count));
+        reply.Integer(total);
+        foreach (var (hit, payload, fields) in rows)
+        {
+            reply.Bulk(hit.Key);
+            if (_options.WithPayloads) WriteValue(reply, payload);
+            if (_options.WithSortKeys) WriteValue(reply, SortKeyOf(hit));
+            if (_options.HasContent) reply.Array(2 * fields.Count);
+            WriteFields(reply, fields);
+        }
+    }
+
+    private void WriteResp3(ReplyWriter reply, int total, List<Row> rows)
+    {
+        reply.Map(5);
+        reply.Bulk("attributes"u8);
+        reply.Array(0);
+        reply.Field("format", "STRING");
+        reply.Bulk("results"u8);
+        reply.Array(rows.Count);
+        foreach (var row in rows) WriteResp3(reply, row);
+        reply.Field("total_results", total);
+        reply.Bulk("warning"u8);
+        reply.Array(0);
+    }
+
+    private void WriteResp3(ReplyWriter reply, Row row)
+    {
+        List<NamedValue> members = [new("id"u8.ToArray(), row.Hit.Key.ToArray())];
+        if (_options.WithPayloads) members.Add(new("payload"u8.ToArray(), row.Payload));
+        if (_options.WithSortKeys) members.Add(new("sortkey"u8.ToArray(), SortKeyOf(row.Hit)));
+        reply.Map(members.Count + (_options.HasContent ? 2 : 1));
+        WriteFields(reply, members);
+        if (_options.HasContent)
+        {
+            reply.Bulk("extra_attributes"u8);
+            reply.Map(row.Fields.Count);
+            WriteFields(reply, row.Fields);
+        }
+
+        reply.Bulk("values"u8);
+        reply.Array(0);
+    }
+
+    private readonly record struct Row(Hit Hit, ReadOnlyMemory<byte>? Payload, List<NamedValue> Fields);
+}

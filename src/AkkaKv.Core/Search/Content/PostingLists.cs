@@ -1,0 +1,130 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// A tree that lists the documents of each term. A list is cut into <see cref="PostingBlock"/>s. The key of a block is the term, a zero
+/// byte, and the highest id that the block may hold, so one descent finds the block of any document. The last block of a term may hold any
+/// id, and begins with the length of the whole list. A new document has the highest id, and so changes only that block.
+/// </summary>
+internal static class PostingLists
+{
+    private const int BlockPostingsMax = 48;
+
+    /// <summary>A shorter block is merged into the next one.</summary>
+    private const int BlockPostingsMin = BlockPostingsMax / 4;
+
+    private const int SuffixBytes = 1 + DocumentId.Bytes;
+    private const int StackKeyBytes = 256;
+
+    /// <summary>Estimates the bytes of lists. A posting takes one to four, depending on the ids, and a share of its block's key.</summary>
+    public static long BytesOf(long terms, long termBytes, long postings) => termBytes + (terms * (SuffixBytes + 4)) + (3 * postings);
+
+    public static ReadOnlySpan<byte> TermAt(in TreeCursor block) => block.Key[..^SuffixBytes];
+
+    /// <summary>Returns true if a cursor is at a block of a term.</summary>
+    public static bool IsOf(in TreeCursor block, ReadOnlySpan<byte> term) => block.IsFound && TermAt(block).SequenceEqual(term);
+
+    public static bool IsLast(in TreeCursor block) => DocumentId.In(block.Key) == DocumentId.Max;
+
+    /// <summary>Returns the length of a list from its last block.</summary>
+    public static long CountAt(in TreeCursor last)
+    {
+        var value = last.Value;
+        Invariant.Holds(Varint.TryRead(ref value, out var count));
+        return (long)count;
+    }
+
+    public static PostingBlock PostingsAt(in TreeCursor block) =>
+        new(IsLast(block) ? block.Value[Varint.LengthOf((ulong)CountAt(block))..] : block.Value);
+
+    /// <summary>Returns the block that holds a posting if that exists. For an unknown term, it is a block of the next one, or none.</summary>
+    public static TreeCursor Seek(Tree tree, scoped ReadOnlySpan<byte> term, long id)
+    {
+        var cursor = tree.Find(KeyOf(term, id, stackalloc byte[StackKeyBytes]));
+        if (!cursor.IsFound) cursor.MoveNext();
+        return cursor;
+    }
+
+    /// <summary>Returns the number of documents that have a term.</summary>
+    public static long CountOf(Tree tree, ReadOnlySpan<byte> term) =>
+        Seek(tree, term, DocumentId.Max) is var last && IsOf(last, term) ? CountAt(last) : 0;
+
+    /// <summary>Moves from any block of a term to its last one.</summary>
+    public static void MoveToLast(ref TreeCursor block)
+    {
+        if (!IsLast(block)) block = Seek(block.Tree, TermAt(block), DocumentId.Max);
+    }
+
+    /// <summary>Adds or changes a posting, or removes it if its frequency is 0.</summary>
+    /// <returns>The length of the list before and after.</returns>
+    public static (long Before, long After) Set(ref Tree tree, ReadOnlySpan<byte> term, Posting posting, TreeWriter? writer)
+    {
+        Span<Posting> postings = stackalloc Posting[BlockPostingsMax + BlockPostingsMin];
+        var block = Seek(tree, term, posting.Id);
+        var isKnown = IsOf(block, term);
+        var read = isKnown ? Read(block, postings) : 0;
+        var length = Replace(postings, read, posting);
+        var growth = length - read;
+        if (isKnown && !IsLast(block) && length < BlockPostingsMin)
+        {
+            tree = writer?.Remove(ref block) ?? block.Remove();
+            block = Seek(tree, term, posting.Id);
+            length += Read(block, postings[length..]);
+        }
+
+        var bound = isKnown ? DocumentId.In(block.Key) : DocumentId.Max;
+        var before = !isKnown ? 0 : bound == DocumentId.Max ? CountAt(block) : CountOf(tree, term);
+        var after = before + growth;
+
+        // Appended postings leave full blocks behind.
+        var front = length <= BlockPostingsMax ? 0 : postings[length - 1] == posting && bound == DocumentId.Max ? length - 1 : length / 2;
+        if (after == 0) tree = !isKnown ? tree : writer?.Remove(ref block) ?? block.Remove();
+        else tree = Put(tree, isKnown ? block : null, term, bound, after, postings[front..length], writer);
+        if (front > 0) tree = Put(tree, null, term, postings[front - 1].Id, after, postings[..front], writer);
+        if (bound == DocumentId.Max || growth == 0) return (before, after);
+
+        block = Seek(tree, term, DocumentId.Max);
+        tree = Put(tree, block, term, DocumentId.Max, after, postings[..Read(block, postings)], writer);
+        return (before, after);
+    }
+
+    private static int Read(in TreeCursor block, Span<Posting> postings)
+    {
+        var count = 0;
+        foreach (var posting in PostingsAt(block)) postings[count++] = posting;
+        return count;
+    }
+
+    /// <summary>Changes the first <paramref name="length"/> postings, and returns their new number.</summary>
+    private static int Replace(Span<Posting> postings, int length, Posting posting)
+    {
+        var at = length;
+        while (at > 0 && postings[at - 1].Id >= posting.Id) at--;
+        var rest = postings[(at < length && postings[at].Id == posting.Id ? at + 1 : at)..length];
+        var restAt = posting.Frequency == 0 ? at : at + 1;
+        rest.CopyTo(postings[restAt..]);
+        if (posting.Frequency != 0) postings[at] = posting;
+        return restAt + rest.Length;
+    }
+
+    /// <param name="existing">The block with this bound; null to add one.</param>
+    private static Tree Put(
+        Tree tree, TreeCursor? existing, ReadOnlySpan<byte> term, long bound, long count, ReadOnlySpan<Posting> postings, TreeWriter? writer)
+    {
+        Span<byte> value = stackalloc byte[Varint.BytesMax + (postings.Length * PostingBlock.PostingBytesMax)];
+        var length = bound == DocumentId.Max ? Varint.Write(value, (ulong)count) : 0;
+        length += PostingBlock.Write(postings, value[length..]);
+        var key = KeyOf(term, bound, stackalloc byte[StackKeyBytes]);
+        var cursor = existing ?? tree.Find(key);
+        return writer?.Put(ref cursor, key, value[..length]) ?? cursor.Put(key, value[..length]);
+    }
+
+    private static Span<byte> KeyOf(scoped ReadOnlySpan<byte> term, long bound, Span<byte> buffer)
+    {
+        var key = term.Length + SuffixBytes <= buffer.Length ? buffer[..(term.Length + SuffixBytes)] : new byte[term.Length + SuffixBytes];
+        term.CopyTo(key);
+        key[term.Length] = 0;
+        return DocumentId.Append(key, bound);
+    }
+}

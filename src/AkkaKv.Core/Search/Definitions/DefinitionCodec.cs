@@ -1,0 +1,151 @@
+using System.Buffers;
+using System.Text;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>The stored form of an <see cref="IndexDefinition"/>: varints, and strings with their lengths.</summary>
+internal ref struct DefinitionCodec
+{
+    /// <summary>
+    /// Stands for the layout, and for the rules that turn text into terms: the tokenizer, the case tables and the stemmer. A release that
+    /// changes those must keep the old ones for the definitions that have this version.
+    /// </summary>
+    private const int Version = 1;
+
+    private ReadOnlySpan<byte> _rest;
+    private bool _isMalformed;
+
+    public static byte[] Encode(IndexDefinition definition)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        output.WriteVarint(Version);
+        output.WriteVarint(definition.KeyType == ItemType.Json ? 1 : 0);
+        Write(output, definition.Prefixes);
+        output.WriteVarint((long)definition.Options);
+        output.WriteCounted(Encoding.ASCII.GetBytes(definition.Language));
+        output.WriteVarint(BitConverter.DoubleToInt64Bits(definition.Score));
+        foreach (var path in new[] { definition.LanguageField, definition.ScoreField, definition.PayloadField })
+            Write(output, path is null ? [] : [path.Text]);
+        output.WriteVarint(definition.StopWords == StopWords.Default ? 0 : 1);
+        if (definition.StopWords != StopWords.Default) Write(output, definition.StopWords.Words);
+        output.WriteVarint(definition.Fields.Count);
+        foreach (var field in definition.Fields) Write(output, field);
+        return output.WrittenSpan.ToArray();
+    }
+
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static IndexDefinition? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var codec = new DefinitionCodec { _rest = bytes };
+        if (codec.TakeNumber(int.MaxValue) != Version) return null;
+        var keyType = codec.TakeNumber(1) == 1 ? ItemType.Json : ItemType.Hash;
+        var definition = new IndexDefinition
+        {
+            KeyType = keyType,
+            Prefixes = codec.TakeList(),
+            Options = (IndexOptions)codec.TakeNumber(((int)IndexOptions.SkipInitialScan * 2) - 1),
+            Language = Encoding.ASCII.GetString(codec.TakeBytes()),
+            Score = codec.TakeDouble(),
+            LanguageField = codec.TakeOptionalPath(keyType),
+            ScoreField = codec.TakeOptionalPath(keyType),
+            PayloadField = codec.TakeOptionalPath(keyType),
+            StopWords = codec.TakeNumber(1) == 0 ? StopWords.Default : new StopWords(codec.TakeList()),
+            Fields = codec.TakeFields(keyType),
+        };
+        return codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0 ? null : definition;
+    }
+
+    private static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<byte[]> strings)
+    {
+        output.WriteVarint(strings.Count);
+        foreach (var text in strings) output.WriteCounted(text);
+    }
+
+    private static void Write(ArrayBufferWriter<byte> output, IndexField field)
+    {
+        output.WriteCounted(field.Path.Text);
+        output.WriteCounted(field.Name);
+        output.WriteVarint((long)field.Kind);
+        output.WriteVarint((long)field.Options);
+        output.WriteVarint(BitConverter.DoubleToInt64Bits(field.Weight));
+        output.WriteCounted(Encoding.ASCII.GetBytes(field.Phonetic));
+        output.WriteVarint(field.Separator);
+        if (field.Vector is not { } vector) return;
+        ReadOnlySpan<int> numbers =
+        [
+            (int)vector.Algorithm, (int)vector.Type, vector.Dimensions, (int)vector.Metric, vector.Links, vector.EfConstruction,
+            vector.EfRuntime,
+        ];
+        foreach (var number in numbers) output.WriteVarint(number);
+        output.WriteVarint(BitConverter.DoubleToInt64Bits(vector.Epsilon));
+    }
+
+    private List<IndexField> TakeFields(ItemType keyType)
+    {
+        var fields = new List<IndexField>();
+        for (var count = TakeNumber(IndexDefinition.FieldsMax); fields.Count < count && !_isMalformed;)
+        {
+            var path = PathOf(TakeBytes(), keyType);
+            var field = new IndexField(fields.Count, path, TakeBytes(), (FieldKind)TakeNumber((int)FieldKind.Vector))
+            {
+                Options = (FieldOptions)TakeNumber(((int)FieldOptions.IndexMissing * 2) - 1),
+                Weight = TakeDouble(),
+                Phonetic = Encoding.ASCII.GetString(TakeBytes()),
+                Separator = (byte)TakeNumber(byte.MaxValue),
+            };
+            fields.Add(field.Kind == FieldKind.Vector ? field with { Vector = TakeVectorFormat() } : field);
+        }
+
+        return fields;
+    }
+
+    private VectorFormat TakeVectorFormat()
+    {
+        var format = new VectorFormat(
+            (VectorAlgorithm)TakeNumber((int)VectorAlgorithm.Hnsw), (ComponentType)TakeNumber((int)ComponentType.UInt8),
+            TakeNumber(VectorFormat.DimensionsMax), (DistanceMetric)TakeNumber((int)DistanceMetric.Cosine))
+        {
+            Links = TakeNumber(int.MaxValue),
+            EfConstruction = TakeNumber(int.MaxValue),
+            EfRuntime = TakeNumber(int.MaxValue),
+            Epsilon = TakeDouble(),
+        };
+        _isMalformed |= format.Dimensions == 0;
+        return format;
+    }
+
+    private DocumentPath? TakeOptionalPath(ItemType keyType) => TakeNumber(1) == 0 ? null : PathOf(TakeBytes(), keyType);
+
+    private DocumentPath PathOf(byte[] text, ItemType keyType)
+    {
+        _isMalformed |= DocumentPath.Parse(text, keyType, WorkBudget.Unlimited(), out var path) is not null;
+        return path;
+    }
+
+    private List<byte[]> TakeList()
+    {
+        var strings = new List<byte[]>();
+        for (var count = TakeNumber(_rest.Length); strings.Count < count;) strings.Add(TakeBytes());
+        return strings;
+    }
+
+    private byte[] TakeBytes()
+    {
+        _isMalformed |= !Varint.TryReadBytes(ref _rest, out var bytes);
+        return bytes.ToArray();
+    }
+
+    private double TakeDouble()
+    {
+        _isMalformed |= !Varint.TryRead(ref _rest, out var bits) || !double.IsFinite(BitConverter.UInt64BitsToDouble(bits));
+        return BitConverter.UInt64BitsToDouble(bits);
+    }
+
+    private int TakeNumber(int max)
+    {
+        _isMalformed |= !Varint.TryRead(ref _rest, out var number) || number > (ulong)max;
+        return _isMalformed ? 0 : (int)number;
+    }
+}

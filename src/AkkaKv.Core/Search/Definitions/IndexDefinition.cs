@@ -1,0 +1,63 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>Options of FT.CREATE that save memory in Redis, or its first scan. They are kept for FT.INFO, and change nothing.</summary>
+[Flags]
+internal enum IndexOptions
+{
+    None = 0,
+    NoFreqs = 1 << 0,
+    NoFields = 1 << 1,
+    NoOffsets = 1 << 2,
+    NoHl = 1 << 3,
+    MaxTextFields = 1 << 4,
+    SkipInitialScan = 1 << 5,
+}
+
+/// <summary>What FT.CREATE has declared. Only this is replicated; each server derives the index from it and from the keys.</summary>
+internal sealed record IndexDefinition
+{
+    /// <summary>The most fields, and the most prefixes, of one index.</summary>
+    public const int FieldsMax = 1024;
+
+    /// <summary><see cref="ItemType.Hash"/> or <see cref="ItemType.Json"/>.</summary>
+    public ItemType KeyType { get; init; } = ItemType.Hash;
+
+    /// <summary>At least one prefix, which may be empty.</summary>
+    public IReadOnlyList<byte[]> Prefixes { get; init; } = [[]];
+
+    public IndexOptions Options { get; init; }
+
+    /// <summary>The language of the text, in lower case.</summary>
+    public string Language { get; init; } = "english";
+
+    /// <summary>The score of a document that has none of its own.</summary>
+    public double Score { get; init; } = 1;
+
+    public DocumentPath? LanguageField { get; init; }
+
+    public DocumentPath? ScoreField { get; init; }
+
+    public DocumentPath? PayloadField { get; init; }
+
+    public StopWords StopWords { get; init; } = StopWords.Default;
+
+    /// <summary>The fields, each at its <see cref="IndexField.Ordinal"/>.</summary>
+    public IReadOnlyList<IndexField> Fields { get; init; } = [];
+
+    public IndexField? FindField(ReadOnlySpan<byte> name)
+    {
+        for (var i = 0; i < Fields.Count; i++)
+            if (name.SequenceEqual(Fields[i].Name)) return Fields[i];
+        return null;
+    }
+
+    /// <summary>Returns true if an item is a document of the index, valid or not.</summary>
+    public bool Covers(Item item)
+    {
+        for (var i = 0; i < Prefixes.Count && item.Type == KeyType; i++)
+            if (item.Key.StartsWith(Prefixes[i])) return true;
+        return false;
+    }
+}

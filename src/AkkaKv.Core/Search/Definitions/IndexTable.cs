@@ -1,0 +1,99 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// The hash that maps the names of indexes and aliases to <see cref="IndexEntry"/>s. It is one of the <see cref="ScriptTables"/>, so it is
+/// part of snapshots and backups, and its changes can be rolled back.
+/// </summary>
+internal static class IndexTable
+{
+    /// <summary>The most indexes and aliases together. Each change of one looks at all.</summary>
+    public const int EntriesMax = 10_000;
+
+    public const int NameBytesMax = 1024;
+
+    /// <summary>The index of a database of at most this size counts as built at once. That takes about a millisecond.</summary>
+    private const int InstantBuildBytesMax = 64 * 1024;
+
+    public static ReadOnlySpan<byte> Name => "indexes"u8;
+
+    public static HashValue GetIndexes(this scoped in Execution x) => x.GetScriptTable(Name);
+
+    /// <summary>Replaces the table, and charges for the look that the entry's end takes at each index.</summary>
+    public static void SetIndexes(this scoped ref Execution x, HashValue table)
+    {
+        x.Budget.ChargeBytes(table.Elements.Bytes + (table.Count * Limits.ElementWriteBytes));
+        x.SetScriptTable(Name, table);
+    }
+
+    /// <summary>Finds an index by its name or by an alias. The cursor has no element if there is none.</summary>
+    public static TreeCursor Resolve(this in HashValue table, ReadOnlySpan<byte> name) =>
+        table.Find(name) is { IsFound: true } cursor && new IndexEntry(cursor.Value) is var entry
+            ? entry.IsAlias ? table.Find(entry.Content) is { IsFound: true, Value: [IndexEntry.Index, ..] } index ? index : default : cursor
+            : default;
+
+    /// <summary>Drops all indexes and aliases, as a flush of database 0 does.</summary>
+    public static void DropIndexes(this scoped ref Execution x)
+    {
+        if (!x.GetIndexes().IsEmpty) x.SetIndexes(default);
+    }
+
+    /// <summary>Records that all indexes must be built again, because database 0 has other contents.</summary>
+    public static void RebuildIndexes(this scoped ref Execution x)
+    {
+        var table = x.GetIndexes();
+        if (table.IsEmpty) return;
+        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (new IndexEntry(cursor.Value) is { IsAlias: false } entry)
+                table = table.Put(NameTree.At(cursor), x.NewIndexEntry(entry.Content));
+        }
+
+        x.SetIndexes(table);
+    }
+
+    /// <summary>Returns the entry for an index whose build begins now.</summary>
+    /// <param name="definition">The result of <see cref="DefinitionCodec.Encode"/>.</param>
+    public static byte[] NewIndexEntry(this scoped in Execution x, ReadOnlySpan<byte> definition) =>
+        IndexEntry.OfIndex(definition, x.State!.TableOf(0)!.ItemMemory.Bytes <= InstantBuildBytesMax ? LogIndex.Zero : x.Index);
+}
+
+/// <summary>
+/// A value of the <see cref="IndexTable"/>: its kind, a log index, and the encoded definition of an index or the name behind an alias.
+/// </summary>
+internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
+{
+    public const byte Index = 0;
+
+    private const byte Alias = 1;
+    private const int HeaderBytes = 1 + sizeof(long);
+
+    private readonly ReadOnlySpan<byte> _bytes = bytes;
+
+    public bool IsAlias => _bytes[0] == Alias;
+
+    /// <summary>
+    /// The entry that began the build; zero once the leader has finished its own (rule R34). A query in the log must not depend on how far
+    /// the server that applies it has come, so it goes by this.
+    /// </summary>
+    public LogIndex BuildingSince => new(BinaryPrimitives.ReadInt64LittleEndian(_bytes[1..]));
+
+    public bool IsBuilding => BuildingSince != LogIndex.Zero;
+
+    public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];
+
+    public bool IsValid => _bytes.Length >= HeaderBytes && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content) is not null));
+
+    public static byte[] OfAlias(ReadOnlySpan<byte> index) => [Alias, .. new byte[sizeof(long)], .. index];
+
+    public static byte[] OfIndex(ReadOnlySpan<byte> definition, LogIndex buildingSince)
+    {
+        byte[] entry = [Index, .. new byte[sizeof(long)], .. definition];
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(1), buildingSince.Value);
+        return entry;
+    }
+}

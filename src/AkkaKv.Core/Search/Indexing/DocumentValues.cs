@@ -1,0 +1,170 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Geo;
+using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// The values that one document has for the fields of an index, checked and converted. As in Redis, a document with one invalid value is
+/// not indexed at all. An instance is reused for many documents.
+/// </summary>
+internal sealed class DocumentValues
+{
+    /// <summary>The most bytes of one document's values. Finding the words of that much text takes about 100 ms, in one piece.</summary>
+    public const int BytesMax = 4 * 1024 * 1024;
+
+    private const int RetainedBytesMax = 64 * 1024;
+
+    /// <summary>For each field, where its values end and whether the document has it.</summary>
+    private readonly List<(int End, bool IsPresent)> _fields = [];
+
+    private ArrayBufferWriter<byte> _values = new();
+
+    /// <summary>The work of the last <see cref="Read"/>, in elements.</summary>
+    public long Work { get; private set; }
+
+    /// <summary>
+    /// Returns the values of a field. Strings have their lengths before them. Numbers and points are 8 bytes that sort like their values,
+    /// and vectors are as <see cref="VectorFormat"/> stores them.
+    /// </summary>
+    public ReadOnlySpan<byte> Of(IndexField field) =>
+        _fields.Count == 0 ? [] : _values.WrittenSpan[(field.Ordinal == 0 ? 0 : _fields[field.Ordinal - 1].End).._fields[field.Ordinal].End];
+
+    /// <summary>Returns true if there is a document, and it lacks the field.</summary>
+    public bool IsMissing(IndexField field) => _fields.Count > 0 && !_fields[field.Ordinal].IsPresent;
+
+    /// <summary>Forgets the document. No field has values then.</summary>
+    public void Clear()
+    {
+        _fields.Clear();
+        Work = 0;
+        if (_values.Capacity > RetainedBytesMax) _values = new ArrayBufferWriter<byte>();
+        else _values.ResetWrittenCount();
+    }
+
+    /// <summary>Reads a document. Returns null, or the reason why it cannot be indexed; no field has values then.</summary>
+    public string? Read(IndexDefinition definition, CollectionItem document)
+    {
+        Clear();
+        var budget = new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
+        string? problem = null;
+        for (var i = 0; i < definition.Fields.Count && problem is null; i++)
+        {
+            var field = definition.Fields[i];
+            var isPresent = false;
+            if (!field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable))
+            {
+                problem = field.Path.Json is { } path
+                    ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
+                    : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), out isPresent);
+            }
+
+            if (budget.IsExhausted) problem = "its path visits too many values";
+            if (problem is not null) problem = $"field '{Errors.Quote(field.Name)}': {problem}";
+            _fields.Add((_values.WrittenCount, isPresent));
+        }
+
+        var work = budget.Elements + (_values.WrittenCount / 8) + (16L * _fields.Count);
+        if (problem is not null) Clear();
+        Work = work;
+        return problem;
+    }
+
+    /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>
+    private static bool TryParsePoint(ReadOnlySpan<byte> text, out Coordinates point)
+    {
+        point = default;
+        var end = text.IndexOfAny(", "u8);
+        if (end < 0 || !FloatText.TryParse(text[..end], out var longitude)) return false;
+        if (!FloatText.TryParse(text[(end + 1)..].Trim((byte)' '), out var latitude)) return false;
+        point = new Coordinates(longitude, latitude);
+        return point.IsValid;
+    }
+
+    private string? ReadHash(IndexField field, HashValue hash, out bool isPresent)
+    {
+        var cursor = hash.Find(field.Path.Text);
+        isPresent = cursor.IsFound;
+        if (!isPresent) return null;
+        if (field.Kind == FieldKind.Numeric) return FloatText.TryParse(cursor.Value, out var number) ? Add(number) : "Invalid numeric value";
+        if (field.Vector is not { } format) return AddString(field, cursor.Value);
+        if (cursor.Value.Length != format.BlobBytes) return $"the vector has {cursor.Value.Length} bytes instead of {format.BlobBytes}";
+        return EndVector(format, format.TryConvert(cursor.Value, _values.GetSpan(format.StoredBytes)[..format.StoredBytes]));
+    }
+
+    /// <summary>A path may match several values, and each may be an array of values. Nulls are skipped.</summary>
+    private string? ReadJson(IndexField field, JsonTree document, JsonPath path, out bool isPresent)
+    {
+        var matches = JsonPathEvaluator.Select(document, path);
+        isPresent = matches.Count > 0;
+        foreach (var match in matches)
+        {
+            var isList = match.Kind == JsonKind.Array && (field.Vector is null || document.FindElement(match, 0)?.Kind != JsonKind.Number);
+            if (!isList && AddJson(field, document, match) is { } problem) return problem;
+            if (!isList) continue;
+            foreach (var element in document.ChildrenOf(match))
+                if (AddJson(field, document, element) is { } invalid) return invalid;
+        }
+
+        return null;
+    }
+
+    private string? AddJson(IndexField field, JsonTree document, in JsonNode node) => (field.Kind, node.Kind) switch
+    {
+        (_, JsonKind.Null) => null,
+        (FieldKind.Numeric, JsonKind.Number) => document.Budget.Visit(JsonNumber.Cost) ? Add(node.Number.Real) : null,
+        (FieldKind.Tag, JsonKind.Boolean) => AddString(field, node.Text),
+        (FieldKind.Tag or FieldKind.Text or FieldKind.Geo, JsonKind.String) =>
+            AddString(field, JsonString.ContentOf(node.Text, document.Budget)),
+        (FieldKind.Vector, JsonKind.Array) => AddVector(field.Vector!, document, node),
+        _ => $"Invalid JSON type: {node.TypeName}",
+    };
+
+    private string? AddVector(VectorFormat format, JsonTree document, in JsonNode array)
+    {
+        var stored = _values.GetSpan(format.StoredBytes)[..format.StoredBytes];
+        var count = 0;
+        foreach (var element in document.ChildrenOf(array))
+        {
+            if (element.Kind != JsonKind.Number) return $"Invalid JSON type in a vector: {element.TypeName}";
+            if (count < format.Dimensions && document.Budget.Visit(JsonNumber.Cost)) format.Set(stored, count, element.Number.Real);
+            count++;
+        }
+
+        return count == format.Dimensions
+            ? EndVector(format, format.TryFinish(stored))
+            : $"the vector has {count} dimensions instead of {format.Dimensions}";
+    }
+
+    private string? EndVector(VectorFormat format, bool isFinite)
+    {
+        if (!isFinite) return "the vector has a component that is not a finite number of its type";
+        _values.Advance(format.StoredBytes);
+        return CheckRoom(0);
+    }
+
+    private string? AddString(IndexField field, ReadOnlySpan<byte> text)
+    {
+        if (field.Kind == FieldKind.Geo)
+            return TryParsePoint(text, out var point) ? Add((ulong)point.ToScore()) : "Invalid geo string";
+        if (CheckRoom(text.Length) is { } problem) return problem;
+        _values.WriteCounted(text);
+        return null;
+    }
+
+    private string? Add(double number) => Add(SortedSetValue.NumberOf(number));
+
+    private string? Add(ulong number)
+    {
+        BinaryPrimitives.WriteUInt64BigEndian(_values.GetSpan(sizeof(ulong)), number);
+        _values.Advance(sizeof(ulong));
+        return CheckRoom(0);
+    }
+
+    private string? CheckRoom(int bytes) =>
+        _values.WrittenCount + (long)bytes > BytesMax ? $"the indexed values of a document may have at most {BytesMax} bytes" : null;
+}

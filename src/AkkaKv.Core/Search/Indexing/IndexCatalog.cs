@@ -1,0 +1,107 @@
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>An index as the <see cref="IndexTable"/> lists it.</summary>
+/// <param name="BuildingSince">See <see cref="IndexEntry.BuildingSince"/>.</param>
+internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex BuildingSince);
+
+/// <summary>
+/// Gives each definition of the <see cref="IndexTable"/> a <see cref="LiveIndex"/> on database 0. It compares the two when an entry ends,
+/// so commands, rollbacks, restores and snapshots need not tell it anything. Used by the thread that applies entries.
+/// </summary>
+internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, IndexMaintainer maintainer)
+{
+    private readonly PagePool _pages = new();
+
+    /// <summary>The indexes of each name. Within an entry there may be several, so that a rollback needs no new build.</summary>
+    private readonly Dictionary<byte[], List<LiveIndex>>.AlternateLookup<ReadOnlySpan<byte>> _live = comparer.NewMap<List<LiveIndex>>();
+
+    /// <summary>All indexes that observe a table, including dropped ones that queries are still reading.</summary>
+    private readonly List<LiveIndex> _attached = [];
+
+    private readonly List<LiveIndex> _dropped = [];
+
+    /// <summary>The indexes by their names and aliases; null until the first <see cref="Refresh"/>. Replaced, never modified.</summary>
+    private volatile Dictionary<byte[], ListedIndex>? _published;
+
+    private (Item? Definitions, KeyTable? Table) _source;
+
+    /// <summary>The indexes as of the last <see cref="Refresh"/>.</summary>
+    public IReadOnlyList<ListedIndex> All { get; private set; } = [];
+
+    /// <summary>False in a state that has just been loaded. For any thread.</summary>
+    public bool IsPublished => _published is not null;
+
+    /// <summary>Finds an index by its name or an alias, as of the last <see cref="Refresh"/>. For any thread.</summary>
+    public ListedIndex? Find(ReadOnlySpan<byte> name) =>
+        _published?.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var index) == true ? index : null;
+
+    /// <summary>Returns the index for an entry of the table, which may have been written by the current command.</summary>
+    public LiveIndex Get(ReadOnlySpan<byte> name, IndexEntry entry)
+    {
+        var table = databases.First.Table;
+        if (!_live.TryGetValue(name, out var indexes)) _live[name] = indexes = [];
+        foreach (var known in indexes)
+            if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
+
+        var index = new LiveIndex(entry.Content.ToArray(), table, comparer, _pages);
+        ((PrefixRouter)(table.Observer ??= new PrefixRouter(comparer, maintainer))).Add(index);
+        indexes.Add(index);
+        _attached.Add(index);
+        _source = default;
+        return index;
+    }
+
+    /// <summary>Follows the table. Returns true if the indexes may have changed.</summary>
+    public bool Refresh()
+    {
+        if (_dropped.Count > 0) _dropped.RemoveAll(TryDetach);
+        var scripts = databases.Find(Databases.ScriptDatabase)?.Table;
+        var definitions = scripts?.Find(IndexTable.Name, scripts.Hash(IndexTable.Name), ItemAccess.Copy) as CollectionItem;
+        if (_source == (definitions, databases.First.Table)) return false;
+
+        var (table, published) = (HashValue.Of(definitions?.Elements ?? default, null, timestamp: 0), comparer.NewMap<ListedIndex>());
+        var all = new List<ListedIndex>();
+        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            var name = NameTree.At(cursor);
+            if (new IndexEntry(cursor.Value) is { IsAlias: false } entry)
+                all.Add(published[name] = new ListedIndex(name.ToArray(), Get(name, entry), entry.BuildingSince));
+        }
+
+        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (table.Resolve(NameTree.At(cursor)) is { IsFound: true } index)
+                published[NameTree.At(cursor)] = published[NameTree.At(index)];
+        }
+
+        (All, _published, _source) = (all, published.Dictionary, (definitions, databases.First.Table));
+        DropUnlisted();
+        return true;
+    }
+
+    private void DropUnlisted()
+    {
+        _live.Dictionary.Clear();
+        foreach (var listed in All) _live[listed.Name] = [listed.Index];
+        foreach (var index in _attached.Except(All.Select(static listed => listed.Index)).Except(_dropped).ToList())
+        {
+            index.IsDropped = true;
+            index.Discard();
+            _dropped.Add(index);
+        }
+
+        _dropped.RemoveAll(TryDetach);
+    }
+
+    private bool TryDetach(LiveIndex dropped)
+    {
+        if (dropped.HasReaders) return false;
+        var router = (PrefixRouter)dropped.Table.Observer!;
+        router.Remove(dropped);
+        if (router.IsEmpty) dropped.Table.Observer = null;
+        return _attached.Remove(dropped);
+    }
+}

@@ -1,0 +1,178 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Decides when the indexes of one replica are updated and built (rule R34): within a budget at the end of each entry, in steps between
+/// entries, and completely before a query in the log. Used by the thread that applies entries, apart from the members that say otherwise.
+/// </summary>
+internal sealed class IndexMaintainer
+{
+    /// <summary>An entry may write this many bytes of documents, old and new, before its queries pay for indexing them.</summary>
+    private const long FreeBytes = 2 * Limits.EntryBytesTarget;
+
+    /// <summary>Off the replica's thread, a backlog with this many bytes of previous documents is worked off at once.</summary>
+    private const long BacklogBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
+    private const int ReserveDivisor = 16;
+
+    private readonly Databases _databases;
+
+    /// <summary>The indexes that may have a backlog, or are not published.</summary>
+    private readonly List<LiveIndex> _changed = [];
+
+    /// <summary>The indexes that were not built when they were last looked at.</summary>
+    private readonly List<ListedIndex> _unbuilt = [];
+
+    /// <summary>The indexes that the <see cref="IndexTable"/> lists as being built.</summary>
+    private List<ListedIndex> _unannounced = [];
+
+    private long _memoryBytes;
+    private bool _isOffThread;
+    private bool _mustRecount;
+    private volatile bool _lacksMemory;
+
+    public IndexMaintainer(Databases databases, KeyHash hash) =>
+        (_databases, Catalog) = (databases, new IndexCatalog(databases, new KeyComparer(hash), this));
+
+    public IndexCatalog Catalog { get; }
+
+    public IndexPace Pace { get; set; } = IndexPace.Default;
+
+    public IndexRoom Room { get; set; } = IndexRoom.Unlimited;
+
+    /// <summary>The memory of all indexes, as far as they are built. For any thread.</summary>
+    public long MemoryBytes => Volatile.Read(ref _memoryBytes);
+
+    /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
+    public bool LacksMemory => _lacksMemory;
+
+    /// <summary>
+    /// The bytes of documents that the current entry has written, and for whose indexing no query has paid. It is the same on all replicas,
+    /// however far their builds have come.
+    /// </summary>
+    public long UnpaidBytes { get; private set; }
+
+    /// <summary>True if an entry has left work that its budget did not cover.</summary>
+    public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
+
+    /// <summary>True if a query in the log may have to finish a long build first.</summary>
+    public bool HasLongBuild => (_unbuilt.Count > 0 || (!Catalog.IsPublished && Refresh() && _unbuilt.Count > 0)) && !IsTableSmall;
+
+    /// <summary>The indexes that this server has built, but the <see cref="IndexTable"/> does not list as built.</summary>
+    public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Where(static one => one.Index.IsBuilt);
+
+    private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
+
+    /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
+    public void BeginEntry(bool isOffThread)
+    {
+        if (!Catalog.IsPublished) Refresh();
+        (UnpaidBytes, _isOffThread) = (-FreeBytes, isOffThread);
+    }
+
+    /// <param name="mayBuild">False while an old log is replayed, which is faster without indexes.</param>
+    public void EndEntry(bool mayBuild)
+    {
+        Refresh();
+        Advance(_isOffThread ? long.MaxValue : Pace.EntryWork, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
+    }
+
+    /// <summary>Does a little work between entries. Returns false if there was none.</summary>
+    public bool Step(bool mayBuild)
+    {
+        Refresh();
+        return Advance(Pace.StepWork, mayBuild);
+    }
+
+    /// <summary>Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>.</summary>
+    public void Complete(LiveIndex index)
+    {
+        var work = long.MaxValue;
+        foreach (var changed in _changed) Work(changed, ref work, builds: false);
+        if (!index.IsCurrent) Work(index, ref work, builds: true);
+        UnpaidBytes = Math.Min(UnpaidBytes, 0);
+    }
+
+    /// <summary>Frees an index, which is then built again if it still exists.</summary>
+    public void Discard(LiveIndex index)
+    {
+        var before = index.Content.MemoryBytes;
+        index.Discard();
+        Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
+        _mustRecount = true;
+    }
+
+    /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
+    public void OnChanging(LiveIndex index, Item? old, Item? item)
+    {
+        var document = (item ?? old)!;
+        if (!index.IsDropped) UnpaidBytes += (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0);
+
+        // A queued key's item may be half changed.
+        var work = long.MaxValue;
+        if (_isOffThread && index.BacklogBytes > BacklogBytesMax && !index.IsQueued(document.Key)) Work(index, ref work, builds: false);
+        if (index.BacklogBytes > BacklogBytesMax && index.BacklogBytes > Room.All - _memoryBytes) Discard(index);
+
+        index.OnChanging(document.Key, document.Hash, old);
+        NoteBacklog(index);
+    }
+
+    private void NoteBacklog(LiveIndex index)
+    {
+        if (index.IsScheduled || !index.HasBacklog) return;
+        index.IsScheduled = true;
+        _changed.Add(index);
+    }
+
+    private bool Refresh()
+    {
+        if (!Catalog.Refresh() && !_mustRecount) return false;
+        _mustRecount = false;
+        _unbuilt.Clear();
+        _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
+        _unannounced = [.. Catalog.All.Where(static listed => listed.BuildingSince != LogIndex.Zero)];
+        Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
+        return true;
+    }
+
+    /// <summary>Works off backlogs, continues builds, and publishes what is current. Returns false if there was nothing to do.</summary>
+    private bool Advance(long workMax, bool mayBuild)
+    {
+        if (_changed.Count == 0 && _unbuilt.Count == 0) return false;
+        var work = workMax;
+        foreach (var index in _changed)
+        {
+            Work(index, ref work, builds: false);
+            if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
+            index.Publish();
+            index.IsScheduled = index.HasBacklog;
+        }
+
+        _changed.RemoveAll(static index => !index.IsScheduled);
+        var lacksMemory = false;
+        foreach (var (_, index, buildingSince) in _unbuilt)
+        {
+            var room = Math.Min(Room.All - (Room.All / ReserveDivisor), buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
+            var fits = _memoryBytes <= room || index.Table.Count == 0;
+            lacksMemory |= !fits;
+            if (mayBuild && fits && work > 0) Work(index, ref work, builds: true);
+            NoteBacklog(index);
+            index.Publish();
+        }
+
+        _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);
+        _lacksMemory = lacksMemory;
+        return work < workMax;
+    }
+
+    private void Work(LiveIndex index, ref long work, bool builds)
+    {
+        if (!builds && !index.HasBacklog) return;
+        var before = index.Content.MemoryBytes;
+        if (builds) index.Build(ref work);
+        else index.Update(ref work);
+        Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
+    }
+}

@@ -1,0 +1,174 @@
+using System.Diagnostics.CodeAnalysis;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Keeps one index in step with one key table (rule R34). A write only queues its key with the previous document, and
+/// <see cref="Update"/> works off the queue. The build queues the existing keys, partition by partition. A version is published only when
+/// nothing is left to do, and withdrawn by the next write, so no query sees an index that lags.
+/// </summary>
+/// <remarks>
+/// Indexed documents are pinned, so that the previous version of a large one is still intact when it is written. Used by the thread that
+/// applies entries, apart from the members that say otherwise.
+/// </remarks>
+internal sealed class LiveIndex
+{
+    /// <summary>The cost of looking at one key during the build, in elements.</summary>
+    private const int KeyCost = 16;
+
+    private const int RetainedKeysMax = 16 * 1024;
+
+    private readonly TreeWriter _writer;
+    private readonly Queue<byte[]> _queue = [];
+
+    /// <summary>Maps the queued keys to the documents that the index has for them.</summary>
+    private readonly Dictionary<byte[], CollectionItem?>.AlternateLookup<ReadOnlySpan<byte>> _previous;
+
+    private DocumentUpdate _update;
+    private SupersededDocument _superseded = new(null);
+    private volatile IndexVersion? _published;
+    private volatile bool _isBuilt;
+
+    /// <summary>The keys of this and later partitions are not indexed yet, so their writes need no attention.</summary>
+    private volatile int _nextPartition;
+
+    public LiveIndex(byte[] encoded, KeyTable table, KeyComparer comparer, PagePool pages)
+    {
+        (Encoded, Definition, Table, Comparer) = (encoded, DefinitionCodec.Decode(encoded)!, table, comparer);
+        (_writer, _previous) = (new TreeWriter(pages), comparer.NewMap<CollectionItem?>());
+        Discard();
+    }
+
+    /// <summary>The stored form of the <see cref="Definition"/>.</summary>
+    public byte[] Encoded { get; }
+
+    public IndexDefinition Definition { get; }
+
+    public KeyTable Table { get; }
+
+    public KeyComparer Comparer { get; }
+
+    /// <summary>The writer's version, which is consistent only if the index <see cref="IsCurrent"/>.</summary>
+    public IndexContent Content { get; private set; }
+
+    /// <summary>The version for queries outside the log; null while there is work to do. For any thread.</summary>
+    public IndexVersion? Published => _published;
+
+    /// <summary>True once all existing keys have been indexed. For any thread.</summary>
+    public bool IsBuilt => _isBuilt;
+
+    /// <summary>The share of the keys that the build has passed. For any thread.</summary>
+    public double Progress => (double)_nextPartition / KeyTable.PartitionCount;
+
+    /// <summary>True once the index no longer exists. It then only serves the queries that are still running.</summary>
+    public bool IsDropped { get; set; }
+
+    /// <summary>True while the <see cref="IndexMaintainer"/> lists the index as changed.</summary>
+    public bool IsScheduled { get; set; }
+
+    public bool HasBacklog => _queue.Count > 0 || !_update.IsDone;
+
+    /// <summary>The memory of the queued documents.</summary>
+    public long BacklogBytes { get; private set; }
+
+    public bool IsCurrent => _nextPartition == KeyTable.PartitionCount && !HasBacklog;
+
+    /// <summary>True if a query may still be reading a withdrawn version.</summary>
+    public bool HasReaders
+    {
+        get
+        {
+            _writer.EndBorrows();
+            return _writer.HasBorrowers;
+        }
+    }
+
+    public bool IsQueued(ReadOnlySpan<byte> key) => _previous.ContainsKey(key);
+
+    /// <summary>Notes that a key with one of the prefixes is about to change.</summary>
+    /// <param name="old">The key's item, if that is a document.</param>
+    public void OnChanging(ReadOnlySpan<byte> key, ulong hash, Item? old)
+    {
+        Withdraw();
+        var (hasReaders, mustQueue) = (HasReaders, KeyTable.NumberOf(hash) < _nextPartition && !IsQueued(key));
+        if (!hasReaders && !mustQueue) return;
+        var previous = old is null ? null : (CollectionItem)Table.Heap.Read(old.Location.Address, hash)!.Pin();
+        if (hasReaders && previous is not null) _superseded = _superseded.Append(previous);
+        if (mustQueue) Enqueue(previous?.KeyArray ?? key.ToArray(), previous);
+    }
+
+    /// <summary>Works off the queue, until it is empty or the work is used up.</summary>
+    /// <param name="work">The elements that may be visited, which it reduces.</param>
+    public void Update(ref long work)
+    {
+        _writer.EndBorrows();
+        for (_update.Continue(ref work); work > 0 && _queue.TryDequeue(out var key); _update.Continue(ref work))
+        {
+            _previous.Dictionary.Remove(key, out var previous);
+            BacklogBytes -= previous?.MemoryBytes ?? 0;
+            var item = Table.Find(key, previous?.Hash ?? Table.Hash(key), ItemAccess.View);
+            _update.Begin(previous, item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null, ref work);
+        }
+
+        if (HasBacklog || _queue.Capacity <= RetainedKeysMax) return;
+        _queue.TrimExcess();
+        _previous.Dictionary.TrimExcess();
+    }
+
+    /// <summary>Like <see cref="Update"/>, and then continues with the existing keys.</summary>
+    public void Build(ref long work)
+    {
+        var items = new List<Item>();
+        for (Update(ref work); work > 0 && _nextPartition < KeyTable.PartitionCount; work--)
+        {
+            if (Table.PartitionAt(_nextPartition++) is not { } partition) continue;
+            items.Clear();
+            partition.CopyTo(items, ItemAccess.View);
+            work -= KeyCost * items.Count;
+            foreach (var item in items)
+                if (Definition.Covers(item)) Enqueue(item.Key.ToArray(), null);
+            Update(ref work);
+        }
+    }
+
+    /// <summary>Opens the index to queries outside the log, if it is current. Must not be called in the middle of an entry.</summary>
+    public void Publish()
+    {
+        if (!IsCurrent || _published is not null) return;
+        _published = new IndexVersion(Content.Clone(), _superseded);
+        _isBuilt = true;
+    }
+
+    /// <summary>Frees the index's memory. The build starts over; running queries are not disturbed.</summary>
+    [MemberNotNull(nameof(Content), nameof(_update))]
+    public void Discard()
+    {
+        Withdraw();
+        (_isBuilt, _nextPartition, BacklogBytes) = (false, 0, 0);
+        _queue.Clear();
+        _previous.Dictionary.Clear();
+        Content = new IndexContent(Definition);
+        _update = new DocumentUpdate(Content, Comparer.Hash, _writer);
+
+        // The new trees have no published version, and the writer must not keep the old one alive.
+        _writer.SetItem(null);
+        _writer.Acquire();
+    }
+
+    private void Withdraw()
+    {
+        if (_published is not { } version) return;
+        _published = null;
+        _writer.SetItem(version);
+        _writer.Acquire();
+    }
+
+    private void Enqueue(byte[] key, CollectionItem? previous)
+    {
+        _previous.Dictionary.Add(key, previous);
+        _queue.Enqueue(key);
+        BacklogBytes += previous?.MemoryBytes ?? 0;
+    }
+}

@@ -1,0 +1,53 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Finds the indexes that a change of one table concerns. It looks up the start of the key once for each length that a prefix has, so a
+/// write is no slower when every tenant has an index.
+/// </summary>
+internal sealed class PrefixRouter(KeyComparer comparer, IndexMaintainer maintainer) : ITableObserver
+{
+    private readonly Dictionary<byte[], List<LiveIndex>>.AlternateLookup<ReadOnlySpan<byte>> _indexes = comparer.NewMap<List<LiveIndex>>();
+
+    /// <summary>The number of prefixes of each length.</summary>
+    private readonly SortedList<int, int> _lengths = [];
+
+    public bool IsEmpty => _lengths.Count == 0;
+
+    public void Add(LiveIndex index)
+    {
+        foreach (var prefix in index.Definition.Prefixes)
+        {
+            if (!_indexes.TryGetValue(prefix, out var indexes)) _indexes[prefix] = indexes = [];
+            indexes.Add(index);
+            _lengths[prefix.Length] = _lengths.GetValueOrDefault(prefix.Length) + 1;
+        }
+    }
+
+    public void Remove(LiveIndex index)
+    {
+        foreach (var prefix in index.Definition.Prefixes)
+        {
+            _indexes[prefix].Remove(index);
+            if (_indexes[prefix].Count == 0) _indexes.Remove(prefix);
+            if (--_lengths[prefix.Length] == 0) _lengths.Remove(prefix.Length);
+        }
+    }
+
+    public void OnChanging(Item? old, Item? item)
+    {
+        if (old?.Type is not (ItemType.Hash or ItemType.Json) && item?.Type is not (ItemType.Hash or ItemType.Json)) return;
+        var key = (item ?? old)!.Key;
+        for (var i = 0; i < _lengths.Count && _lengths.GetKeyAtIndex(i) is var length && length <= key.Length; i++)
+        {
+            if (!_indexes.TryGetValue(key[..length], out var indexes)) continue;
+            foreach (var index in indexes)
+            {
+                var type = index.Definition.KeyType;
+                var (before, after) = (old?.Type == type ? old : null, item?.Type == type ? item : null);
+                if ((after ?? before) is not null) maintainer.OnChanging(index, before, after);
+            }
+        }
+    }
+}

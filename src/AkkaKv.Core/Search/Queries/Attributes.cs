@@ -1,0 +1,50 @@
+using System.Text;
+using AkkaKv.Core.Operations;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>Parses the attributes of a clause: <c>=&gt;{$name: value; ...}</c>.</summary>
+internal static class Attributes
+{
+    public const string DistanceName = "yield_distance_as";
+
+    public static readonly string[] OfText = ["weight"];
+    public static readonly string[] OfRange = [DistanceName, "epsilon", "weight"];
+
+    /// <summary>Those that tune an approximate search do not affect an exact one.</summary>
+    public static readonly string[] OfNearest = [DistanceName, "ef_runtime", "hybrid_policy", "batch_size", "shard_k_ratio", "weight"];
+
+    /// <summary>Returns true if attributes are next. The reader is a copy, so nothing is taken.</summary>
+    public static bool Follow(QueryReader reader) => reader.TryTake("=>"u8) && reader.Peek() == '{';
+
+    /// <summary>Returns the values by their names in lower case.</summary>
+    public static SortedList<string, byte[]> Read(ref QueryReader reader, string[] allowed)
+    {
+        var attributes = new SortedList<string, byte[]>(StringComparer.Ordinal);
+        reader.Expect("=>"u8);
+        reader.Expect("{"u8);
+        while (reader.Peek() is not ('}' or -1))
+        {
+            reader.Expect("$"u8);
+            var name = ReadName(ref reader, allowed);
+            reader.Expect(":"u8);
+            attributes[name] = reader.TakeValue().ToArray();
+            if (attributes[name].Length == 0) reader.Fail("expected a value");
+            if (!reader.TryTake(";"u8)) break;
+        }
+
+        reader.Expect("}"u8);
+        return attributes;
+    }
+
+    /// <summary>Takes a word that must be one of some names, and returns it in lower case.</summary>
+    public static string ReadName(ref QueryReader reader, string[] allowed)
+    {
+        var start = reader.At;
+        var word = reader.TakeWord("the name of an attribute");
+        foreach (var name in allowed)
+            if (Ascii.EqualsIgnoreCase(word, name)) return name;
+        reader.FailAt(start, $"Invalid attribute {Errors.Quote(word)}", $"expected one of {string.Join(", ", allowed)}");
+        return "";
+    }
+}

@@ -1,0 +1,21 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>The arguments of a command that decide what the text of its query means.</summary>
+internal sealed class QueryOptions
+{
+    /// <summary>From 2 on, operators bind as usual. From 3 on, replies list all matches of a JSON path.</summary>
+    public int Dialect { get; set; } = 1;
+
+    /// <summary>The values of PARAMS, by their names in Latin-1.</summary>
+    public SortedDictionary<string, byte[]> Parameters { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The TEXT fields in which a word without a field is looked for; null for all.</summary>
+    public List<IndexField>? InFields { get; set; }
+
+    public bool KeepsStopWords { get; set; }
+}
+
+/// <summary>A parsed query.</summary>
+/// <param name="Nearest">The KNN clause; null if there is none.</param>
+/// <param name="Distances">The distances that replies show.</param>
+internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<VectorDistances> Distances);

@@ -1,0 +1,63 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>Parses the clauses that search vectors.</summary>
+internal static class VectorSyntax
+{
+    private const string NeedsDialect = "vector queries need DIALECT 2";
+
+    /// <summary>Takes <c>=&gt;[KNN count @field $vector [name value ...] [AS name]]</c>, and its attributes.</summary>
+    public static Nearest? ReadNearest(ref QueryReader reader, IndexDefinition definition, int dialect)
+    {
+        if (dialect == 1) reader.Fail(NeedsDialect);
+        reader.Expect("=>"u8);
+        reader.Expect("["u8);
+        if (!reader.TryTakeKeyword("KNN"u8)) reader.Fail("expected KNN");
+        var (countAt, count) = (reader.At, reader.TakeNumber());
+        if (count is not (>= 0 and < long.MaxValue) || count != Math.Truncate(count))
+            reader.FailAt(countAt, "Syntax error", "expected the number of neighbours");
+        reader.PeekValue();
+        var start = reader.At;
+        var field = new FieldSyntax(FieldSyntax.ReadName(ref reader, definition, isLenient: false), start, IsLenient: false);
+        var distances = ReadVector(ref reader, field, double.PositiveInfinity);
+        byte[]? name = null;
+        while (reader.PeekValue() is not (']' or -1))
+        {
+            var isName = reader.TryTakeKeyword("AS"u8) || Attributes.ReadName(ref reader, Attributes.OfNearest) == Attributes.DistanceName;
+            var value = reader.TakeValue();
+            if (value.IsEmpty) reader.Fail("expected a value");
+            if (isName) name = value.ToArray();
+        }
+
+        reader.Expect("]"u8);
+        if (Attributes.Follow(reader))
+            name = Attributes.Read(ref reader, Attributes.OfNearest).GetValueOrDefault(Attributes.DistanceName) ?? name;
+        distances?.Name = name ?? [.. "__"u8, .. distances.Field.Name, .. "_score"u8];
+        return distances is null ? null : new Nearest(distances, (long)count);
+    }
+
+    /// <summary>Takes the radius and the vector after <c>VECTOR_RANGE</c>.</summary>
+    public static QueryNode ReadRange(ref QueryReader reader, FieldSyntax field)
+    {
+        if (field.IsLenient) reader.Fail(NeedsDialect);
+        var (start, radius) = (reader.At, reader.TakeNumber());
+        if (radius < 0) reader.FailAt(start, "Syntax error", "the radius must not be negative");
+        return ReadVector(ref reader, field, radius) is { } distances ? new VectorRangeNode(distances) : new OrNode([]);
+    }
+
+    private static VectorDistances? ReadVector(ref QueryReader reader, FieldSyntax syntax, double radius)
+    {
+        const string Invalid = "Error parsing vector similarity query";
+
+        reader.PeekValue();
+        var start = reader.At;
+        var blob = reader.TakeParameter();
+        if (syntax.Require(ref reader, FieldKind.Vector) is not { Vector: { } format } field || reader.Error is not null) return null;
+        var vector = new byte[format.StoredBytes];
+        var expected = format.BlobBytes;
+        if (blob.Length != expected)
+            reader.FailAt(start, Invalid, $"query vector blob size ({blob.Length}) does not match index's expected size ({expected})");
+        else if (reader.Budget.Allocate(vector.Length) && !format.TryConvert(blob, vector))
+            reader.FailAt(start, Invalid, "a component of the vector is not a finite number");
+        return new VectorDistances(field, vector) { Radius = radius };
+    }
+}

@@ -1,0 +1,101 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>Parses what a query looks for in TEXT and TAG fields.</summary>
+internal static class WordSyntax
+{
+    /// <summary>Returns the length of a decimal number at the start of a text. Redis takes one as a word, with its sign and point.</summary>
+    public static int NumberLength(ReadOnlySpan<byte> text)
+    {
+        var sign = text.StartsWith((byte)'-') ? 1 : 0;
+        var whole = sign + Digits(text[sign..]);
+        if (whole == sign) return 0;
+        return text[whole..] is [(byte)'.', .. var rest] && Digits(rest) is > 0 and var fraction ? whole + 1 + fraction : whole;
+    }
+
+    /// <summary>Returns true if a word without a wildcard is next. The reader is a copy, so nothing is taken.</summary>
+    public static bool IsPlainWordNext(QueryReader reader) =>
+        reader.Peek() >= 0 && LengthOfWord(reader.Rest) is > 0 and var length && !reader.Rest[length..].StartsWith((byte)'*');
+
+    /// <summary>Takes a word, a pattern or a parameter. Returns null for a stop word.</summary>
+    /// <param name="stopWords">Null to ignore none.</param>
+    public static TermPattern? Read(ref QueryReader reader, StopWords? stopWords)
+    {
+        if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return wildcard;
+        if (reader.Rest.StartsWith((byte)'%')) reader.Fail("fuzzy terms are not supported");
+        var isSuffix = reader.TryTakeAdjacent("*"u8);
+        var (isQuoted, isParameter) = (reader.Rest.StartsWith((byte)'"'), reader.Rest.StartsWith((byte)'$'));
+        var text = isQuoted ? ReadQuoted(ref reader) : isParameter ? reader.TakeParameter() : ReadWord(ref reader);
+        var pattern = PatternOf(Terms.Of(text), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
+        return pattern.Kind == PatternKind.Exact && !isParameter && stopWords?.Contains(pattern.Text) == true ? null : pattern;
+    }
+
+    /// <summary>
+    /// Takes one of the tags between braces. Redis refuses or drops some punctuation that is not escaped; here it is part of the tag.
+    /// </summary>
+    public static TermPattern ReadTag(ref QueryReader reader, bool keepsCase)
+    {
+        reader.CountTerm();
+        reader.SkipSpace();
+        if (TryReadWildcard(ref reader, keepsCase) is { } wildcard) return wildcard;
+        var isSuffix = reader.TryTakeAdjacent("*"u8);
+        var text = reader.Rest switch
+        {
+            [(byte)'"', ..] => Words.Unescape(reader.TakeQuoted()),
+            [(byte)'$', ..] => reader.TakeParameter(),
+            _ => ReadBareTag(ref reader),
+        };
+        return PatternOf(Terms.Of(text, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
+    }
+
+    private static TermPattern PatternOf(byte[] term, bool isSuffix, bool isPrefix) =>
+        new(isSuffix ? (isPrefix ? PatternKind.Infix : PatternKind.Suffix) : isPrefix ? PatternKind.Prefix : PatternKind.Exact, term);
+
+    /// <summary>Takes <c>w'glob'</c>, which may be inside double quotes.</summary>
+    private static TermPattern? TryReadWildcard(ref QueryReader reader, bool keepsCase)
+    {
+        var isQuoted = reader.Rest.StartsWith("\"w'"u8);
+        if (!isQuoted && !reader.Rest.StartsWith("w'"u8)) return null;
+        reader.Take(isQuoted ? 2 : 1);
+        var pattern = TermPattern.OfWildcard(Terms.Of(reader.TakeQuoted(), keepsCase));
+        if (isQuoted) reader.Expect("\""u8);
+        return pattern;
+    }
+
+    private static ReadOnlySpan<byte> ReadWord(scoped ref QueryReader reader)
+    {
+        var word = reader.Take(LengthOfWord(reader.Rest));
+        if (word.IsEmpty) reader.Fail("expected a word, a field or '('");
+        return Words.Unescape(word);
+    }
+
+    private static ReadOnlySpan<byte> ReadQuoted(scoped ref QueryReader reader)
+    {
+        var start = reader.At;
+        var words = new Words(reader.TakeQuoted());
+        var first = words.MoveNext() ? words.Current.ToArray() : [];
+        if (words.MoveNext()) reader.FailAt(start, "Syntax error", "phrases are not supported");
+        return first;
+    }
+
+    /// <summary>The tag ends before the spaces, and the one asterisk, that precede a bar or a brace.</summary>
+    private static ReadOnlySpan<byte> ReadBareTag(scoped ref QueryReader reader)
+    {
+        var rest = reader.Rest;
+        var (length, before) = (0, 0);
+        for (var at = 0; at < rest.Length && rest[at] is not ((byte)'|' or (byte)'}' or (byte)'{'); at++)
+        {
+            if (rest[at] <= ' ') continue;
+            before = rest[at] == '*' ? at : -1;
+            if (rest[at..] is [(byte)'\\', _, ..]) at++;
+            length = at + 1;
+        }
+
+        if (length == 0 || before == 0) reader.Fail("expected a tag");
+        return length == 0 || before == 0 ? [] : Words.Unescape(reader.Take(before > 0 ? before : length));
+    }
+
+    private static int LengthOfWord(ReadOnlySpan<byte> text) => Math.Max(Words.LengthAt(text), NumberLength(text));
+
+    private static int Digits(ReadOnlySpan<byte> text) =>
+        text.IndexOfAnyExceptInRange((byte)'0', (byte)'9') is >= 0 and var length ? length : text.Length;
+}

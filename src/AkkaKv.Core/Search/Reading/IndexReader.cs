@@ -1,0 +1,111 @@
+using System.Buffers.Binary;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// What one query reads: an index as of the snapshot's time, and its documents. Expired keys and fields stay in the index until the log
+/// removes them, so the reader takes them out (rule R14).
+/// </summary>
+/// <remarks>
+/// A query in the log must cost the same on every server and in every release. All charges therefore follow from the documents and the
+/// query, and never from ids or from the way in which a result was found.
+/// </remarks>
+internal sealed class IndexReader
+{
+    /// <summary>The cost of a descent through a tree, in elements.</summary>
+    public const int SeekCost = 32;
+
+    /// <summary>The cost of reading the next element of a tree.</summary>
+    public const int StepCost = 2;
+
+    /// <summary>The cost of an id that is collected, and then sorted.</summary>
+    public const int SortCost = 8;
+
+    /// <summary>The cost of indexing one byte of a document.</summary>
+    public const int IndexingCost = 2;
+
+    private const int LoadCost = 64;
+
+    private readonly IndexSnapshot _snapshot;
+
+    /// <summary>The ids of the documents that have expired, in ascending order.</summary>
+    private readonly List<long> _expired = [];
+
+    public IndexReader(IndexSnapshot snapshot, WorkBudget budget)
+    {
+        (_snapshot, Budget, Content) = (snapshot, budget, snapshot.Content!);
+        if (CountDue(Content.FieldExpiries) is > 0 and var hashes) Content = WithoutExpiredFields(hashes);
+        var keys = CountDue(Content.Expiries);
+        if (keys == 0 || !budget.Visit(keys * SortCost)) return;
+        for (var due = Content.Expiries.First; _expired.Count < keys; due.MoveNext()) _expired.Add(DocumentId.In(due.Key));
+        _expired.Sort();
+    }
+
+    public IndexContent Content { get; }
+
+    public IndexDefinition Definition => Content.Definition;
+
+    public WorkBudget Budget { get; }
+
+    /// <summary>The number of documents, without the expired ones.</summary>
+    public long DocumentCount => Content.Documents.Count - _expired.Count;
+
+    /// <summary>Returns the cost of visiting some elements of a tree in ascending order, by scanning it or by seeking each.</summary>
+    public static long CostOfVisiting(long wanted, long all, int stepCost = StepCost) => Math.Min(wanted * SeekCost, all * stepCost);
+
+    /// <summary>Returns the ids of the documents that match, in ascending order.</summary>
+    public List<long> Find(QueryNode query)
+    {
+        query.Bind(this);
+        var all = Content.Documents.Count;
+        return Budget.Visit(query.CostFor(all)) && Budget.Allocate(query.Size * sizeof(long)) ? WithoutExpired(query.Filter(this, null)) : [];
+    }
+
+    public List<long> WithoutExpired(List<long> ids) => _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);
+
+    /// <summary>Returns the ids of all documents, including the expired ones.</summary>
+    public List<long> AllIds()
+    {
+        var ids = new List<long>((int)Content.Documents.Count);
+        for (var cursor = Content.Documents.First; cursor.IsFound; cursor.MoveNext()) ids.Add(DocumentId.In(cursor.Key));
+        return ids;
+    }
+
+    /// <summary>Returns the id of a key; 0 if it is not in the index.</summary>
+    public long IdOf(ReadOnlySpan<byte> key) => Content.IdOf(key, _snapshot.Listed!.Index.Table.Hash(key));
+
+    /// <summary>Returns a document that the query has found, without its expired fields.</summary>
+    public CollectionItem Load(ReadOnlySpan<byte> key)
+    {
+        var document = _snapshot.Load(key);
+        Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, Page.OnlyPageBytesMax) / Limits.ElementBytes));
+        return (CollectionItem)document.AsOf(_snapshot.ExpiryTime)!;
+    }
+
+    /// <summary>Counts the elements that are due, in a tree whose keys begin with a time.</summary>
+    private long CountDue(Tree times)
+    {
+        Span<byte> later = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(later, _snapshot.ExpiryTime + 1);
+        return times.IsEmpty ? 0 : times.CountBefore(later);
+    }
+
+    /// <summary>Returns a private version of the index, in which the first hashes with expiring fields are indexed without those.</summary>
+    private IndexContent WithoutExpiredFields(long hashes)
+    {
+        var (content, work) = (Content.Clone(), long.MaxValue);
+        var update = new DocumentUpdate(content, _snapshot.Listed!.Index.Comparer.Hash, writer: null);
+        for (var due = Content.FieldExpiries.First; hashes-- > 0; due.MoveNext())
+        {
+            var stored = _snapshot.Load(due.Key[sizeof(long)..]);
+            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * Math.Min(stored.Elements.Bytes, DocumentValues.BytesMax)))) break;
+            update.Begin(stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime), ref work);
+            update.Continue(ref work);
+        }
+
+        return content;
+    }
+}

@@ -1,0 +1,66 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>A document that a query has found, with the value by which it is sorted.</summary>
+/// <param name="Record">The document's <see cref="DocumentRecord"/>.</param>
+internal readonly record struct Hit(long Id, ReadOnlyMemory<byte> Record, SortValue? Value)
+{
+    public ReadOnlySpan<byte> Key => new DocumentRecord(Record.Span).Key;
+}
+
+/// <summary>A number, or a string if <paramref name="Text"/> is set.</summary>
+internal readonly record struct SortValue(double Number, byte[]? Text = null);
+
+/// <summary>Gives the documents of a query the values by which they are sorted.</summary>
+internal interface ISortKey
+{
+    /// <summary>Returns null if the document has no value. Calls are fastest with ascending ids.</summary>
+    SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record);
+}
+
+/// <summary>
+/// Orders the documents of a query. Those without a value come last. As in Redis, equal ones are in the order of their last writes; those
+/// of one entry are in the order of their keys.
+/// </summary>
+/// <param name="key">Null if all documents are equal.</param>
+internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
+{
+    /// <summary>The cost of comparing a document with the last of the best, and of sorting it in among them, in elements.</summary>
+    private const int CompareCost = 2;
+    private const int PlaceCost = 64;
+
+    private const int HitBytes = 128;
+
+    /// <summary>Returns the first documents of a list, in order.</summary>
+    public List<Hit> Top(IndexReader reader, List<long> ids, long count)
+    {
+        var kept = (int)Math.Min(count, ids.Count);
+        var cost = IndexReader.CostOfVisiting(ids.Count, reader.Content.Documents.Count) + (CompareCost * (long)ids.Count);
+        if (kept == 0 || !reader.Budget.Visit(cost + (PlaceCost * (long)kept)) || !reader.Budget.Allocate(HitBytes * (long)kept)) return [];
+
+        // The heap has the last of the best documents on top.
+        var best = new PriorityQueue<bool, Hit>(kept, Comparer<Hit>.Create((left, right) => Compare(right, left)));
+        var documents = new IdCursor(reader.Content.Documents);
+        for (var i = 0; i < ids.Count && !reader.Budget.IsExhausted; i++)
+        {
+            Invariant.Holds(documents.TryFind(ids[i]));
+            var hit = new Hit(ids[i], documents.Value, key?.ValueOf(reader, ids[i], new DocumentRecord(documents.Value.Span)));
+            if (best.Count < kept) best.Enqueue(true, hit);
+            else best.EnqueueDequeue(true, hit);
+        }
+
+        var hits = new List<Hit>(best.Count);
+        while (best.TryDequeue(out _, out var last)) hits.Add(last);
+        hits.Reverse();
+        return reader.Budget.IsExhausted ? [] : hits;
+    }
+
+    public int Compare(Hit left, Hit right)
+    {
+        var order = left.Value is not { } one || right.Value is not { } other ? (left.Value is null).CompareTo(right.Value is null)
+            : (isDescending ? -1 : 1) * (one.Text is null ? one.Number.CompareTo(other.Number) : one.Text.SequenceCompareTo(other.Text));
+        if (order != 0) return order;
+        var first = new DocumentRecord(left.Record.Span);
+        var second = new DocumentRecord(right.Record.Span);
+        return first.Version != second.Version ? first.Version.CompareTo(second.Version) : first.Key.SequenceCompareTo(second.Key);
+    }
+}

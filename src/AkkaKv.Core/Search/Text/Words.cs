@@ -1,0 +1,58 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Enumerates the words of a text as terms. White space and ASCII punctuation other than the underscore end a word, unless a backslash
+/// precedes them.
+/// </summary>
+internal ref struct Words(ReadOnlySpan<byte> text)
+{
+    private readonly ReadOnlySpan<byte> _text = text;
+    private byte[] _term = [];
+    private int _length;
+
+    /// <summary>The offset of the current word in the text.</summary>
+    public int Start { get; private set; }
+
+    /// <summary>The offset after the current word.</summary>
+    public int End { get; private set; }
+
+    /// <summary>The current term, which the next one overwrites.</summary>
+    public readonly ReadOnlySpan<byte> Current => _term.AsSpan(0, _length);
+
+    public static bool IsLetter(int character) => character is >= 0x80 or '_' || char.IsAsciiLetterOrDigit((char)character);
+
+    /// <summary>Returns the length of the word at the start of a text, with its escapes; 0 if none starts there.</summary>
+    public static int LengthAt(ReadOnlySpan<byte> text)
+    {
+        var length = 0;
+        while (length < text.Length && (IsLetter(text[length]) || text[length..] is [(byte)'\\', _, ..]))
+            length += text[length] == '\\' ? 2 : 1;
+        return length;
+    }
+
+    /// <summary>Removes the backslashes that escape other characters.</summary>
+    public static ReadOnlySpan<byte> Unescape(ReadOnlySpan<byte> text)
+    {
+        if (!text.Contains((byte)'\\')) return text;
+        var (plain, length) = (new byte[text.Length], 0);
+        for (var i = 0; i < text.Length; i++) plain[length++] = text[text[i..] is [(byte)'\\', _, ..] ? ++i : i];
+        return plain.AsSpan(0, length);
+    }
+
+    public readonly Words GetEnumerator() => this;
+
+    public bool MoveNext()
+    {
+        for (Start = End; Start < _text.Length; Start++)
+        {
+            End = Start + LengthAt(_text[Start..]);
+            if (End == Start) continue;
+            var word = Unescape(_text[Start..End]);
+            if (_term.Length < Terms.BytesMax(word.Length)) _term = new byte[Terms.BytesMax(Math.Max(2 * word.Length, 32))];
+            _length = Terms.Write(word, keepsCase: false, _term);
+            return true;
+        }
+
+        return false;
+    }
+}

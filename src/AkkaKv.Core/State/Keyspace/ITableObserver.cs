@@ -1,0 +1,12 @@
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Sees every change of one <see cref="KeyTable"/>'s items. Unlike an <see cref="IWriteObserver"/>, it is called before readers can see the
+/// change, and also for changes that are no writes. It does not see a string that is edited in place.
+/// </summary>
+internal interface ITableObserver
+{
+    /// <param name="old">The current item; null for a new key. Its elements may have been changed already, but not its record.</param>
+    /// <param name="item">The next item; null if the key is removed.</param>
+    void OnChanging(Item? old, Item? item);
+}
