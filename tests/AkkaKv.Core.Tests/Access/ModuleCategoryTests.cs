@@ -9,6 +9,7 @@ public sealed class ModuleCategoryTests
 {
     [Theory]
     [InlineData("+@json")]
+    [InlineData("+@search")]
     [InlineData("-@TDigest")]
     [InlineData("+@read,bloom")]
     [InlineData("(~a +@cms -@all)")]

@@ -40,6 +40,9 @@ internal static class Values
         ["geo-option"] = new("(WITHCOORD|WITHDIST|WITHHASH|ASC|DESC|COUNT <count>|COUNT 1000 ANY)"),
         ["geo-center"] = new("(FROMMEMBER <member>|FROMLONLAT <point>)"),
         ["geo-shape"] = new("(BYRADIUS <distance> <unit>|BYBOX <distance> <distance> <unit>)"),
+        ["schema-field"] = new(
+            "(<member>|$.a) [AS <member>] (TEXT [WEIGHT <float>]|TAG [SEPARATOR <member>]|NUMERIC|GEO"
+            + "|VECTOR (FLAT|HNSW) 6 TYPE (FLOAT32|INT8) DIM <count> DISTANCE_METRIC (L2|COSINE)) {SORTABLE|INDEXMISSING|NOINDEX}"),
         ["sort-option"] = new("(BY (w_*|h_*->f|nosort)|GET (#|w_*|h_*->f|x)|LIMIT <index> <index>|ASC|DESC|ALPHA)"),
     };
 
@@ -91,6 +94,8 @@ internal static class Values
             "json" => Mostly(JsonSamples.Value(random), "{", "", "1e999", "\"\xff\""),
             "document" => JsonSamples.Document(random),
             "path" => Mostly(JsonSamples.Path(random), "$[", "$.", "", "$[?(@.a=~'(')]"),
+            "search-index" => Mostly(Of("index1", "index1", "index2", "index3"), "", "\xff"),
+            "query" => Mostly(Of("*", "@a:{a|abc|10}", "-@b:[0 (5]", "hello | ohmy*", "@c:\"\"", "ismissing(@a)"), "(", "@a:{", "$p", ""),
             "timeout" => "0.001",
             "unit" => Of("m", "km", "km", "KM", "mi", "ft"),
             "distance" => Mostly(Of("50", "200", "1000", "30000", "500000"), "0", "-1", "0.5", "inf"),

@@ -122,9 +122,9 @@ internal ref struct QueryParser
     private QueryNode? ReadAdjacentWords()
     {
         var parts = new List<QueryNode?>();
-        var isPlain = WordSyntax.IsPlainWordNext(_reader);
+        var isPlain = WordSyntax.StartsWithPlainWord(_reader.Rest);
         do parts.Add(ReadWord());
-        while (isPlain && WordSyntax.IsPlainWordNext(_reader));
+        while (isPlain && _reader.Peek() >= 0 && WordSyntax.StartsWithPlainWord(_reader.Rest));
         return Join(parts, needsAll: true);
     }
 

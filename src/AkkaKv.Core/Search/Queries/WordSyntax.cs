@@ -12,9 +12,9 @@ internal static class WordSyntax
         return text[whole..] is [(byte)'.', .. var rest] && Digits(rest) is > 0 and var fraction ? whole + 1 + fraction : whole;
     }
 
-    /// <summary>Returns true if a word without a wildcard is next. The reader is a copy, so nothing is taken.</summary>
-    public static bool IsPlainWordNext(QueryReader reader) =>
-        reader.Peek() >= 0 && LengthOfWord(reader.Rest) is > 0 and var length && !reader.Rest[length..].StartsWith((byte)'*');
+    /// <summary>Returns true if a word without a wildcard starts a text.</summary>
+    public static bool StartsWithPlainWord(ReadOnlySpan<byte> text) =>
+        LengthOfWord(text) is > 0 and var length && !text[length..].StartsWith((byte)'*');
 
     /// <summary>Takes a word, a pattern or a parameter. Returns null for a stop word.</summary>
     /// <param name="stopWords">Null to ignore none.</param>

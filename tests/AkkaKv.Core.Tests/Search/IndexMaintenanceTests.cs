@@ -1,0 +1,176 @@
+using System.Collections.Concurrent;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.Tests.State;
+
+namespace AkkaKv.Core.Tests.Search;
+
+/// <summary>Tests rule R34: when an index is built and updated, and what queries see meanwhile.</summary>
+public sealed class IndexMaintenanceTests
+{
+    private const string Create = "FT.CREATE i SCHEMA t TAG n NUMERIC w TEXT";
+    private const string Count = "FT.SEARCH i * LIMIT 0 0";
+
+    [Fact]
+    public void No_query_is_answered_from_a_part_of_the_existing_keys()
+    {
+        var store = Filled(10_000);
+        store.Do(Create);
+        var steps = 0;
+        for (; store.Read(Count) == SearchStore.Behind; steps++)
+        {
+            Assert.Contains("indexing, 1", store.Read("FT.INFO i"));
+            store.Do($"DEL k{steps}");
+            store.Log.State.Indexes.Step(mayBuild: true);
+        }
+
+        Assert.InRange(steps, 20, 500);
+        Assert.Equal($"[{10_000 - steps}]", store.Read(Count));
+
+        // In the log, the build ends only when the leader says so.
+        Assert.StartsWith("-LOADING the index 'i' is being built", store.Do(Count));
+        Assert.Contains("indexing, 1", store.Read("FT.INFO i"));
+        store.Settle();
+        Assert.Contains($"total_results, {10_000 - steps}", store.Do(Count));
+        Assert.Contains("indexing, 0", store.Read("FT.INFO i"));
+    }
+
+    [Fact]
+    public void Announcement_of_a_superseded_build_is_ignored()
+    {
+        var store = Filled(10_000);
+        store.Do(Create);
+        var first = store.Log.State.Indexes.Catalog.All[0];
+        store.Do("FT.ALTER i SCHEMA ADD u TAG");
+        store.Log.RunInternal(writer => IndexBuilt.Write(writer, first));
+
+        Assert.StartsWith("-LOADING", store.Do(Count));
+    }
+
+    [Fact]
+    public void Restarted_replica_builds_nothing_during_replay_and_runs_scripts_on_another_thread()
+    {
+        var store = Filled(10_000, Create);
+        store.Log.Reload();
+        store.Log.State.ReplayedUpTo = LogIndex.End;
+
+        Assert.False(IsOffThread(store, "DEL k1"));
+        store.Do("DEL k1");
+        Assert.InRange(store.Log.State.Indexes.MemoryBytes, 0, 100);
+        Assert.True(IsOffThread(store, "EVAL return 0"));
+        Assert.Contains("total_results, 9999", store.Do(Count));
+        Assert.False(IsOffThread(store, "EVAL return 0"));
+    }
+
+    [Fact]
+    public void Long_document_is_indexed_in_steps_while_queries_and_entries_wait()
+    {
+        var store = new SearchStore(Create);
+        store.Log.Do("HSET", "k", "w", string.Join(' ', Enumerable.Range(0, 50_000).Select(static i => $"w{i}")));
+
+        Assert.Equal(SearchStore.Behind, store.Read(Count));
+        Assert.True(IsOffThread(store, "SET other 1"));
+        store.Settle();
+        Assert.Equal("k", store.Keys("w0 w49999"));
+
+        // Its words are not looked at again for a change of another field.
+        store.Do("HSET k n 1");
+        Assert.Equal("k", store.Keys("w7 @n:[1]"));
+        store.Log.Do("HSET", "k", "t", new string('x', DocumentValues.BytesMax));
+        store.Settle();
+        Assert.Contains("may have at most 4194304 bytes", store.Read("FT.INFO i"));
+        Assert.Contains("num_docs, 0, max_doc_id, 0, num_terms, 0, num_records, 0", store.Read("FT.INFO i"));
+    }
+
+    [Fact]
+    public void Script_pays_for_the_documents_that_its_queries_have_to_index()
+    {
+        const string Script = "for i = 1, 99 do redis.call('HSET', 'k', 'n', i) if ARGV[1] then redis.call('FT.INFO', 'i') end end";
+        var store = new SearchStore(Create, $"HSET k w {new string('x', 100_000)}");
+
+        Assert.Equal("nil", store.Log.Do("EVAL", Script, "1", "k"));
+        Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "1", "k", "queries"));
+    }
+
+    [Fact]
+    public void Index_counts_as_memory_and_gives_way_before_the_heap_is_exhausted()
+    {
+        var store = Filled(10_000);
+        var (indexes, before) = (store.Log.State.Indexes, store.Log.State.MemoryBytes);
+        indexes.Room = new IndexRoom(New: 100_000, All: 2_000_000);
+        store.Do(Create);
+        store.Settle();
+        Assert.InRange(indexes.MemoryBytes, 100_000, 150_000);
+        Assert.Contains("OOM failure", store.Read("FT.INFO i"));
+
+        indexes.Room = IndexRoom.Unlimited;
+        store.Settle();
+        Assert.InRange(store.Log.State.MemoryBytes - before, 500_000, 1_000_000);
+
+        indexes.Room = new IndexRoom(New: 0, All: 200_000);
+        store.Do("DEL k1");
+        store.Settle();
+        Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 250_000, store.Read(Count)));
+
+        store.Do("FT.DROPINDEX i");
+        Assert.Equal((0, null), (indexes.MemoryBytes, store.Log.State.TableOf(0)!.Observer));
+    }
+
+    [Theory]
+    [InlineData("FT.DROPINDEX i DD")]
+    [InlineData("FLUSHALL")]
+    [InlineData("SWAPDB 0 1")]
+    [InlineData("FT.ALTER i SCHEMA ADD u TAG")]
+    public void Running_query_outlives_its_index(string command)
+    {
+        var store = Filled(20, Create);
+        var (table, expected) = (store.Log.State.TableOf(0)!, store.Read("FT.SEARCH i * LIMIT 0 20"));
+        var query = store.Begin(SearchStore.Split("FT.SEARCH i * LIMIT 0 20"));
+        store.Do(command);
+        store.Do("HSET k1 n 99");
+        store.Do("EVAL `redis.call('SELECT', 1) redis.call('HSET', 'k1', 'n', 99)` 1 k1");
+
+        Assert.Equal(expected, query());
+        store.Do("FLUSHALL");
+        store.Settle();
+        Assert.Null(table.Observer);
+    }
+
+    /// <summary>Each write moves an amount between two documents, one of them large, so a torn reply has another sum.</summary>
+    [Fact]
+    public async Task Queries_on_another_thread_see_one_instant()
+    {
+        const int Accounts = 200;
+        var store = Filled(Accounts, Create);
+        for (var i = 0; i < Accounts; i += 2) store.Do($"HSET k{i} long {new string('x', 5_000)}");
+        var request = SearchStore.Split($"FT.SEARCH i `@n:[-inf inf]` RETURN 1 n LIMIT 0 {Accounts} SORTBY n");
+        using var queries = new BlockingCollection<Func<string>>(boundedCapacity: 2);
+        var reader = Task.Run(() => queries.GetConsumingEnumerable().Select(static query => query()).ToList());
+        var random = new Random(1);
+        for (var begun = 0; begun < 300 && !reader.IsCompleted;)
+        {
+            string[] transfer = [$"HINCRBY k{random.Next(Accounts)} n 7", $"HINCRBY k{random.Next(Accounts)} n -7"];
+            store.Log.Run(writer => writer.Transaction([], transfer));
+            if (queries.Count < 2 && queries.TryAdd(store.Begin(request))) begun++;
+        }
+
+        queries.CompleteAdding();
+        Assert.All(await reader, static reply =>
+        {
+            var numbers = reply.Split("[n, ").Skip(1).Select(static rest => int.Parse(rest.Split(']')[0])).ToList();
+            Assert.Equal(numbers.Order(), numbers);
+            Assert.Equal((Accounts, Accounts * (Accounts - 1) / 2), (numbers.Count, numbers.Sum()));
+        });
+    }
+
+    private static SearchStore Filled(int keys, params string[] first)
+    {
+        var store = new SearchStore(first);
+        foreach (var batch in Enumerable.Range(0, keys).Chunk(500))
+            store.Log.Run(writer => Array.ForEach(batch, i => writer.Add("HSET", $"k{i}", "t", $"t{i % 7}", "n", $"{i}", "w", "a word")));
+        return store;
+    }
+
+    private static bool IsOffThread(SearchStore store, string line) => store.Log.State.IsLarge(
+        store.Log.NextEntry(store.Log.RequestBytes(store.Log.Session, 1, 1, writer => writer.Add(SearchStore.Split(line)))), out _);
+}

@@ -1,0 +1,89 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.Search;
+
+/// <summary>A store whose commands are lines of UTF-8, with backticks around an argument that has spaces.</summary>
+internal sealed partial class SearchStore(TestLog log)
+{
+    /// <summary>The result of a read that has to wait for its index.</summary>
+    public const string Behind = "(behind)";
+
+    public SearchStore(params string[] lines)
+        : this(TestLog.AtLevel(FeatureLevel.Current))
+    {
+        foreach (var line in lines) Assert.DoesNotMatch("^[-(]", Do(line));
+    }
+
+    public TestLog Log => log;
+
+    /// <summary>Splits a line. An argument of the form <c>floats:1,2</c> becomes a vector.</summary>
+    public static string[] Split(string line) =>
+    [
+        .. Argument().Matches(line).Select(static match => match.Value.Trim('`')).Select(static argument => TestLog.Text(
+            argument.StartsWith("floats:", StringComparison.Ordinal)
+                ? [.. argument[7..].Split(',').SelectMany(static number => BitConverter.GetBytes(float.Parse(number)))]
+                : Encoding.UTF8.GetBytes(argument))),
+    ];
+
+    /// <summary>Runs a command in the log.</summary>
+    public string Do(string line) => Do(Split(line));
+
+    /// <summary>Runs a command in the log. A read gets there only in a transaction.</summary>
+    public string Do(string[] request) => TestCommands.FindFor(request) is SearchCommand command && command.Is(CommandFlags.ReadOnly)
+        ? log.RunEvenIfLarge(writer => InTransaction(writer, request))[1..^1]
+        : log.RunEvenIfLarge(writer => writer.Add(request));
+
+    public static void InTransaction(OperationWriter writer, string[] request)
+    {
+        var commands = new OperationWriter();
+        commands.Add(request);
+        Transaction.Begin(writer, commands, watched: 0);
+    }
+
+    /// <summary>Runs a read outside the log, and returns its RESP2 reply.</summary>
+    public string Read(string line) => Begin(Split(line))();
+
+    /// <summary>Returns the keys that a query of the index <c>i</c> finds, in order; or its error.</summary>
+    public string Keys(string query, string options = "DIALECT 2") =>
+        Read($"FT.SEARCH i `{query}` NOCONTENT LIMIT 0 1000 {options}") is var reply && reply is ['[', .. var list, ']']
+            ? string.Join(' ', list.Split(", ").Skip(1))
+            : reply;
+
+    /// <summary>Opens the index of a read now. The result executes the read, on any thread.</summary>
+    public Func<string> Begin(string[] request, bool isResp3 = false)
+    {
+        var operation = TestCommands.FindFor(request);
+        var readSet = ReadSet.Of(operation, RandomCommands.ArgumentsOf(request), log.State);
+        return () =>
+        {
+            using (readSet)
+            {
+                if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index)) return Behind;
+                using var reply = new ReplyWriter { IsResp3 = isResp3 };
+                operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, new ReadEnvironment(int.MaxValue));
+                new ReplyReader().Read(reply.Written.Span, out var value, out _);
+                return value!.ToString();
+            }
+        };
+    }
+
+    /// <summary>Does what the replica does between entries, until nothing is left.</summary>
+    public void Settle()
+    {
+        while (log.State.Indexes.Step(mayBuild: true))
+        {
+        }
+
+        foreach (var index in log.State.Indexes.Unannounced.ToList())
+            log.RunInternal(writer => IndexBuilt.Write(writer, index));
+    }
+
+    [GeneratedRegex("`[^`]*`|[^ ]+")]
+    private static partial Regex Argument();
+}

@@ -1,0 +1,90 @@
+using AkkaKv.Core.Search;
+using AkkaKv.Gateway.Tests.Routing;
+
+namespace AkkaKv.Gateway.Tests.Commands;
+
+public sealed class SearchCommandTests : IDisposable
+{
+    private readonly GatewayFixture _fixture = new();
+    private readonly ProcessorClient _client;
+
+    public SearchCommandTests()
+    {
+        _client = new ProcessorClient(_fixture.Context);
+        Do(_client, "FT.CREATE own PREFIX 1 own: SCHEMA n NUMERIC", "FT.CREATE all SCHEMA n NUMERIC", "FT.ALIASADD alias all");
+    }
+
+    public void Dispose()
+    {
+        _client.Dispose();
+        _fixture.Dispose();
+    }
+
+    /// <summary>A command is sent alone, in a transaction that only reads, in one that writes, and in a script.</summary>
+    [Theory]
+    [InlineData("FT.SEARCH own *", true)]
+    [InlineData("FT.SEARCH all *", false)]
+    [InlineData("FT.SEARCH alias *", false)]
+    [InlineData("FT.TAGVALS all n", false)]
+    [InlineData("FT.INFO all", false)]
+    [InlineData("FT.CREATE new PREFIX 2 own: ow SCHEMA n NUMERIC", false)]
+    [InlineData("FT.ALTER all SCHEMA ADD t TAG", false)]
+    [InlineData("FT.ALIASUPDATE mine own", true)]
+    [InlineData("FT.ALIASUPDATE alias own", false)]
+    [InlineData("FT.ALIASDEL alias", false)]
+    [InlineData("FT.DROPINDEX all", false)]
+    [InlineData("FT.DROPINDEX own DD", false)]
+    public void User_needs_permission_for_all_keys_of_the_index(string command, bool isAllowed)
+    {
+        Do(_client, "ACL SETUSER ada on nopass +@search +@transaction +eval +del %R~own:* ~scratch");
+        using var user = new ProcessorClient(_fixture.Context);
+        Do(user, "AUTH ada any");
+
+        string[] replies =
+        [
+            Do(user, command), Do(user, "MULTI", command, "EXEC"), Do(user, "MULTI", "DEL scratch", command, "EXEC"),
+            Do(user, "EVAL return(redis.pcall(unpack(ARGV))) 0 " + command),
+        ];
+
+        Assert.All(replies, reply => Assert.Equal(!isAllowed, reply.Contains("NOPERM User does not have", StringComparison.Ordinal)));
+        Assert.All(replies, reply => Assert.Equal(!isAllowed, reply.Contains('-', StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void Long_query_leaves_the_loop_and_keeps_its_instant()
+    {
+        Fill();
+        _client.BeforeSlowWork = () =>
+        {
+            using var writer = new ProcessorClient(_fixture.Context);
+            Do(writer, "HSET own:0 n 99999", "DEL own:1");
+        };
+
+        Assert.Equal("[5000, own:0, [n, 0], own:1, [n, 1]]", Do(_client, "FT.SEARCH own @n:[0,inf] SORTBY n LIMIT 0 2"));
+        Assert.Equal(1, _client.ThreadPoolSteps);
+        Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
+    }
+
+    /// <summary>This replica takes no steps between entries, so the build never ends.</summary>
+    [Fact]
+    public void Query_waits_for_a_build_for_a_limited_time()
+    {
+        Fill();
+        _fixture.Replica.State.Indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
+        Do(_client, "FT.CREATE late SCHEMA n NUMERIC");
+        var start = _client.Now;
+
+        Assert.Contains("indexing, 1", Do(_client, "FT.INFO late"), StringComparison.Ordinal);
+        Assert.StartsWith("-LOADING the index 'late'", Do(_client, "FT.SEARCH late *"), StringComparison.Ordinal);
+        Assert.InRange(_client.Now - start, 30_000, 90_000);
+    }
+
+    /// <summary>Returns the last reply.</summary>
+    private static string Do(ProcessorClient client, params IEnumerable<string> lines) =>
+        client.Execute(lines.Select(static line => line.Split(' ')))[^1].ToString();
+
+    private void Fill()
+    {
+        foreach (var batch in Enumerable.Range(0, 5000).Chunk(500)) Do(_client, batch.Select(static i => $"HSET own:{i} n {i}"));
+    }
+}
