@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.State;
 
@@ -98,6 +99,9 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     public Stall Stall { get; set; }
 
     public bool HasLargeCommands { get; set; }
+
+    /// <summary>While false, the replica takes no steps between entries, so the build of a large index never ends.</summary>
+    public bool BuildsIndexes { get; set; } = true;
 
     public KeyValueState State { get; } = new(Cluster);
 
@@ -287,7 +291,22 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
                 ApplyAsLarge(request);
             var results = _results.Span is [.., LargeCommand.Mark] ? _results[..^1] : _results;
             var isPaused = _outcome == RequestOutcome.SlotPaused;
+            if (_replica.BuildsIndexes)
+                BuildIndexes();
             request.Sink.OnReply(new ClientReply(isPaused ? ReplyStatus.SlotPaused : ReplyStatus.Committed, results));
+        }
+
+        private void BuildIndexes()
+        {
+            var (indexes, commands) = (_replica.State.Indexes, new OperationWriter());
+            while (indexes.Step(mayBuild: true))
+            {
+            }
+
+            foreach (var index in indexes.Unannounced)
+                IndexBuilt.Write(commands, index);
+            if (commands.Count > 0)
+                Apply(0, 0, commands.Count, commands.Take());
         }
 
         /// <summary>Resubmits a request as the origin does, with four times the ordinary budget and 64 MiB of memory.</summary>

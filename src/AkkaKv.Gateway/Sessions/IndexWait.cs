@@ -20,7 +20,7 @@ internal sealed class IndexWait
     /// <summary>Returns the error for a query that waits no longer.</summary>
     public static string ErrorFor(KeyValueState state, ReadOnlySpan<byte> name) => LacksMemory(state, name)
         ? $"OOM the index '{Errors.Quote(name)}' does not fit into memory; raise the limit, or remove data or indexes"
-        : IndexRead.BuildingError(name);
+        : IndexRead.BuildingError(name, "LOADING");
 
     /// <summary>Returns when to try again; null if the query has waited long enough, or would wait in vain.</summary>
     public long? NextCheck(KeyValueState state, ReadOnlySpan<byte> name, long now)

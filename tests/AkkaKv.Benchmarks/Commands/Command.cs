@@ -5,6 +5,7 @@ using AkkaKv.Benchmarks.NoisyNeighbor;
 using AkkaKv.Benchmarks.Persistence;
 using AkkaKv.Benchmarks.Reports;
 using AkkaKv.Benchmarks.Scale;
+using AkkaKv.Benchmarks.Search;
 using AkkaKv.Benchmarks.Shards;
 using AkkaKv.Benchmarks.Standard;
 
@@ -23,6 +24,7 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("churn", ChurnCommand.Help, ChurnCommand.RunAsync),
         new("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
         new("json", JsonCommand.Help, JsonCommand.RunAsync),
+        new("search", SearchCommand.Help, SearchCommand.RunAsync),
         new("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
         new("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
         new("failover", FailoverCommand.Help, FailoverCommand.RunAsync),

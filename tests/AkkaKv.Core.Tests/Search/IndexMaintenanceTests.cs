@@ -28,7 +28,7 @@ public sealed class IndexMaintenanceTests
         Assert.Equal($"[{10_000 - steps}]", store.Read(Count));
 
         // In the log, the build ends only when the leader says so.
-        Assert.StartsWith("-LOADING the index 'i' is being built", store.Do(Count));
+        Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
         Assert.Contains("indexing, 1", store.Read("FT.INFO i"));
         store.Settle();
         Assert.Contains($"total_results, {10_000 - steps}", store.Do(Count));
@@ -44,7 +44,7 @@ public sealed class IndexMaintenanceTests
         store.Do("FT.ALTER i SCHEMA ADD u TAG");
         store.Log.RunInternal(writer => IndexBuilt.Write(writer, first));
 
-        Assert.StartsWith("-LOADING", store.Do(Count));
+        Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
     }
 
     [Fact]

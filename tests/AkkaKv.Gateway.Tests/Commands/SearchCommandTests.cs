@@ -1,4 +1,3 @@
-using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Commands;
@@ -65,12 +64,11 @@ public sealed class SearchCommandTests : IDisposable
         Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
     }
 
-    /// <summary>This replica takes no steps between entries, so the build never ends.</summary>
     [Fact]
     public void Query_waits_for_a_build_for_a_limited_time()
     {
         Fill();
-        _fixture.Replica.State.Indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
+        _fixture.Replica.BuildsIndexes = false;
         Do(_client, "FT.CREATE late SCHEMA n NUMERIC");
         var start = _client.Now;
 

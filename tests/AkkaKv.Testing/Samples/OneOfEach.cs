@@ -80,7 +80,7 @@ internal static class OneOfEach
         "JSON.DEBUG MEMORY key $", "JSON.ARRAPPEND key $ 1 2", "JSON.ARRINSERT key $ 0 1", "JSON.ARRPOP key $ 0", "JSON.ARRTRIM key $ 0 -1",
         "JSON.STRAPPEND key \"a\"", "JSON.TOGGLE key $.a", "JSON.NUMINCRBY key $.a 1", "JSON.NUMMULTBY key $.a 2",
         "JSON.NUMPOWBY key $.a 2",
-        "FT.CREATE index ON HASH PREFIX 1 key SCHEMA field TAG SORTABLE", "FT.ALTER index SCHEMA ADD value NUMERIC",
+        "FT.CREATE index ON HASH PREFIX 1 k SCHEMA field TAG SORTABLE", "FT.ALTER index SCHEMA ADD value NUMERIC",
         "FT.ALIASADD alias index", "FT.ALIASUPDATE alias index", "FT.SEARCH index @field:{value} LIMIT 0 5", "FT.TAGVALS index field",
         "FT.INFO index", "FT._LIST", "INDEXBUILT index 5", "FT.ALIASDEL alias", "FT.DROPINDEX index DD",
         "EVAL return(redis.call('set',KEYS[1],ARGV[1])) 1 key value", "EVAL_RO return(redis.call('get',KEYS[1])) 1 key",

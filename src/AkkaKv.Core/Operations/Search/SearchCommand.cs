@@ -55,9 +55,10 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 internal abstract class IndexRead(int code, string line, string summary)
     : SearchCommand(code, line, summary, CommandFlags.ReadOnly, KeySpec.WholeStore)
 {
-    /// <summary>Returns the error for an index that this server, or the cluster, is still building.</summary>
-    public static string BuildingError(ReadOnlySpan<byte> name) =>
-        $"LOADING the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
+    /// <summary>Returns the error for an index that is being built.</summary>
+    /// <param name="code">Clients repeat a request after LOADING, which a script that has already written must not invite.</param>
+    public static string BuildingError(ReadOnlySpan<byte> name, string code = "ERR") =>
+        $"{code} the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
 
     /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
     public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
