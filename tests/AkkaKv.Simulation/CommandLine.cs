@@ -26,6 +26,7 @@ internal static class CommandLine
           --scripters D     additional clients that run Lua scripts
           --sick-minority   only a minority has faults, and the others must stay available
           --module-types    the registers are JSON documents, filters and sketches
+          --search          clients change and query search indexes
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -35,7 +36,7 @@ internal static class CommandLine
     public static int Run(string[] args, TextWriter output)
     {
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var (trace, sickMinority, moduleTypes) = (false, false, false);
+        var (trace, sickMinority, moduleTypes, searches) = (false, false, false, false);
         Mutant? mutant = null;
         var without = Faults.None;
         for (var i = 0; i < args.Length; i++)
@@ -51,6 +52,10 @@ internal static class CommandLine
             else if (args[i] == "--module-types")
             {
                 moduleTypes = true;
+            }
+            else if (args[i] == "--search")
+            {
+                searches = true;
             }
             else if (args[i] == "--trace")
             {
@@ -84,7 +89,7 @@ internal static class CommandLine
         var options = new ScheduleOptions(
             Number("--steps"), Number("--servers"), Number("--founders"), Number("--transfers"), Number("--scripters"), without,
             sickMinority, mutant)
-        { ModuleTypes = moduleTypes };
+        { ModuleTypes = moduleTypes, Searches = searches };
         return numbers.TryGetValue("--seed", out var seed)
             ? RunOne(Schedules.Create(seed, options, recordsLines: trace), seed, trace, output)
             : RunMany(numbers, options, output);

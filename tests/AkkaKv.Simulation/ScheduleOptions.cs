@@ -18,11 +18,14 @@ internal readonly record struct ScheduleOptions(
     /// <summary>See <see cref="Plan.UsesModuleTypes"/>.</summary>
     public bool ModuleTypes { get; init; }
 
+    /// <summary>See <see cref="Plan.Searches"/>.</summary>
+    public bool Searches { get; init; }
+
     /// <summary>The flags that reproduce these options, each after a space.</summary>
     public string Flags =>
         Flag("steps", Steps) + Flag("servers", Servers) + Flag("transfers", Transfers) + Flag("scripters", Scripters)
         + Flag("founders", Founders) + (Without == Faults.None ? "" : $" --without {Without}") + (SickMinority ? " --sick-minority" : "")
-        + (ModuleTypes ? " --module-types" : "");
+        + (ModuleTypes ? " --module-types" : "") + (Searches ? " --search" : "");
 
     public Plan Apply(Plan plan) => plan with
     {
@@ -34,6 +37,7 @@ internal readonly record struct ScheduleOptions(
         Scripters = Scripters ?? plan.Scripters,
         HasSickMinority = SickMinority || plan.HasSickMinority,
         UsesModuleTypes = ModuleTypes || plan.UsesModuleTypes,
+        Searches = Searches || plan.Searches,
     };
 
     private static string Flag(string name, int? value) => value is null ? "" : $" --{name} {value}";

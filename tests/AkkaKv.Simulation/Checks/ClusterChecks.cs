@@ -188,6 +188,7 @@ internal sealed class ClusterChecks(SimulatedCluster cluster)
             Reference.Apply(entry, log.Cluster);
             _work.Add(Reference.State!.WorkDone);
             SimulatedTransfer.Check(Reference.State!);
+            cluster.Search?.OnCommitted(Reference.State!);
             if (cluster.Plan.Restores) RestoredData.Check(Reference.State!, cluster.Plan);
         }
 

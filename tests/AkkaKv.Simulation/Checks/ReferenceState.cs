@@ -76,7 +76,9 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
         if (one.Timestamp != other.Timestamp) return $"timestamps {one.Timestamp} and {other.Timestamp}";
         if (!one.Stores.Encode().SequenceEqual(other.Stores.Encode())) return "the store registries differ";
         if (one.Settings.ToString() != other.Settings.ToString()) return $"settings '{one.Settings}' and '{other.Settings}'";
-        if (one.MemoryBytes != other.MemoryBytes) return $"one uses {one.MemoryBytes} bytes, the other {other.MemoryBytes}";
+        var countsIndexes = HasCurrentIndexes(one) && HasCurrentIndexes(other);
+        var (bytes, otherBytes) = (MemoryOf(one, countsIndexes), MemoryOf(other, countsIndexes));
+        if (bytes != otherBytes) return $"one uses {bytes} bytes, the other {otherBytes}";
         var left = Describe(one);
         var right = Describe(other);
         for (var i = 0; i < Math.Min(left.Count, right.Count); i++)
@@ -101,6 +103,13 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
                 throw new SafetyViolationException("a collection changed while a point-in-time view was open");
         };
     }
+
+    /// <summary>An index takes memory as far as it is built, and each server builds at its own pace (rule R34).</summary>
+    private static bool HasCurrentIndexes(KeyValueState state) =>
+        state.Indexes.Catalog.IsPublished && state.Indexes.Catalog.All.All(static listed => listed.Index.IsCurrent);
+
+    private static long MemoryOf(KeyValueState state, bool countsIndexes) =>
+        state.MemoryBytes - (countsIndexes ? 0 : state.Indexes.MemoryBytes);
 
     private static string Describe(Item item)
     {

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
@@ -23,6 +24,9 @@ internal sealed record Mutant(string Name, string? Violation = null)
 
     /// <summary>Creates the rules for a replica or leader, given the cluster and the local time at which it starts.</summary>
     public Func<SimulatedCluster, Instant, ProtocolRules> Rules { get; init; } = static (_, _) => ProtocolRules.Default;
+
+    /// <summary>The rules of the replicas' search indexes.</summary>
+    public IndexRules IndexRules { get; init; } = IndexRules.Default;
 
     /// <summary>Wraps the disk that the storage layer uses.</summary>
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;

@@ -29,6 +29,7 @@ internal static class MutantCatalog
         .. RosterMutants.All,
         .. BootstrapMutants.All,
         .. ModuleMutants.All,
+        .. SearchMutants.All,
         WithRules("1 lease counted from the grant", new MutantRules { CountsLeaseFromGrant = true }, DelayFaults, lateShare: 0.1),
         WithRules("2 grant without evidence", new MutantRules { Evidence = static (_, _) => true }, CompetingLeaders)
             with { Violation = "I6", FirstSeed = 44 },

@@ -80,6 +80,9 @@ internal sealed record Plan
     /// <summary>Whether the registers, and restored data, are JSON documents, filters and sketches.</summary>
     public bool UsesModuleTypes { get; init; }
 
+    /// <summary>Whether clients change and query search indexes, instead of the ordinary clients.</summary>
+    public bool Searches { get; init; }
+
     /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
     public bool ChangesSettings { get; init; }
 

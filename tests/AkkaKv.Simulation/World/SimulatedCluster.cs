@@ -3,6 +3,7 @@ using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.Mutants;
+using AkkaKv.Simulation.Search;
 using AkkaKv.Storage;
 using AkkaKv.Verification;
 
@@ -48,6 +49,7 @@ internal sealed class SimulatedCluster
         if (Plan.UsesAllCommands) Plan = SimulatedScripter.AdjustPlanToAllCommands(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         if (Plan.UsesModuleTypes) Plan = ModuleRegister.AdjustPlan(Plan);
+        if (Plan.Searches) Plan = SearchWorkload.AdjustPlan(Plan);
         Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
@@ -68,6 +70,7 @@ internal sealed class SimulatedCluster
         for (var i = 0; i < Scripters.Length; i++) Scripters[i] = new SimulatedScripter(this, i % Plan.Servers, scripters.Fork());
         var watchers = new Prng(seed + 7);
         Watchers = [.. Enumerable.Range(0, Plan.Watchers).Select(_ => new SimulatedWatcher(this, watchers.Fork()))];
+        Search = Plan.Searches ? new SearchWorkload(this, new Prng(seed + 29)) : null;
         Restorer = new SimulatedRestorer(this, new Prng(seed + 11));
         Operator = new SimulatedOperator(this, new Prng(seed + 17));
         Administrator = new SimulatedAdministrator(this, new Prng(seed + 23));
@@ -118,6 +121,8 @@ internal sealed class SimulatedCluster
     public SimulatedWatcher[] Watchers { get; }
 
     public SimulatedScripter[] Scripters { get; }
+
+    public SearchWorkload? Search { get; }
 
     public SimulatedRestorer Restorer { get; }
 
@@ -174,6 +179,7 @@ internal sealed class SimulatedCluster
         Heal();
         var healed = Timeline.Now;
         RunUntil(() => Array.TrueForAll(_clients, static client => client.RepliesSinceHeal >= 2), "every client gets replies");
+        RunUntil(() => Search?.HasRecovered != false, "every client of the indexes gets a reply");
         MillisecondsToRecover = (Timeline.Now - healed) / 1e6;
         RunUntil(IsRosterFinal, "the last change is complete and the removed servers have stopped");
         ClientsStop = true;
@@ -182,7 +188,7 @@ internal sealed class SimulatedCluster
                 && Array.TrueForAll(Transfers, static client => client.IsIdle)
                 && Array.TrueForAll(Watchers, static client => client.IsIdle)
                 && Array.TrueForAll(Scripters, static client => client.IsIdle)
-                && Restorer.IsIdle,
+                && Restorer.IsIdle && Search?.IsIdle != false,
             "every request is answered");
         if (Corruption.Count == 0) RunUntil(() => !Members.Any(HasUpload), "members drop abandoned uploads", millisecondsMax: 20_000);
         RunUntil(() => Checks.Reference.State?.Staging.Area is null, "an abandoned staging area is dropped", millisecondsMax: 90_000);
@@ -216,7 +222,9 @@ internal sealed class SimulatedCluster
         if (Corruption.Count > 0) RunUntil(() => Servers.All(IsCorrect) || Corruption.IsDisputed, "the wrong state is replaced");
         if (Corruption.IsDisputed) return;
         RunUntil(IsQuiet, "all replicas have applied everything");
+        if (Search is not null) RunUntil(() => IsQuiet() && Search.IsBuilt, "all replicas have built their indexes");
         CheckEnd();
+        Search?.CheckEnd();
     }
 
     /// <summary>Runs events until the condition holds. A timeout is a liveness violation.</summary>
@@ -244,6 +252,7 @@ internal sealed class SimulatedCluster
         foreach (var client in Transfers) client.Begin();
         foreach (var client in Watchers) client.Begin();
         foreach (var client in Scripters) client.Begin();
+        Search?.Begin();
         Restorer.Begin();
         Operator.Begin();
         Administrator.Begin();

@@ -263,6 +263,7 @@ internal sealed partial class SimulatedServer
         }
 
         if (Replica != replica) return;
+        _cluster.Search?.BeforeReplicaStep(this);
         if (_replicaMailbox.TickDue) replica.Tick();
         else replica.Flush();
         _backlog.Check(Id, replica, _cluster.Plan);

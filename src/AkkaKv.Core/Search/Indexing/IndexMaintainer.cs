@@ -40,6 +40,8 @@ internal sealed class IndexMaintainer
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
 
+    public IndexRules Rules { get; set; } = IndexRules.Default;
+
     public IndexRoom Room { get; set; } = IndexRoom.Unlimited;
 
     /// <summary>The memory of all indexes, as far as they are built. For any thread.</summary>
@@ -107,6 +109,7 @@ internal sealed class IndexMaintainer
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public void OnChanging(LiveIndex index, Item? old, Item? item)
     {
+        if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
         var document = (item ?? old)!;
         if (!index.IsDropped) UnpaidBytes += (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0);
 
@@ -146,7 +149,7 @@ internal sealed class IndexMaintainer
         {
             Work(index, ref work, builds: false);
             if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
-            index.Publish();
+            index.Publish(Rules);
             index.IsScheduled = index.HasBacklog;
         }
 
@@ -159,7 +162,7 @@ internal sealed class IndexMaintainer
             lacksMemory |= !fits;
             if (mayBuild && fits && work > 0) Work(index, ref work, builds: true);
             NoteBacklog(index);
-            index.Publish();
+            index.Publish(Rules);
         }
 
         _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);

@@ -134,9 +134,9 @@ internal sealed class LiveIndex
     }
 
     /// <summary>Opens the index to queries outside the log, if it is current. Must not be called in the middle of an entry.</summary>
-    public void Publish()
+    public void Publish(IndexRules rules)
     {
-        if (!IsCurrent || _published is not null) return;
+        if (!(rules.PublishesOnlyCurrent ? IsCurrent : IsCurrent || _isBuilt) || _published is not null) return;
         _published = new IndexVersion(Content.Clone(), _superseded);
         _isBuilt = true;
     }

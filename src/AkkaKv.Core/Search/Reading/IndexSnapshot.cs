@@ -32,12 +32,12 @@ internal sealed class IndexSnapshot : IDisposable
         var isPublished = state.Indexes.Catalog.IsPublished;
         var listed = state.Indexes.Catalog.Find(name);
         var version = listed?.Index.Published is { } published && published.Ownership.TryEnterRead() ? published : null;
-        return new IndexSnapshot(listed, state.ExpiryTime)
+        return new IndexSnapshot(listed, state.Indexes.Rules.HidesExpired ? state.ExpiryTime : 0)
         {
             Content = version?.Content,
             IsBehind = listed is null ? !isPublished : version is null,
             _entered = version,
-            _superseded = version?.Superseded,
+            _superseded = state.Indexes.Rules.ReadsSuperseded ? version?.Superseded : null,
         };
     }
 

@@ -29,6 +29,9 @@ internal sealed class UndoLog(BlockReclaimer reclaimer)
     /// <summary>True while a scope is open, so that changes may be rolled back.</summary>
     public bool IsRecording { get; private set; }
 
+    /// <summary>True while the changes of a scope are being undone.</summary>
+    public bool IsRollingBack => _depth > 0 && !IsRecording;
+
     /// <summary>
     /// The memory that the open scopes have added, the same on all replicas: new items, and the records for their rollback. A replaced
     /// string is retained for the rollback; a collection shares most of its memory with its successor, so only its growth counts.

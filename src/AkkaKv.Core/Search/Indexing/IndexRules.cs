@@ -1,0 +1,22 @@
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// The rules that make a query equal to a scan of the data (rule R34). The simulation switches them off one at a time, to prove that it
+/// detects the violation. The product always uses <see cref="Default"/>.
+/// </summary>
+internal sealed record IndexRules
+{
+    public static IndexRules Default { get; } = new();
+
+    /// <summary>The changes of a rollback are indexed like writes.</summary>
+    public bool FollowsRollbacks { get; init; } = true;
+
+    /// <summary>No version is published while the index has a backlog.</summary>
+    public bool PublishesOnlyCurrent { get; init; } = true;
+
+    /// <summary>A query outside the log leaves out the keys and fields that have expired.</summary>
+    public bool HidesExpired { get; init; } = true;
+
+    /// <summary>A query outside the log returns documents as they were when it began.</summary>
+    public bool ReadsSuperseded { get; init; } = true;
+}

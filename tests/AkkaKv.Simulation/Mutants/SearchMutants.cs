@@ -1,0 +1,28 @@
+using AkkaKv.Core.Search;
+using AkkaKv.Simulation.World;
+
+namespace AkkaKv.Simulation.Mutants;
+
+/// <summary>Mutants of search indexes (rule R34). The reference state has none of them.</summary>
+internal static class SearchMutants
+{
+    private const string WrongResult = "R34: wrong (count|keys|distance)";
+
+    public static IReadOnlyList<Mutant> All { get; } =
+    [
+        Of("a query ignores pending entries", "stale query", IndexRules.Default) with
+        {
+            Rules = static (_, _) => new MutantRules { ReadsIgnorePending = true },
+        },
+        Of("an index misses a rollback", WrongResult, new() { FollowsRollbacks = false }),
+        Of("a query finds expired keys", WrongResult, new() { HidesExpired = false }),
+        Of("an index is published with a backlog", WrongResult, new() { PublishesOnlyCurrent = false }),
+        Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
+    ];
+
+    private static Mutant Of(string name, string violation, IndexRules rules) => new(name, violation)
+    {
+        IndexRules = rules,
+        AdjustPlan = static plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500 },
+    };
+}

@@ -1,0 +1,45 @@
+namespace AkkaKv.Simulation.Search;
+
+/// <summary>The situations that the search workload counts, so that a test can require each of them.</summary>
+internal enum SearchEvent
+{
+    /// <summary>A query outside the log returned documents.</summary>
+    QueryOutsideLog,
+
+    /// <summary>Such a query finished after its server had changed the documents.</summary>
+    QueryOvertaken,
+
+    /// <summary>Such a query began while an expired key was still stored.</summary>
+    QueryOverExpiredKey,
+
+    /// <summary>Such a query began while an expired field was still stored.</summary>
+    QueryOverExpiredField,
+
+    /// <summary>A query had to wait for its index.</summary>
+    QueryWaited,
+
+    QueryInScript,
+
+    QueryInTransaction,
+
+    /// <summary>A query in the log was refused, because the build was too long for it.</summary>
+    QueryInLogRefused,
+
+    /// <summary>A script or transaction wrote, queried and was rolled back for good.</summary>
+    Rollback,
+
+    /// <summary>A replica's step ended with a backlog.</summary>
+    Backlog,
+
+    /// <summary>A replica's step ended in the middle of a build.</summary>
+    PartialBuild,
+
+    /// <summary>An entry went off the replica's thread with a backlog.</summary>
+    OffThreadEntry,
+
+    /// <summary>INDEXBUILT ended a build.</summary>
+    IndexBuilt,
+
+    /// <summary>A running replica replaced its state with a snapshot that has an index.</summary>
+    SnapshotInstalled,
+}

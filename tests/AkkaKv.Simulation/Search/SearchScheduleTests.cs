@@ -1,0 +1,27 @@
+using Xunit.Abstractions;
+
+namespace AkkaKv.Simulation.Search;
+
+/// <summary>Tests search indexes under all faults (rule R34).</summary>
+public sealed class SearchScheduleTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void Every_query_equals_a_scan_of_the_data_in_every_schedule()
+    {
+        var counts = Enum.GetValues<SearchEvent>().ToDictionary(static what => what, static _ => 0);
+        var (snapshots, faults, evicted) = (0, 0, 0L);
+
+        Schedules.AssertAllPass(from: 980_001, LongRun.Count(14, 200), new ScheduleOptions { Searches = true }, cluster =>
+        {
+            foreach (var what in Enum.GetValues<SearchEvent>()) counts[what] += cluster.Search!.Events[(int)what];
+            (snapshots, faults) = (snapshots + cluster.Snapshots, faults + cluster.FaultCount);
+            evicted += cluster.Checks.Reference.State!.EvictedCount;
+        });
+
+        var coverage = $"{string.Join(", ", counts)}, {snapshots} snapshots, {faults} faults, {evicted} evicted keys";
+        output.WriteLine(coverage);
+        Assert.True(
+            counts.Values.Min() >= 3 && counts[SearchEvent.QueryOvertaken] > 100 && snapshots > 20 && faults > 50 && evicted > 0,
+            $"Too little coverage: {coverage}");
+    }
+}
