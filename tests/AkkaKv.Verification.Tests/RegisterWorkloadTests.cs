@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
+using System.Text;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Verification.Tests;
 
-/// <summary>Tests how the workload finds out whether a store has documents, filters and sketches, and keeps them.</summary>
+/// <summary>Tests how the workload finds out whether a store has documents, filters, sketches and search, and keeps them.</summary>
 public sealed class RegisterWorkloadTests
 {
     [Theory]
@@ -38,6 +40,36 @@ public sealed class RegisterWorkloadTests
         Assert.True(HistoryCheck.RetryAsync(store, "CMS.QUERY", "key", "item").IsCompleted, "A final read must not wait for the key.");
     }
 
+    [Theory]
+    [InlineData("FT.SEARCH", "ERR unknown command 'FT.SEARCH', with args beginning with: 'index'")]
+    [InlineData("FT.SEARCH", "TRYAGAIN the cluster is being upgraded: 'ft.search' works as soon as all servers have the new version")]
+    [InlineData("FT.SEARCH", "ERR search indexes are not supported in a deployment of shards")]
+    [InlineData("FT.DROPINDEX", "NOPERM User tester has no permissions to run the 'ft.dropindex' command")]
+    public async Task No_index_is_created_unless_it_can_be_queried_and_dropped(string command, string refusal)
+    {
+        var store = new RefusingStore { RefusalOfModules = "Unknown Index name", Refusals = { [command] = refusal } };
+        await using var workload = new RegisterWorkload(_ => [store], "test", clients: 16, seed: 1, searches: true);
+
+        await UntilAsync(() => workload.UncheckedSearchReason == refusal);
+        await workload.StopAsync();
+
+        Assert.DoesNotContain("FT.CREATE", store.Commands.Keys);
+        Assert.Null(workload.Index);
+        Assert.Null(workload.UncheckedTypesReason);
+    }
+
+    [Theory]
+    [InlineData("*1|:0|", null)]
+    [InlineData("*4|:1|+key|+$v1|*2|+value|+v1|", "v1")]
+    [InlineData("*4|:1|+key|+$v1|*2|+value|+v2|", "[1, key, $v1, [value, v2]]")]
+    [InlineData("*1|:1|", "[1]")]
+    public void Query_reads_a_value_only_if_the_index_and_the_hash_agree(string reply, string? output)
+    {
+        new ReplyReader().Read(Encoding.ASCII.GetBytes(reply.Replace("|", "\r\n", StringComparison.Ordinal)), out var value, out _);
+
+        Assert.Equal(output, SearchKeyType.Instance.Output(OperationKind.Get, value!));
+    }
+
     private static async Task UntilAsync(Func<bool> condition)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
@@ -51,6 +83,9 @@ public sealed class RegisterWorkloadTests
 
         public string? RefusalOfCounts { get; init; }
 
+        /// <summary>The refusals of single commands, by name.</summary>
+        public Dictionary<string, string> Refusals { get; } = [];
+
         public ConcurrentDictionary<string, bool> Commands { get; } = [];
 
         public Task<Outcome> ExecuteAsync(params string[] command)
@@ -59,6 +94,7 @@ public sealed class RegisterWorkloadTests
             var refusal = command[0] switch
             {
                 "CMS.INCRBY" or "CMS.QUERY" when RefusalOfCounts is not null => RefusalOfCounts,
+                var name when Refusals.TryGetValue(name, out var own) => own,
                 var name => name.Contains('.') ? RefusalOfModules : "LOADING",
             };
             return Task.FromResult(new Outcome(OutcomeKind.Refused, null, refusal));

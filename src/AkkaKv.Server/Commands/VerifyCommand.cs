@@ -37,7 +37,7 @@ internal static class VerifyCommand
             output.WriteLine($"Cluster mode: {slots.Shards.Sum(static shard => shard.Length)} servers in {slots.Shards.Count} shard(s).");
         var name = $"akkakv-verify-{Guid.NewGuid():N}";
         var connect = slots is null ? KvClient.ForEach(servers) : ClusterClient.ForEachRank(slots);
-        await using var workload = new RegisterWorkload(connect, name, clients, Environment.ProcessId);
+        await using var workload = new RegisterWorkload(connect, name, clients, Environment.ProcessId, searches: true);
         var started = Stopwatch.GetTimestamp();
         output.WriteLine(
             $"Running {clients} clients on a few shared keys for {duration.TotalSeconds:0} s. The keys are deleted afterwards.");
@@ -50,9 +50,13 @@ internal static class VerifyCommand
             + $"and {workload.Unknown} have an unknown outcome.");
         if (workload.UncheckedTypesReason is { } reason)
             output.WriteLine($"JSON documents, filters or sketches were left out, because the store replied: {reason.Split(", with")[0]}");
+        if (workload.UncheckedSearchReason is { } refusal)
+            output.WriteLine($"Search was left out, because the store replied: {refusal.Split(", with")[0]}");
         var report = slots is null
             ? await CheckStoreAsync(servers, workload).ConfigureAwait(false)
             : await CheckClusterAsync(slots, workload, name, output).ConfigureAwait(false);
+        if (workload.Index is { } index)
+            DropIndex(servers, index, output);
         return Conclude(report, output);
     }
 
@@ -69,6 +73,23 @@ internal static class VerifyCommand
             _ => "Linearizable: for every key a sequential order explains all replies, and no acknowledged write is missing.",
         });
         return report.Problems.Count == 0 ? ExitCode.Success : ExitCode.RuntimeFailure;
+    }
+
+    private static void DropIndex(ImmutableArray<ServerAddress> servers, string index, TextWriter output)
+    {
+        string? error;
+        try
+        {
+            using var connection = new FailoverConnection(servers);
+            error = connection.Execute("FT.DROPINDEX", index) is { IsError: true } reply ? reply.Text : null;
+        }
+        catch (IOException failure)
+        {
+            error = failure.Message; // The verdict must be printed in any case.
+        }
+
+        if (error is not null && !SearchKeyType.IsUnknownIndex(error))
+            output.WriteLine($"The index may still exist ({error}). Remove it with: FT.DROPINDEX {index}");
     }
 
     /// <summary>Checks the history, and deletes its keys.</summary>

@@ -7,6 +7,7 @@ namespace AkkaKv.Verification;
 /// <summary>
 /// A contested key that holds a JSON document, a filter or a sketch. It must be created before its first operation, which also shows that
 /// the store has its type, and no operation deletes it. A filter or a sketch holds only one item, so its answers are exact.
+/// For a <see cref="SearchKeyType"/>, all this applies to the index instead of the key.
 /// </summary>
 internal abstract class ModuleKeyType : ContestedKeyType
 {
@@ -22,17 +23,21 @@ internal abstract class ModuleKeyType : ContestedKeyType
     /// <summary>Returns the command that creates the key. It has no effect if the key exists, however late it is executed.</summary>
     public abstract string[] Create(string key);
 
+    /// <summary>Runs <see cref="Create"/>, and returns its outcome or that of an earlier command that failed.</summary>
+    public virtual Task<Outcome> CreateAsync(ICommandClient client, string key) => client.ExecuteAsync(Create(key));
+
     /// <summary>Returns whether the key exists after this outcome of <see cref="Create"/>.</summary>
     public static bool IsCreatedBy(Outcome outcome) =>
         outcome.IsDone || (outcome.Kind == OutcomeKind.Refused && outcome.Reason.EndsWith(" exists", StringComparison.Ordinal));
 
-    /// <summary>Returns whether <see cref="Create"/> was refused because a server runs an earlier release, or by the user's ACL.</summary>
+    /// <summary>Returns whether <see cref="Create"/> was refused by an earlier release, a deployment of shards or the user's ACL.</summary>
     public static bool IsUnavailable(Outcome outcome) => outcome.Prefix == "NOPERM"
         || outcome.Reason.StartsWith("ERR unknown command", StringComparison.Ordinal)
+        || outcome.Reason.StartsWith("ERR search indexes are not supported", StringComparison.Ordinal)
         || outcome.Reason.StartsWith("TRYAGAIN the cluster is being upgraded", StringComparison.Ordinal);
 
-    /// <summary>Returns whether an operation was refused because its key is absent, which is a read of <see cref="NoKey"/>.</summary>
-    public static bool ShowsAbsence(Outcome outcome) => outcome is
+    /// <summary>Returns whether an operation was refused because its key or index is absent: a read of <see cref="NoKey"/>.</summary>
+    public static bool ShowsAbsence(Outcome outcome) => SearchKeyType.IsUnknownIndex(outcome.Reason) || outcome is
     {
         Kind: OutcomeKind.Refused,
         Reason: "CMS: key does not exist" or "Cuckoo filter was not found" or "ERR new objects must be created at the root"

@@ -15,16 +15,17 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     private static readonly TimeSpan ThinkTime = TimeSpan.FromMilliseconds(5);
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(20);
-    private static readonly ContestedKeyType[] Types = [.. ContestedKeyType.All, .. ModuleKeyType.Types];
 
     private readonly string _name;
-    private readonly KeyHistory[] _keys = new KeyHistory[Types.Length];
+    private readonly ContestedKeyType[] _types;
+    private readonly KeyHistory[] _keys;
     private readonly ConcurrentBag<KeyHistory> _histories = [];
     private readonly ConcurrentDictionary<string, string> _acknowledged = new();
     private readonly ConcurrentDictionary<string, int> _refusals = new();
+    private readonly ConcurrentDictionary<ContestedKeyType, string> _unavailable = new();
     private readonly ClientGroup _clients;
     private readonly Lock _lock = new();
-    private volatile string? _lastUnavailable;
+    private volatile string? _index;
     private int _generations;
     private long _done;
     private long _unknown;
@@ -40,9 +41,14 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     /// <param name="name">The key prefix, which must be unique among the cluster's workloads.</param>
     /// <param name="clients">The number of concurrent clients.</param>
     /// <param name="seed">Determines each client's commands and servers.</param>
-    public RegisterWorkload(ClientFactory connect, string name, int clients, int seed)
+    /// <param name="searches">Whether to create an <see cref="Index"/>, and read some keys through it.</param>
+    public RegisterWorkload(ClientFactory connect, string name, int clients, int seed, bool searches = false)
     {
         _name = name;
+        _types = [.. ContestedKeyType.All, .. ModuleKeyType.Types];
+        if (searches)
+            _types = [.. _types, SearchKeyType.Instance];
+        _keys = new KeyHistory[_types.Length];
         for (var slot = 0; slot < _keys.Length; slot++)
             _keys[slot] = NewKey(slot);
         _clients = new ClientGroup(connect, clients, seed, RunClientAsync);
@@ -63,12 +69,21 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     public IEnumerable<string> Keys => _histories.Select(static key => key.Name).Concat(_acknowledged.Keys);
 
     /// <summary>The error because of which some <see cref="ModuleKeyType"/> has never been used; null if there is none.</summary>
-    public string? UncheckedTypesReason => Types.Except(Histories.Select(static key => key.Type)).Any() ? _lastUnavailable : null;
+    public string? UncheckedTypesReason => ModuleKeyType.Types.Select(WhyUnused).FirstOrDefault(static reason => reason is not null);
+
+    /// <summary>The error because of which no key has been read through an index; null if there is none.</summary>
+    public string? UncheckedSearchReason => WhyUnused(SearchKeyType.Instance);
+
+    /// <summary>The name of the search index, which the caller must drop; null if it cannot exist.</summary>
+    public string? Index => _index;
 
     /// <summary>Stops the clients after their in-flight commands complete.</summary>
     public Task StopAsync() => _clients.StopAsync();
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    private string? WhyUnused(ContestedKeyType type) =>
+        Histories.Any(key => key.Type == type) ? null : _unavailable.GetValueOrDefault(type);
 
     private async Task RunClientAsync(List<ICommandClient> connections, int number, Random random, CancellationToken stop)
     {
@@ -109,17 +124,19 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     private async Task<Outcome> RunContestedOperationAsync(ICommandClient connection, int number, int sequence, Random random)
     {
         var basicTypes = ContestedKeyType.All.Count;
-        var key = CurrentKey(random.NextDouble() < ModuleShare ? random.Next(basicTypes, Types.Length) : random.Next(basicTypes));
+        var key = CurrentKey(random.NextDouble() < ModuleShare ? random.Next(basicTypes, _types.Length) : random.Next(basicTypes));
         if (key is { IsReady: false, Type: ModuleKeyType type })
         {
-            var creation = await connection.ExecuteAsync(type.Create(key.Name));
+            var creation = await type.CreateAsync(connection, key.Name);
+            if (type is SearchKeyType && creation.Kind is OutcomeKind.Done or OutcomeKind.Unknown)
+                _index = SearchKeyType.IndexOf(key.Name);
             if (ModuleKeyType.IsCreatedBy(creation))
             {
                 key.IsReady = true;
             }
             else if (ModuleKeyType.IsUnavailable(creation))
             {
-                _lastUnavailable = creation.Reason;
+                _unavailable[type] = creation.Reason;
                 key = CurrentKey(random.Next(basicTypes));
             }
             else
@@ -165,7 +182,7 @@ internal sealed class RegisterWorkload : IAsyncDisposable
 
     private KeyHistory NewKey(int slot)
     {
-        var key = new KeyHistory($"{_name}-{slot}-{_generations++}", Types[slot]);
+        var key = new KeyHistory($"{_name}-{slot}-{_generations++}", _types[slot]);
         _histories.Add(key);
         return key;
     }
