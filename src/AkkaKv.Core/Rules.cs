@@ -54,6 +54,7 @@ internal sealed record Rules
         MergesCodeAtCommit = true,
         AnnouncesRestores = true,
         HasPatches = true,
+        StagesIndexes = true,
         HasShardRepair = true,
         EnforcesScriptClusterFlags = true,
         AcceptsAllSpellings = true,
@@ -147,6 +148,9 @@ internal sealed record Rules
     /// copy of the store's.
     /// </summary>
     public bool MergesCodeAtCommit { get; private init; }
+
+    /// <summary>A staging area can hold the definitions of search indexes.</summary>
+    public bool StagesIndexes { get; private init; }
 
     /// <summary>The commit of a staging area invalidates earlier watches and the ids of the change stream.</summary>
     public bool AnnouncesRestores { get; private init; }

@@ -19,6 +19,8 @@ internal static class ContentDump
         "entries-read", "pending", "consumers", "seen-time", "active-time",
     ];
 
+    private static readonly string[] IndexFields = ["index_name", "index_options", "index_definition", "attributes", "stopwords_list"];
+
     /// <summary>The items whose counts stand for a sketch, which cannot list its counters.</summary>
     private static readonly string[] CountedItems = ["a", "b", "c", "z", .. Enumerable.Range(0, 50).Select(static i => $"{i}")];
 
@@ -55,6 +57,18 @@ internal static class ContentDump
     /// <summary>One line for each function library.</summary>
     public static List<string> Functions(RawClient client) =>
         Sorted(client.Require("FUNCTION", "LIST", "WITHCODE").Items.Select(static library => Render(library.Items[^1])));
+
+    /// <summary>
+    /// One line for each search index, with its definition, its documents and whether it has the alias NAME:alias. Earlier releases and
+    /// deployments of shards have none.
+    /// </summary>
+    public static List<string> Indexes(RawClient client) => Sorted(
+        from name in client.Request("FT._LIST").Items.Select(static name => name.Text)
+        let found = client.Require("FT.SEARCH", name, "*", "NOCONTENT", "LIMIT", "0", "10000").Items
+        let definition = client.Require("FT.INFO", name).Items.Chunk(2).Where(static pair => IndexFields.Contains(pair[0].Text))
+        select $"{string.Join(' ', definition.Select(static pair => $"{pair[0].Text}={Render(pair[1])}"))} "
+            + $"alias={!client.Request("FT.INFO", $"{name}:alias").IsError} "
+            + $"{found[0].Text} documents: {string.Join(' ', Sorted(found.Skip(1).Select(Render)))}");
 
     private static string Line(int database, string key, Query query)
     {

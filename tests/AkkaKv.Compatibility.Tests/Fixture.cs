@@ -27,6 +27,8 @@ internal sealed class Fixture(string root)
 
     public string Functions => Path.Combine(root, "functions.txt");
 
+    public string Indexes => Path.Combine(root, "indexes.txt");
+
     public string Results => Path.Combine(root, "results.txt");
 
     public string SnapshotDirectory => Path.Combine(root, "snapshots");
@@ -66,13 +68,14 @@ internal sealed class Fixture(string root)
         return reader.Complete();
     }
 
-    /// <summary>Asserts that a server has the keys of this fixture, and its users and functions if it has any.</summary>
+    /// <summary>Asserts that a server has the keys of this fixture, and its users, functions and indexes if it has any.</summary>
     public void AssertIsContentOf(RawClient client)
     {
         Lines.AssertEqual(File.ReadAllLines(Keys), ContentDump.Keys(client), "Keys");
         if (!File.Exists(Users)) return;
         Lines.AssertEqual(File.ReadAllLines(Users), ContentDump.Users(client), "Users");
         Lines.AssertEqual(File.ReadAllLines(Functions), ContentDump.Functions(client), "Functions");
+        if (File.Exists(Indexes)) Lines.AssertEqual(File.ReadAllLines(Indexes), ContentDump.Indexes(client), "Indexes");
     }
 
     private static string Archives(string folder) => Path.Combine(AppContext.BaseDirectory, "Fixtures", folder);

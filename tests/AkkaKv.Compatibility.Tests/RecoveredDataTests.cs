@@ -21,5 +21,23 @@ public sealed class RecoveredDataTests : IDisposable
         Assert.Equal(1, client.Require("INCR", "written-after-the-recovery").Integer);
     }
 
+    [Fact]
+    public void Recovered_data_has_its_search_indexes()
+    {
+        List<string> indexes;
+        using (var before = _cluster.StartAndConnect(ServerBuild.Current))
+        {
+            _cluster[1].Process.WaitUntil(() => Recording.RecordingWorkload.FillIndexes(before, "kept"), "the feature level is raised");
+            indexes = ContentDump.Indexes(before);
+        }
+
+        _cluster.Stop(1);
+        ServerBuild.Current.Run("recover", "--data", _cluster[1].DataDirectory, "--config", _cluster.ConfigFile, "--yes");
+
+        using var client = _cluster.StartAndConnect(ServerBuild.Current);
+        Assert.Equal(2, indexes.Count);
+        Assert.Equal(indexes, ContentDump.Indexes(client));
+    }
+
     public void Dispose() => _cluster.Dispose();
 }

@@ -42,6 +42,7 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("successor of a lost shard", 6, static state => state.Shard is { IsSuspended: true, IndexOffset: > 0 }),
         new("time that scripts have read", 6, static state => state.Parts.ScriptClock.Last > 0),
         new("time of the last backup", 6, static state => state.Parts.BackupTime.Last > 0),
+        new("search index", 6, static state => state.Find(Core.Search.IndexTable.Name, Databases.ScriptDatabase) is not null),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
     ];
 

@@ -15,6 +15,7 @@ namespace AkkaKv.Core.Staging;
 /// Command    one write command, as <see cref="OperationWriter"/> encodes it
 /// Library    name length, name, <see cref="Operations.Scripts.LibraryRecord"/>; from feature level 6
 /// Patch      <see cref="ItemHeader"/> with the new expiry and no counts, <see cref="PatchEdit"/>...; from feature level 6
+/// Index      name length, name, <see cref="Search.IndexEntry"/> of a search index or an alias; from feature level 6
 ///
 /// fragment   (key length, value length, key, value)...
 /// </code>
@@ -55,6 +56,7 @@ internal enum RecordKind : byte
     Command = 3,
     Library = 4,
     Patch = 5,
+    Index = 6,
 }
 
 /// <summary>Describes a staged key. Its encoding is one varint for each number, then the length and the bytes of the key.</summary>

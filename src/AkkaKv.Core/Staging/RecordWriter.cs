@@ -105,13 +105,13 @@ internal sealed class RecordWriter(RecordWriter.Sink emit, int fragmentElements 
         End(elements: arguments.Count - 1);
     }
 
-    /// <summary>Writes a function library, given as its <see cref="Operations.Scripts.LibraryRecord"/>.</summary>
-    public void WriteLibrary(ReadOnlySpan<byte> name, ReadOnlySpan<byte> library)
+    /// <summary>Writes a <see cref="RecordKind.Library"/> or an <see cref="RecordKind.Index"/> in its stored form.</summary>
+    public void WriteDefinition(RecordKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> definition)
     {
-        Begin(RecordKind.Library);
+        Begin(kind);
         _record.WriteVarint(name.Length);
         _record.Write(name);
-        _record.Write(library);
+        _record.Write(definition);
         End(elements: 1);
     }
 

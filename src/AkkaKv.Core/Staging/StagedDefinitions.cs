@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -9,12 +10,13 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Staging;
 
 /// <summary>
-/// Commits a staging area, and decides which of the store's functions, scripts and users outlive that. Clients change them while the area
-/// is open, so from feature level 6 this is decided at the commit. In a deployment, only a commit at shard 0 changes them (rule S6).
+/// Commits a staging area, and decides which of the store's functions, scripts, indexes and users outlive that. Clients change them while
+/// the area is open, so from feature level 6 this is decided at the commit. In a deployment, only a commit at shard 0 changes functions,
+/// scripts and users (rule S6).
 /// </summary>
 internal static class StagedDefinitions
 {
-    /// <summary>More scripts and functions are merged off the replication thread. This many take about ten milliseconds.</summary>
+    /// <summary>More scripts, functions and indexes are merged off the replication thread. This many take about ten milliseconds.</summary>
     private const int InlineMergesMax = 2048;
 
     private static readonly byte[][] Code =
@@ -45,16 +47,20 @@ internal static class StagedDefinitions
 
         var kept = new HashValue[names.Count];
         for (var i = 0; i < names.Count; i++) kept[i] = x.GetScriptTable(names[i]);
+        var indexes = x.Rules.StagesIndexes ? IndexesAfter(x, area) : default;
         x.Log.Staging.Commit(holdsExpiry, x.Now, x.Rules);
         for (var i = 0; i < names.Count; i++) x.SetScriptTable(names[i], kept[i]);
+        if (x.Rules.StagesIndexes && !(indexes.IsEmpty && x.GetIndexes().IsEmpty)) x.SetIndexes(indexes);
+        if (x.Rules.StagesIndexes) x.RebuildIndexes();
         if (users is not null && x.Shard is not { Id: > 0 }) x.Log.Users = users;
         x.RaiseDefinitionVersion();
         return true;
     }
 
-    /// <summary>Returns false if the area's code cannot join the store's. The command has then failed, or was too large.</summary>
+    /// <summary>Returns false if the area's definitions cannot join the store's. The command then failed, or was too large.</summary>
     public static bool RequireMergeable(ref Execution x, StagingArea area)
     {
+        if (x.Rules.StagesIndexes && !RequireRoomForIndexes(ref x, area)) return false;
         if (!MergesCode(x, area)) return true;
         var (libraries, functions) = (TableOf(area, Libraries.All), TableOf(area, Libraries.Functions));
         var scripts = TableOf(area, ScriptTables.Loaded).Count + TableOf(area, ScriptTables.Recent).Count;
@@ -76,6 +82,27 @@ internal static class StagedDefinitions
 
         return true;
     }
+
+    private static bool RequireRoomForIndexes(ref Execution x, StagingArea area)
+    {
+        var staged = TableOf(area, IndexTable.Name);
+        if (!x.Log.IsOffThread && staged.Count + x.GetIndexes().Count > InlineMergesMax)
+        {
+            x.Budget.RefuseAsTooLarge();
+            return false;
+        }
+
+        if (x.Shard is not null && !staged.IsEmpty)
+            x.Reply.Error("ERR the staged data has search indexes, which a deployment of shards does not support; nothing was changed");
+        else if (IndexesAfter(x, area).Count > IndexTable.EntriesMax)
+            x.Reply.Error($"ERR the store would have more than {IndexTable.EntriesMax} indexes and aliases; nothing was changed");
+        else
+            return true;
+        return false;
+    }
+
+    private static HashValue IndexesAfter(in Execution x, StagingArea area) =>
+        StagedIndexes.Merge(area.Mode == StagingMode.Replace ? default : x.GetIndexes(), TableOf(area, IndexTable.Name));
 
     private static bool MergesCode(in Execution x, StagingArea area) =>
         x.Rules.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };

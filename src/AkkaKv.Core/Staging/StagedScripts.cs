@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -41,12 +42,18 @@ internal static class StagedScripts
     {
         if (ScriptTables.HoldsSources(item.Key)) return false;
         if (item.Key.SequenceEqual(ScriptTables.LongLimit)) WriteScriptLimit(writer, isLong: true);
+        if (item.Key.SequenceEqual(IndexTable.Name))
+        {
+            for (var index = ((CollectionItem)item).Elements.First; index.IsFound; index.MoveNext())
+                writer.WriteDefinition(RecordKind.Index, NameTree.At(index), index.Value);
+        }
+
         if (!item.Key.SequenceEqual(Libraries.All)) return true;
         for (var library = ((CollectionItem)item).Elements.First; library.IsFound; library.MoveNext())
         {
             if (writer.Rules.MergesCodeAtCommit)
             {
-                writer.WriteLibrary(NameTree.At(library), library.Value);
+                writer.WriteDefinition(RecordKind.Library, NameTree.At(library), library.Value);
                 continue;
             }
 

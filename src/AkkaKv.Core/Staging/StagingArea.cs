@@ -88,17 +88,18 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             RecordKind.Item => _items.Begin(ref x, body),
             RecordKind.Elements => _items.Continue(ref x, body),
             RecordKind.Command => Execute(ref x, body),
-            RecordKind.Library when x.Rules.MergesCodeAtCommit => AddLibrary(ref x, body),
+            RecordKind.Library when x.Rules.MergesCodeAtCommit => AddDefinition(ref x, kind, body),
+            RecordKind.Index when x.Rules.StagesIndexes => AddDefinition(ref x, kind, body),
             RecordKind.Patch when x.Rules.HasPatches => ItemPatcher.Apply(ref x, databases, body),
             _ => $"record kind {record[0]} is unknown",
         };
     }
 
-    private string? AddLibrary(ref Execution x, scoped ReadOnlySpan<byte> body)
+    private string? AddDefinition(ref Execution x, RecordKind kind, scoped ReadOnlySpan<byte> body)
     {
         using var reply = RecordedReplies.NewSingleReplyWriter();
         scoped var hidden = new Execution(x.Log.ForStaged(databases), reply);
-        var problem = StagedScripts.AddLibrary(ref hidden, body);
+        var problem = kind == RecordKind.Index ? StagedIndexes.Add(ref hidden, body) : StagedScripts.AddLibrary(ref hidden, body);
         x.Budget.ChargeBytes(hidden.Budget.Work);
         return problem;
     }

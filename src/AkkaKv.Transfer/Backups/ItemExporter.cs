@@ -1,6 +1,8 @@
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Transfer;
 
@@ -25,10 +27,7 @@ internal sealed class ItemExporter(CommandWriter writer)
 
         if (item.IsExpired(now))
             return;
-        if (_selectedDatabase != database)
-            writer.Add("SELECT"u8).Add(database).End();
-        _selectedDatabase = database;
-
+        Select(database);
         DataTypeTable.Of(item).Export(item, now, writer);
         writer.End();
 
@@ -36,6 +35,34 @@ internal sealed class ItemExporter(CommandWriter writer)
         if (item.ExpireAt != Item.NoExpiry)
             writer.Add("PEXPIREAT"u8).Add(item.Key).Add(item.ExpireAt).End();
         Keys++;
+    }
+
+    private void Select(int database)
+    {
+        if (_selectedDatabase != database)
+            writer.Add("SELECT"u8).Add(database).End();
+        _selectedDatabase = database;
+    }
+
+    private void WriteIndexes(Tree entries)
+    {
+        Select(0);
+        for (var cursor = entries.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (new IndexEntry(cursor.Value) is not { IsAlias: false } index)
+                continue;
+            foreach (var command in IndexCommands.Create(NameTree.At(cursor).ToArray(), DefinitionCodec.Decode(index.Content)!))
+            {
+                Array.ForEach(command, argument => writer.Add(argument.Span));
+                writer.End();
+            }
+        }
+
+        for (var cursor = entries.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (new IndexEntry(cursor.Value) is { IsAlias: true } alias)
+                writer.Add("FT.ALIASADD"u8).Add(NameTree.At(cursor)).Add(alias.Content).End();
+        }
     }
 
     /// <summary>The other items of the script database are an index of the libraries, the EVAL cache and a setting.</summary>
@@ -47,6 +74,10 @@ internal sealed class ItemExporter(CommandWriter writer)
         {
             for (var library = sources.First; library.IsFound; library.MoveNext())
                 writer.Add("FUNCTION"u8).Add("LOAD"u8).Add("REPLACE"u8).Add(LibraryRecord.Read(library.Value).Source).End();
+        }
+        else if (item.Key.SequenceEqual(IndexTable.Name))
+        {
+            WriteIndexes(sources);
         }
         else if (item.Key.SequenceEqual(ScriptTables.Loaded))
         {

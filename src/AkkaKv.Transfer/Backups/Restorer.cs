@@ -1,9 +1,11 @@
 using System.Collections.Immutable;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
@@ -122,6 +124,15 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
             ClockCheck.AwaitTimeOf(backup, shard.Servers, output);
     }
 
+    private void ReportLeftOut(CollectionItem indexes, string problem)
+    {
+        for (var cursor = indexes.Elements.First; cursor.IsFound; cursor.MoveNext())
+        {
+            if (!new IndexEntry(cursor.Value).IsAlias)
+                output.WriteLine($"Warning: Index {Arg.Quote(NameTree.At(cursor))} is left out: {problem}. Its documents are restored.");
+        }
+    }
+
     private BackupContent Stage(string file, Stream content, DeploymentStaging staging, bool includesCode)
     {
         var progress = new ProgressReporter(output, "Restoring", ProgressReporter.Bytes, content.CanSeek ? content.Length : 0);
@@ -132,7 +143,10 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
                 if (database == Databases.ScriptDatabase && !includesCode)
                     return;
                 _hasLongLimit |= database == Databases.ScriptDatabase && item.Key.SequenceEqual(ScriptTables.LongLimit);
-                staging.Add(database, item);
+                if (database == Databases.ScriptDatabase && item.Key.SequenceEqual(IndexTable.Name) && staging.IndexProblem is { } problem)
+                    ReportLeftOut((CollectionItem)item, problem);
+                else
+                    staging.Add(database, item);
             }, progress);
         }
         catch (IOException failure) when (failure is not StoreUnchangedException)

@@ -11,7 +11,7 @@ namespace AkkaKv.Transfer;
 /// Rewrites the commands of an append-only file or a replication stream as commands that a client may send. Redis accepts forms from its
 /// primary that it refuses from clients, and has no limit on the number of arguments.
 /// </summary>
-internal sealed class CommandTranslator(ImportWarnings warnings)
+internal sealed class CommandTranslator(ImportWarnings warnings, SearchTranslator search)
 {
     private static readonly FrozenSet<string> Supported =
     [
@@ -28,11 +28,13 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
     /// <summary>True for Valkey and for Redis before 8, where JSON.DEL of the root's last child does not delete the key.</summary>
     private bool _keepsEmptyDocuments;
 
+    public SearchTranslator Search => search;
+
     /// <summary>Returns why the store cannot apply a change, or null if it can.</summary>
     public static string? FindProblem(SourceChange change)
     {
         var name = Arg.Upper(change.Command[0]);
-        var isSupported = Supported.Contains(name);
+        var isSupported = Supported.Contains(name) || SearchTranslator.Handles(name);
         if (Dropped.Contains(name) || (isSupported && change.Database < Limits.DatabasesMax))
             return null;
         var key = change.Command.Length > 1 ? $" on key {Arg.Quote(change.Command[1].Span)}" : "";
@@ -48,9 +50,11 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
     }
 
     /// <summary>Returns the commands that have the same effect on the data: none, one or several.</summary>
-    public IEnumerable<ReadOnlyMemory<byte>[]> Translate(ReadOnlyMemory<byte>[] command)
+    public IEnumerable<ReadOnlyMemory<byte>[]> Translate(SourceChange change)
     {
-        var name = Arg.Upper(command[0]);
+        var (command, name) = (change.Command, Arg.Upper(change.Command[0]));
+        if (name == "FLUSHALL" || (name == "FLUSHDB" && change.Database == 0))
+            search.OnFlush();
         if (name is "XCFGSET" or "XIDMPRECORD" && command.Length > 1)
             warnings.AddDroppedProducers(command[1].Span);
         if (_isValkey && JsonTranslator.DescribeValkeyDifference(name, command) is { } difference)
@@ -58,6 +62,7 @@ internal sealed class CommandTranslator(ImportWarnings warnings)
         return name switch
         {
             _ when Dropped.Contains(name) => [],
+            _ when SearchTranslator.Handles(name) => search.Translate(change),
             "XADD" or "XTRIM" when command.Length > 2 => [WithPlainStreamOptions(command)],
             "SET" when command.Length > 4 => [WithLastExpiry(command, optionsAt: 3)],
             "MSETEX" when command.Length > 1 && ushort.TryParse(command[1].Span, out var pairs) =>

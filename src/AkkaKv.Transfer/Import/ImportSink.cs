@@ -18,7 +18,9 @@ internal readonly record struct SourceKey(int Database, ReadOnlyMemory<byte> Nam
 /// </summary>
 /// <param name="stage">Adds an item to a database of the staging area.</param>
 /// <param name="execute">Runs a command in a database of the staging area.</param>
-internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMemory<byte>[]> execute, ImportWarnings warnings)
+/// <param name="indexProblem">Why the store can have no search indexes; null if it can.</param>
+internal sealed class ImportSink(
+    Action<int, Item> stage, Action<int, ReadOnlyMemory<byte>[]> execute, ImportWarnings warnings, string? indexProblem = null)
 {
     private const int NamedRejectionsMax = 20;
 
@@ -28,7 +30,7 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
     public ImportWarnings Warnings => warnings;
 
     /// <summary>Translates the commands that follow the source's snapshot, which tells it about the source.</summary>
-    public CommandTranslator Translator { get; } = new(warnings);
+    public CommandTranslator Translator { get; } = new(warnings, new SearchTranslator(warnings, indexProblem));
 
     /// <summary>The number of keys that were left out because they had expired.</summary>
     public long Expired { get; private set; }
@@ -73,6 +75,9 @@ internal sealed class ImportSink(Action<int, Item> stage, Action<int, ReadOnlyMe
 
     /// <summary>Loads a function library. Every shard of a cluster has its own copy, so a later one replaces an earlier one.</summary>
     public void AddLibrary(ReadOnlyMemory<byte> code) => Execute(0, Arg.Command("FUNCTION", "LOAD", "REPLACE", code));
+
+    /// <summary>Creates a search index with its aliases, or warns that it is left out. Every shard of a cluster has a copy.</summary>
+    public void AddIndex(SourceIndex index) => Translator.Search.Translate(index).ForEach(command => Execute(0, command));
 
     public void Execute(int database, ReadOnlyMemory<byte>[] command)
     {

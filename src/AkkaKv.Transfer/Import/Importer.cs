@@ -115,7 +115,8 @@ internal sealed class Importer(ImmutableArray<ServerAddress> servers, bool isFor
                 staging.Execute(database, command);
                 (commands ??= new ProgressReporter(output, "Replaying", "commands")).Add(1);
             },
-            _warnings);
+            _warnings,
+            staging.IndexProblem);
         try
         {
             load(sink);

@@ -60,9 +60,13 @@ internal sealed class StagingClient : IDisposable
         // The report is refused by servers of earlier releases, and to a user who may only run STAGE.
         var report = Send(ShortTimeout, "SHARD", "STATE");
         _rules = report.IsError ? null : ShardReport.Parse(report).Rules;
+        MayStageIndexes = _rules?.StagesIndexes ?? report.HasErrorPrefix("NOPERM");
         _records = new RecordWriter(Append) { Rules = _rules ?? Rules.V3 };
         new Thread(Renew) { IsBackground = true, Name = "staging renewal" }.Start();
     }
+
+    /// <summary>False if the servers are known to refuse search indexes because of their feature level.</summary>
+    public bool MayStageIndexes { get; }
 
     /// <summary>Opens a staging area.</summary>
     public static StagingClient Begin(ImmutableArray<ServerAddress> servers, StagingMode mode)

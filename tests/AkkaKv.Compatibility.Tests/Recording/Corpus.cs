@@ -4,7 +4,7 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Compatibility.Tests.Recording;
 
-/// <summary>Runs commands.txt and scripts.txt so that applying the log produces as many different replies as possible.</summary>
+/// <summary>Runs commands.txt, search.txt and scripts.txt so that the log produces as many different replies as possible.</summary>
 internal static partial class Corpus
 {
     /// <summary>Creates the keys that commands.txt names. Any other name that starts with @ is a key that does not exist.</summary>
@@ -62,7 +62,9 @@ internal static partial class Corpus
             client.Require("EVALSHA", probe, "0", JsonSerializer.Serialize(setup), JsonSerializer.Serialize(command));
         }
 
-        RequireEveryCommand(client, commands);
+        var searches = Parse(Read("search.txt"));
+        if (RecordingWorkload.FillIndexes(client, "corpus")) RunSearches(client, searches, probe);
+        RequireEveryCommand(client, [.. commands, .. searches]);
     }
 
     /// <summary>Runs each script so that its outcome is stored in a list, and again so that an error reaches the client.</summary>
@@ -80,8 +82,25 @@ internal static partial class Corpus
     }
 
     /// <summary>Until all servers are upgraded, the samples of the newest types cannot exist. Their commands are still probed.</summary>
-    private static bool IsRefusedBeforeUpgrade(RespValue reply) =>
+    public static bool IsRefusedBeforeUpgrade(RespValue reply) =>
         reply.IsError && (reply.HasErrorPrefix("TRYAGAIN") || reply.Text.StartsWith("ERR unknown command", StringComparison.Ordinal));
+
+    /// <summary>Like <see cref="RunCommands"/>, but in database 0, which is the only one with indexes.</summary>
+    private static void RunSearches(RawClient client, List<string[]> commands, string probe)
+    {
+        var setup = Parse("""
+            HSET probed:1 n 1
+            FT.CREATE probed PREFIX 1 probed: SCHEMA n NUMERIC
+            FT.ALIASADD probed-alias probed
+            """);
+        string[] draw = ["SPOP", RecordingWorkload.Pool];
+        foreach (var command in commands)
+        {
+            client.Pipeline([.. setup, command, draw]);
+            client.Pipeline([["MULTI"], command, draw, ["EXEC"]]);
+            client.Require("EVALSHA", probe, "0", JsonSerializer.Serialize(setup), JsonSerializer.Serialize(command), "search");
+        }
+    }
 
     private static void RequireEveryCommand(RawClient client, List<string[]> commands)
     {
@@ -89,7 +108,7 @@ internal static partial class Corpus
             .Where(static info => info.Items[2].Items.Any(static flag => flag.Text is "write" or "readonly"))
             .Select(static info => info.Items[0].Text.ToUpperInvariant())
             .Except([.. commands.Select(static command => command[0]), "FLUSHALL", "FLUSHDB", "SWAPDB"]).ToList();
-        Assert.True(missing.Count == 0, $"Add these commands to commands.txt: {string.Join(' ', missing)}");
+        Assert.True(missing.Count == 0, $"Add these commands to commands.txt or search.txt: {string.Join(' ', missing)}");
     }
 
     private static string Read(string name) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recording", name));

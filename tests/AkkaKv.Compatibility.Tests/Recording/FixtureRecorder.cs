@@ -46,6 +46,7 @@ internal static class FixtureRecorder
         File.WriteAllLines(fixture.Keys, ContentDump.Keys(client));
         File.WriteAllLines(fixture.Users, ContentDump.Users(client));
         File.WriteAllLines(fixture.Functions, ContentDump.Functions(client));
+        File.WriteAllLines(fixture.Indexes, ContentDump.Indexes(client));
     }
 
     /// <summary>Kills server 1, moves its data into the fixture, and lets the release replay it.</summary>

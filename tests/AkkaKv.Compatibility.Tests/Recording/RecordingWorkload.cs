@@ -33,11 +33,48 @@ internal static class RecordingWorkload
         SCRIPT FLUSH
         """));
 
-    /// <summary>Writes keys, users, functions and scripts.</summary>
+    /// <summary>Writes keys, users, functions, scripts and search indexes.</summary>
     public static void Fill(RawClient client, string prefix)
     {
         FillKeys(client, prefix);
         Define(client, prefix);
+        FillIndexes(client, prefix);
+    }
+
+    /// <summary>Creates two search indexes with documents, and waits until they are built. Returns false if the store lacks them.</summary>
+    public static bool FillIndexes(RawClient client, string prefix)
+    {
+        var commands = Corpus.Parse($"""
+            FT.CREATE {prefix}:hashes PREFIX 1 {prefix}:doc: SCHEMA title TEXT WEIGHT 2 tags TAG n NUMERIC SORTABLE note TAG INDEXMISSING
+            FT.ALTER {prefix}:hashes SCHEMA ADD place GEO v VECTOR FLAT 6 TYPE INT8 DIM 4 DISTANCE_METRIC L2
+            FT.CREATE {prefix}:json ON JSON PREFIX 1 {prefix}:item: STOPWORDS 1 x SCHEMA $.n AS n NUMERIC $.tags[*] AS tags TAG
+            FT.ALIASADD {prefix}:json:alias {prefix}:json
+            HSET {prefix}:doc:invalid n text
+            HSET {prefix}:doc:0 note first
+            """);
+        if (Corpus.IsRefusedBeforeUpgrade(client.Request(commands[0]))) return false;
+        client.RequireAll(commands[1..]);
+        string[] colours = ["Red", "green", "blue"], fruits = ["apple", "pear"];
+        for (var i = 0; i < 12; i++)
+        {
+            var parity = i % 2 == 0 ? "even" : "odd";
+            client.Require(
+                "HSET", $"{prefix}:doc:{i}", "title", $"The {colours[i % 3]} {fruits[i % 2]}", "tags", $"{parity},t{i}", "n", $"{i}",
+                "place", $"13.{i},38", "v", $"BB{(char)('A' + i)}B");
+            client.Require("JSON.SET", $"{prefix}:item:{i}", "$", $$"""{"n":{{i}},"tags":["{{parity}}","t{{i}}"]}""");
+        }
+
+        // A query in a script needs the log to list its index as built.
+        for (var attempt = 0; IsIndexing("hashes") || IsIndexing("json"); attempt++)
+        {
+            Assert.True(attempt < 1500, "The indexes were not built.");
+            Thread.Sleep(20);
+        }
+
+        return true;
+
+        bool IsIndexing(string index) => client.Require("FT.INFO", $"{prefix}:{index}").Items.Chunk(2)
+            .Any(static pair => pair is [{ Text: "indexing" }, { Integer: 1 }]);
     }
 
     /// <summary>Creates users, a script and a library, and calls a function.</summary>

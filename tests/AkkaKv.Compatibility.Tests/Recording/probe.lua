@@ -3,10 +3,19 @@
 local setup, command = cjson.decode(ARGV[1]), cjson.decode(ARGV[2])
 local replies, isDirty = {}, true
 
+-- With ARGV[3] the command is a search command, and runs in database 0. Indexes without a colon in their names do not outlive a variant.
+local database = ARGV[3] and 0 or 9
+local function reset()
+  redis.call('SELECT', database)
+  if database ~= 0 then return redis.call('FLUSHDB') end
+  for _, index in ipairs(redis.call('FT._LIST')) do
+    if not index:find(':') then redis.call('FT.DROPINDEX', index) end
+  end
+end
+
 local function try(variant)
   if isDirty then
-    redis.call('SELECT', 9)
-    redis.call('FLUSHDB')
+    reset()
     for _, step in ipairs(setup) do redis.call(unpack(step)) end
     redis.call('HSET', 'wrongtype', 'f', 1)
     redis.call('SET', 'text', 'abc')
@@ -16,7 +25,7 @@ local function try(variant)
   if not isDirty then
     redis.call('SELECT', 0)
     redis.call('HINCRBY', 'error-texts', reply.err, 1)
-    redis.call('SELECT', 9)
+    redis.call('SELECT', database)
   end
   replies[#replies + 1] = table.concat(variant, ' ') .. ' => ' .. cjson.encode(reply)
 end
@@ -33,5 +42,5 @@ for i = 2, #command do
 end
 command[#command + 1] = 'x'
 try(command)
-redis.call('FLUSHDB')
+reset()
 return replies

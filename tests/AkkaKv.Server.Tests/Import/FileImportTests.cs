@@ -208,6 +208,20 @@ public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportT
         Assert.Equal("[2]; 0", target.CallAll("JSON.GET c; EXISTS d none"));
     }
 
+    [Fact]
+    public void Search_commands_of_an_append_only_file_are_replayed()
+    {
+        var commands = Requests(
+            "HSET a:1 n 1", "HSET b:1 n 2", "FT._CREATEIFNX a PREFIX 1 a: SCHEMA n NUMERIC", "_FT._CREATEIFNX all SCHEMA n NUMERIC",
+            "FT._CREATEIFNX filtered FILTER @n>1 SCHEMA n NUMERIC", "FT._ALIASADDIFNX name all", "FT.DROP a", "HSET a:2 n 3");
+
+        var output = target.AssertImports(import => import.ImportFiles(Write("search.aof", commands)));
+
+        Assert.Contains("Index 'filtered' was left out: FILTER is not supported.", output);
+        Assert.Equal("[all]", target.Call("FT._LIST"));
+        Assert.Equal("[2, b:1, a:2]", target.Call("EVAL return(redis.call('FT.SEARCH','name','*','NOCONTENT','SORTBY','n')) 0"));
+    }
+
     private string Fails(string name, string content) => target.AssertFails(import => import.ImportFiles(Write(name, content)));
 
     private string Write(string name, string content)

@@ -53,6 +53,22 @@ public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarge
     }
 
     [Fact]
+    public async Task Indexes_of_the_snapshot_follow_the_changes_of_the_source()
+    {
+        object[] index = ["i\0", 0x53, 1, "n\0", 0, 0x2, 0, -1, "HASH\0", 1, "doc:\0", 0, 0, 0, 0, 1.0, 0, 0, 0, 1, "name\0"];
+        _source.Offer(Rdb(RdbModuleState("ft_index0", 24, [1, index])));
+        var following = await FollowAsync();
+
+        _source.Propagate(
+            "HSET doc:1 n 1 t red", "FT._ALTERIFNX name SCHEMA ADD t TAG", "FT._CREATEIFNX shapes SCHEMA g GEOSHAPE",
+            "FT._CREATEIFNX brief SCHEMA n NUMERIC", "FT._DROPINDEXIFX brief _FORCEKEEPDOCS", "FT._DROPINDEXIFX shapes _FORCEKEEPDOCS");
+        await _stop.CancelAsync();
+        await following;
+
+        Assert.Equal("[i]; [1, doc:1]", target.CallAll("FT._LIST; EVAL return(redis.call('FT.SEARCH','name','@t:{red}','NOCONTENT')) 0"));
+    }
+
+    [Fact]
     public void Damaged_snapshot_leaves_the_store_unchanged()
     {
         _source.Offer(Rdb(RdbKey("k", "value")).Replace("value", "VALUE", StringComparison.Ordinal));

@@ -29,6 +29,33 @@ public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportT
         Assert.Equal("[a, b]; 4102444800000; 1", target.CallAll("LRANGE list 0 -1; PEXPIRETIME list; FCALL one 0"));
     }
 
+    [Fact]
+    public void Indexes_are_read_with_FT_INFO()
+    {
+        static string Words(string words) => List([.. words.Split(' ').Select(Bulk)]);
+        static string Info(params string[] fields) => List(
+            Bulk("index_options"), Words("NOHL"), Bulk("index_definition"),
+            List(Bulk("key_type"), Bulk("HASH"), Bulk("prefixes"), Words("doc:"), Bulk("default_score"), Bulk("0.5")),
+            Bulk("attributes"), List([.. fields.Select(Words)]), Bulk("stopwords_list"), Words("der"));
+        string[] fields =
+        [
+            "identifier t attribute SORTABLE type TEXT WEIGHT 2 NOSTEM",
+            "identifier c attribute c type TAG SEPARATOR ; CASESENSITIVE SORTABLE",
+            "identifier v attribute v type VECTOR algorithm HNSW data_type INT8 dim 2 distance_metric IP M 4 ef_construction 5",
+        ];
+        _source.Replies["FT._LIST"] = Words("good shapes");
+        _source.Replies["FT.INFO good"] = Info(fields);
+        _source.Replies["FT.INFO shapes"] = Info("identifier g attribute g type GEOSHAPE coord_system FLAT");
+
+        var output = target.AssertImports(import => import.ImportLive(_source.Address()));
+
+        Assert.Contains("Index 'shapes' was left out: GEOSHAPE is not supported.", output);
+        Assert.StartsWith(
+            "[index_name, good, index_options, [NOHL], index_definition, [key_type, HASH, prefixes, [doc:], default_score, 0.5], "
+            + $"attributes, [[{string.Join("] [", fields).Replace(" ", ", ")}]], stopwords_list, [der]",
+            target.Call("EVAL return(redis.call('FT.INFO','good')) 0"));
+    }
+
     [Theory]
     [InlineData("redis://:s%40cret@", "AUTH s@cret")]
     [InlineData("redis://reader:s%40cret@", "AUTH reader s@cret")]

@@ -42,6 +42,17 @@ internal sealed class RandomDataset(int seed)
         return commands;
     }
 
+    /// <summary>Search indexes with aliases and documents in database 0. One has the same name for all seeds.</summary>
+    public IEnumerable<string[]> Indexes() => new[]
+    {
+        "SELECT 0",
+        $"FT.CREATE shared PREFIX 1 doc: STOPWORDS 1 x SCHEMA t AS text{seed} TEXT WEIGHT 0.3 SORTABLE",
+        "FT.ALTER shared SCHEMA ADD weight NUMERIC",
+        $"FT.CREATE only{seed} ON JSON SCHEMA $.v AS v VECTOR HNSW 8 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2 M 5",
+        "FT.ALIASADD shared-alias shared",
+        $"HSET doc:{seed} t words weight {_random.Next()}",
+    }.Select(static command => command.Split(' '));
+
     /// <summary>One large collection of each type, and values of the maximum size alone and between short ones.</summary>
     public IEnumerable<string[]> Large()
     {

@@ -13,7 +13,8 @@ public sealed class RoundTripTests : ProcessTestBase
         var (sourceServer, targetServer) = (await StartServerAsync(settings), await StartServerAsync(settings));
         using RawClient source = StoreContent.Connect(sourceServer), target = StoreContent.Connect(targetServer);
         var dataset = new RandomDataset(seed);
-        var scripts = StoreContent.Fill(source, [.. dataset.Small(), .. dataset.Large()]);
+        var scripts = StoreContent.Fill(source, [.. dataset.Small(), .. dataset.Large(), .. dataset.Indexes()]);
+        var indexes = StoreContent.ReadIndexes(source, "shared-alias");
         var expected = StoreContent.Read(source, scripts);
         Assert.Contains(expected, line => line.StartsWith($"value 0 'large%20set' {RandomDataset.LargeCount} ", StringComparison.Ordinal));
 
@@ -21,12 +22,14 @@ public sealed class RoundTripTests : ProcessTestBase
         await RunAsync(sourceServer, "export", commands);
         await ReplayAsync(commands, targetServer.ClientPort);
         AssertEqual(WithoutConsumerTimes(expected), WithoutConsumerTimes(StoreContent.Read(target, scripts)));
+        Assert.Equal(indexes, StoreContent.ReadIndexes(target, "shared-alias"));
 
         target.RequireAll([["FLUSHALL"], ["FUNCTION", "FLUSH"], ["SCRIPT", "FLUSH"]]);
-        StoreContent.Fill(target, [.. new RandomDataset(seed + 1).Small()]);
+        StoreContent.Fill(target, [.. new RandomDataset(seed + 1).Small(), .. new RandomDataset(seed + 1).Indexes()]);
         await RunAsync(sourceServer, "backup", backup);
         await RunAsync(targetServer, "restore", backup, "--force");
         AssertEqual(expected, StoreContent.Read(target, scripts));
+        Assert.Equal(indexes, StoreContent.ReadIndexes(target, "shared-alias"));
 
         await RunAsync(sourceServer, "export", Folder.At("from backup"), "--from", backup);
         Assert.True(File.ReadAllBytes(commands).AsSpan().SequenceEqual(File.ReadAllBytes(Folder.At("from backup"))));

@@ -45,6 +45,15 @@ internal static class StoreContent
         return lines;
     }
 
+    /// <summary>Describes the definition and the documents of each search index, and of an alias.</summary>
+    public static List<string> ReadIndexes(RawClient client, string alias) =>
+    [
+        .. from name in client.Require("FT._LIST").Items.Select(TextOf).Append(alias)
+           let found = client.Require("FT.SEARCH", name, "*")
+           let definition = Pairs(client.Require("FT.INFO", name)).TakeWhile(static pair => pair.Name != "num_docs")
+           select $"index {name} {string.Join(' ', definition.Select(static pair => pair.Value))} {found}",
+    ];
+
     private static IEnumerable<string> Describe(RawClient client, string key, string name)
     {
         var header = client.RequireAll([["TYPE", key], ["PEXPIRETIME", key]]);

@@ -29,12 +29,13 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Backup(_plain, "one");
         await FollowAsync(_shards[..1]);
         Restore("one", _shards[..1]);
+        Assert.Equal("[titles]", _shards[0].Call("FT._LIST"));
 
         await _shards[0].AddAsync(_shards[1]);
         await _shards[0].AddAsync(_shards[2]);
         await ChangePlanAsync("SHARD REBALANCE", _shards);
         await FollowAsync(_shards);
-        Restore("one", _shards);
+        Assert.Contains("Index 'titles' is left out: a deployment of shards", Restore("one", _shards));
         Backup(_shards[1], "three");
         AssertThatOneRefusalChangesNoShard();
         AssertThatFailedCommitNamesTheShards();
@@ -53,7 +54,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     private void FillPlainStore()
     {
         using var client = StoreContent.Connect(_plain.Server);
-        _scripts = StoreContent.Fill(client, [.. new RandomDataset(seed: 1).Small()]);
+        _scripts = StoreContent.Fill(client, [.. new RandomDataset(seed: 1).Small(), ["FT.CREATE", "titles", "SCHEMA", "t", "TEXT"]]);
         _expected = _plain.ReadContent(_scripts);
     }
 
@@ -66,12 +67,14 @@ public sealed class DeploymentTransferTests : ProcessTestBase
 
     private void Backup(TransferStore store, string name) => LiveBackup.Run([store.Address], BackupAt(name), TextWriter.Null);
 
-    private void Restore(string name, TransferStore[] shards)
+    private string Restore(string name, TransferStore[] shards)
     {
+        using var output = new StringWriter();
         Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
         Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
-        new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, TextWriter.Null).Run(BackupAt(name));
+        new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, output).Run(BackupAt(name));
         AssertContent(shards);
+        return output.ToString();
     }
 
     /// <summary>Every shard must have all libraries and scripts, and every key must be in one.</summary>
@@ -140,7 +143,8 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     {
         new Exporter([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
         new Exporter([], BackupAt("one"), TextWriter.Null).Run(Folder.At("plain export"));
-        Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
+        var index = Format(new SourceChange(0, Arg.Command("FT.CREATE titles ON HASH LANGUAGE english SCORE 1 SCHEMA t TEXT".Split(' '))));
+        Assert.Equal(CommandsOf("plain export"), CommandsOf("live export").Append(index).Order(StringComparer.Ordinal));
 
         List<string> CommandsOf(string name)
         {
@@ -151,8 +155,10 @@ public sealed class DeploymentTransferTests : ProcessTestBase
             return [.. commands.Order(StringComparer.Ordinal)];
         }
 
+        // Functions and scripts belong to no database.
         static string Format(SourceChange change) =>
-            $"{change.Database} {string.Join(' ', change.Command.Select(static argument => Convert.ToHexString(argument.Span)))}";
+            (change.Command[0].Is("FUNCTION") || change.Command[0].Is("SCRIPT") ? -1 : change.Database)
+            + $" {string.Join(' ', change.Command.Select(static argument => Convert.ToHexString(argument.Span)))}";
     }
 
     private void AssertThatSeriesIsPrunedAndRecordedInEachShard()

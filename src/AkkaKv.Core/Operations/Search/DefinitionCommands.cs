@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -104,7 +105,8 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
         if (name is null) return "Unknown Index name";
         if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
-        if (deletes) DeleteDocuments(ref x, name, budget);
+        if (deletes && x.Log.IsStaged) DeleteStagedDocuments(ref x, definition, budget);
+        else if (deletes) DeleteDocuments(ref x, name, budget);
         if (budget.IsExhausted) return null;
 
         var table = x.GetIndexes().Remove(name);
@@ -117,6 +119,20 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         x.SetIndexes(table);
         x.Reply.Ok();
         return null;
+    }
+
+    private static void DeleteStagedDocuments(ref Execution x, IndexDefinition definition, WorkBudget budget)
+    {
+        var keys = StagedIndexes.FindDocuments(x.Log.Databases.First.Table, definition, budget);
+        if (budget.Visit(RemovalCost * (long)keys.Count)) Delete(ref x, keys);
+    }
+
+    /// <summary>Sorts the keys first, because the order in which they were found differs between servers.</summary>
+    private static void Delete(ref Execution x, List<byte[]> keys)
+    {
+        keys.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        x.SelectDatabase(0);
+        foreach (var key in keys) x.Remove(x.Peek(key));
     }
 
     private static void DeleteDocuments(ref Execution x, byte[] name, WorkBudget budget)
@@ -132,11 +148,9 @@ internal sealed class FtDropIndex() : DefinitionCommand(
 
         if (budget.IsExhausted) return;
 
-        // The order of ids differs between servers. The index need not follow its own end.
-        keys.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        // The index need not follow its own end.
         x.Log.Databases.Indexes.Discard(index.Listed!.Index);
-        x.SelectDatabase(0);
-        foreach (var key in keys) x.Remove(x.Peek(key));
+        Delete(ref x, keys);
     }
 }
 

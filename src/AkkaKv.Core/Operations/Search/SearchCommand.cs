@@ -65,6 +65,8 @@ internal abstract class IndexRead(int code, string line, string summary)
 
     protected sealed override string? Execute(ref Execution x, WorkBudget budget)
     {
+        if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
+
         // A script or transaction has no snapshot of its own.
         using var own = x.IsInLog ? OpenInLog(ref x, x[1], budget) : x.Read.Index is null ? IndexSnapshot.Open(x.Read.State!, x[1]) : null;
         var index = own ?? x.Read.Index!;

@@ -75,7 +75,7 @@ internal sealed class FileSource(ImportSink sink)
                     continue;
                 }
 
-                foreach (var command in sink.Translator.Translate(change.Command))
+                foreach (var command in sink.Translator.Translate(change))
                     sink.Execute(change.Database, command);
             }
         }

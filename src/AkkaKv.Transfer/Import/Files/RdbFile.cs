@@ -110,7 +110,7 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
                     StreamDatabase = index;
                 break;
             case Opcode.ModuleAux:
-                sink.Warnings.Add($"The global state of module type '{_scanner.SkipModule()}' was skipped.");
+                ReadModuleState();
                 break;
             case Opcode.KeyMetadataOrSlotImport when IsValkey:
                 HasSlotImport = true;
@@ -137,6 +137,28 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
                 break;
             default:
                 throw new InvalidDataException($"RDB opcode {(int)opcode} is unknown");
+        }
+    }
+
+    private void ReadModuleState()
+    {
+        var start = _scanner.PeekModuleId();
+        DumpedLength.TryRead(ref start, out var bits);
+        var id = new ModuleId(bits);
+        if (!_scanner.TryCaptureModule(out var fields) || !DumpedLength.TryRead(ref fields, out _)
+            || id.Name is not (SavedIndexReader.IndexType or SavedIndexReader.DictionaryType))
+        {
+            sink.Warnings.Add($"The global state of module type '{id.Name}' was skipped.");
+        }
+        else if (id.Name == SavedIndexReader.IndexType)
+        {
+            SavedIndexReader.Read(fields, id.Version, out var unnamed).ForEach(sink.AddIndex);
+            if (unnamed > 0)
+                sink.Warnings.Add($"{unnamed} more indexes in that encoding were left out. FT._LIST at the source names them.");
+        }
+        else if (SavedIndexReader.HasDictionaries(fields))
+        {
+            sink.Warnings.Add(SavedIndexReader.LosesDictionaries);
         }
     }
 

@@ -11,8 +11,8 @@ namespace AkkaKv.Transfer;
 internal readonly record struct KeyCount(long Keys, long Expiring);
 
 /// <summary>
-/// Reads all keys and functions of a running server as an ordinary client, with SCAN and DUMP. A key that changes meanwhile is read as it
-/// was before or after the change.
+/// Reads all keys, functions and search indexes of a running server as an ordinary client, with SCAN and DUMP. A key that changes meanwhile
+/// is read as it was before or after the change.
 /// </summary>
 internal sealed class LiveSource(SourceConnection source, ImportSink sink)
 {
@@ -42,6 +42,8 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
     /// <exception cref="IOException">The source fails or refuses a command.</exception>
     public void Load()
     {
+        LoadIndexes();
+
         // Database 0 is always scanned: a Sentinel or a server that is loading reports no keys, but refuses SCAN.
         foreach (var database in CountKeys(source).Keys.Append(0).Distinct().Order())
         {
@@ -95,6 +97,18 @@ internal sealed class LiveSource(SourceConnection source, ImportSink sink)
         if (!DumpFormat.HasValidChecksum(payload) || DumpFormat.ContentOf(payload, hasType: false) is not [var code, .. var content])
             return false;
         return DumpFormat.TypeOf(payload, Rules.Current) is { } type && sink.Add(key, (DumpType)code, type, content, now: 0) is null;
+    }
+
+    private void LoadIndexes()
+    {
+        var names = source.Call("FT._LIST");
+        if (names.IsError && !names.IsUnknownCommand())
+            sink.Warnings.Add($"Search indexes were not imported, because the source {source.Address} refused FT._LIST: {names.Text}");
+        foreach (var name in names.Items)
+        {
+            sink.Warnings.Add(ReportedIndex.Omissions);
+            sink.AddIndex(ReportedIndex.Read(name.Bytes, source.Call([Arg.Of("FT.INFO"), name.Bytes])));
+        }
     }
 
     private void LoadLibraries()

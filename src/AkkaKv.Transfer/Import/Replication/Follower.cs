@@ -76,7 +76,7 @@ internal sealed class Follower(
             RequireShardLocal(change.Command);
         return CommandTranslator.FindProblem(change) is { } problem
             ? throw new IOException(problem)
-            : translator.Translate(change.Command).Select(command => change with { Command = command });
+            : translator.Translate(change).Select(command => change with { Command = command });
     }
 
     /// <summary>The streams of shards have no order among each other, and a command for a whole shard would hit all keys here.</summary>

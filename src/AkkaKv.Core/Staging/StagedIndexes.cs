@@ -1,0 +1,71 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Staging;
+
+/// <summary>
+/// Stages the <see cref="IndexTable"/>. An area only holds definitions. It never has a <see cref="LiveIndex"/>, because nothing would keep
+/// that current, and because its table moves to the store at the commit.
+/// </summary>
+internal static class StagedIndexes
+{
+    /// <summary>The cost of looking at one key for its prefix, in elements.</summary>
+    private const int KeyCost = 16;
+
+    /// <summary>Applies a <see cref="RecordKind.Index"/> record to an area. Returns the reason why it is invalid, or null.</summary>
+    public static string? Add(ref Execution staged, scoped ReadOnlySpan<byte> body)
+    {
+        const string Malformed = "an index definition is malformed";
+
+        if (!Varint.TryReadBytes(ref body, out var name) || name.Length > IndexTable.NameBytesMax) return Malformed;
+        var entry = new IndexEntry(body);
+        if (body.Length > 2 * SchemaParser.BytesMax || !entry.IsValid || entry.Content.Length > SchemaParser.BytesMax) return Malformed;
+        staged.Budget.ChargeElements(body.Length);
+
+        // The position of a build belongs to the backup's log.
+        var own = entry.IsAlias ? IndexEntry.OfAlias(entry.Content) : IndexEntry.OfIndex(entry.Content, LogIndex.Zero);
+        var table = staged.GetIndexes().Put(name, own);
+        if (table.Count > IndexTable.EntriesMax) return $"a store can have {IndexTable.EntriesMax} indexes and aliases";
+        staged.SetScriptTable(IndexTable.Name, table);
+        return null;
+    }
+
+    /// <summary>Adds staged indexes and aliases to the store's own. A staged one replaces either of the same name.</summary>
+    public static HashValue Merge(HashValue own, HashValue staged)
+    {
+        var table = own.IsEmpty ? staged : own;
+        for (var cursor = staged.Elements.First; cursor.IsFound && !own.IsEmpty; cursor.MoveNext())
+            table = table.Put(NameTree.At(cursor), cursor.Value);
+
+        // An alias that has replaced an index leaves the aliases of that index without a target.
+        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
+            if (!table.Resolve(NameTree.At(cursor)).IsFound) table = table.Remove(NameTree.At(cursor));
+        return table;
+    }
+
+    /// <summary>Returns the keys of the documents that an index on a staged table would hold. The cost ignores their order.</summary>
+    public static List<byte[]> FindDocuments(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    {
+        var (keys, items, values) = (new List<byte[]>(), new List<Item>(), new DocumentValues());
+        budget.Visit(KeyTable.PartitionCount + (table.Count * (long)(KeyCost + definition.Prefixes.Count)));
+        for (var partition = 0; partition < KeyTable.PartitionCount && !budget.IsExhausted; partition++)
+        {
+            items.Clear();
+            table.PartitionAt(partition)?.CopyTo(items, ItemAccess.View);
+            foreach (var item in items)
+            {
+                if (budget.IsExhausted || !definition.Covers(item)) continue;
+                var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
+                var isIndexed = values.Read(definition, document) is null;
+                if (budget.Visit(values.Work) && isIndexed && budget.Allocate(HeapSize.OfBytes(item.Key.Length)))
+                    keys.Add(item.Key.ToArray());
+            }
+        }
+
+        return keys;
+    }
+}
