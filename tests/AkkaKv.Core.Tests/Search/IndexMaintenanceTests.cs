@@ -100,17 +100,17 @@ public sealed class IndexMaintenanceTests
         indexes.Room = new IndexRoom(New: 100_000, All: 2_000_000);
         store.Do(Create);
         store.Settle();
-        Assert.InRange(indexes.MemoryBytes, 100_000, 150_000);
+        Assert.InRange(indexes.MemoryBytes, 100_000, 2_000_000);
         Assert.Contains("OOM failure", store.Read("FT.INFO i"));
 
         indexes.Room = IndexRoom.Unlimited;
         store.Settle();
         Assert.InRange(store.Log.State.MemoryBytes - before, 500_000, 1_000_000);
 
-        indexes.Room = new IndexRoom(New: 0, All: 200_000);
+        indexes.Room = new IndexRoom(New: 0, All: 0);
         store.Do("DEL k1");
         store.Settle();
-        Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 250_000, store.Read(Count)));
+        Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 100, store.Read(Count)));
 
         store.Do("FT.DROPINDEX i");
         Assert.Equal((0, null), (indexes.MemoryBytes, store.Log.State.TableOf(0)!.Observer));

@@ -32,6 +32,8 @@ public sealed class QuerySyntaxTests
     [InlineData("-20", "")]
     [InlineData("\"moon\"", "a c")]
     [InlineData("@title:\"\"", "c")]
+    [InlineData("@title:'' | @tags:{'new york'}", "a c")]
+    [InlineData("hello'moon 'world", "a")]
     [InlineData("goo* | *fel", "b c")]
     [InlineData("*oo*", "a c")]
     [InlineData("w'?o*l?'", "a b")]

@@ -27,7 +27,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
         if (field.Kind != FieldKind.Tag) return "Not a tag field";
         var tags = new List<byte[]>();
         var hasExpired = reader.DocumentCount < reader.Content.Documents.Count;
-        for (var block = reader.Content.Fields[field.Ordinal].First; block.IsFound && !reader.Budget.IsExhausted; block.MoveNext())
+        for (var block = reader.Content[field].First; block.IsFound && !reader.Budget.IsExhausted; block.MoveNext())
         {
             PostingLists.MoveToLast(ref block);
             var tag = PostingLists.TermAt(block).ToArray();
@@ -41,7 +41,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
     }
 }
 
-/// <summary>Has the members that clients read, in Redis's order. Those about Redis's own data structures are left out.</summary>
+/// <summary>Has the members that clients read. Most of those about Redis's own data structures are left out.</summary>
 internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the definition and the size of an index.")
 {
     private const double Megabyte = 1024 * 1024;
@@ -59,30 +59,47 @@ internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the de
 
         // A script must be able to query an index that is reported as complete.
         var isIndexing = reader is null || (!x.IsInLog && listed.BuildingSince != LogIndex.Zero);
-        var progress = reader is not null ? 1 : x.IsInLog ? 0 : listed.Index.Progress;
+        var content = reader?.Content ?? new IndexContent(listed.Index.Definition);
+        (string Name, long Value)[] counts =
+        [
+            ("num_docs", reader?.DocumentCount ?? 0), ("max_doc_id", reader?.DocumentCount ?? 0), ("num_terms", content.TermCount),
+            ("num_records", content.PostingCount), ("hash_indexing_failures", content[IndexTree.Failures].Count),
+            ("indexing", isIndexing ? 1 : 0),
+        ];
+        (string Name, double Value)[] figures =
+            [("percent_indexed", reader is not null ? 1 : x.IsInLog ? 0 : listed.Index.Progress), .. SizesOf(content)];
+        var lacksMemory = !x.IsInLog && reader is null && x.Read.State!.Indexes.LacksMemory;
         foreach (var isResp3 in x.Reply.PerProtocol())
         {
-            x.Reply.Map(DefinitionReply.MembersOf(listed.Index.Definition) + 9);
-            DefinitionReply.Write(x.Reply, listed.Name, listed.Index.Definition, isResp3);
-            WriteSizes(x.Reply, reader);
-            x.Reply.Field("indexing", isIndexing ? 1 : 0);
-            x.Reply.Bulk("percent_indexed"u8);
-            x.Reply.Double(progress);
-            WriteFailures(x.Reply, reader?.Content.Failures ?? default, !x.IsInLog && reader is null && x.Read.State!.Indexes.LacksMemory);
+            x.Reply.Map(DefinitionReply.MembersOf(content.Definition) + counts.Length + figures.Length + 1);
+            DefinitionReply.Write(x.Reply, listed.Name, content.Definition, isResp3);
+            foreach (var (name, count) in counts) x.Reply.Field(name, count);
+            foreach (var (name, figure) in figures)
+            {
+                x.Reply.Bulk(name);
+                x.Reply.Double(figure);
+            }
+
+            WriteFailures(x.Reply, content[IndexTree.Failures], lacksMemory);
         }
 
         return null;
     }
 
-    private static void WriteSizes(ReplyWriter reply, IndexReader? reader)
+    /// <summary>The index holds no positions of words, so the figures about offsets are 0.</summary>
+    private static (string Name, double Value)[] SizesOf(IndexContent content)
     {
-        reply.Field("num_docs", reader?.DocumentCount ?? 0);
-        reply.Field("max_doc_id", reader?.DocumentCount ?? 0);
-        reply.Field("num_terms", reader?.Content.TermCount ?? 0);
-        reply.Field("num_records", reader?.Content.PostingCount ?? 0);
-        reply.Bulk("total_index_memory_sz_mb"u8);
-        reply.Double((reader?.Content.MemoryBytes ?? 0) / Megabyte);
-        reply.Field("hash_indexing_failures", reader?.Content.Failures.Count ?? 0);
+        var postingBytes = PostingLists.BytesOf(content.TermCount, content.TermBytes, content.PostingCount);
+        var vectorBytes = content.Definition.Fields.Where(static field => field.Vector is not null).Sum(field => content[field].Bytes);
+        return
+        [
+            ("inverted_sz_mb", postingBytes / Megabyte), ("vector_index_sz_mb", vectorBytes / Megabyte), ("offset_vectors_sz_mb", 0),
+            ("doc_table_size_mb", content.Documents.Bytes / Megabyte), ("key_table_size_mb", content[IndexTree.Ids].Bytes / Megabyte),
+            ("total_index_memory_sz_mb", content.MemoryBytes / Megabyte),
+            ("records_per_doc_avg", (double)content.PostingCount / Math.Max(1, content.Documents.Count)),
+            ("bytes_per_record_avg", (double)postingBytes / Math.Max(1, content.PostingCount)),
+            ("offsets_per_term_avg", 0), ("offset_bits_per_record_avg", 0),
+        ];
     }
 
     private static void WriteFailures(ReplyWriter reply, Tree failures, bool lacksMemory)
@@ -94,7 +111,7 @@ internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the de
         reply.Bulk("last indexing error"u8);
         reply.Bulk(first.IsFound ? first.Value : "N/A"u8);
         reply.Bulk("last indexing error key"u8);
-        reply.Bulk(first.IsFound ? first.Key : "N/A"u8);
+        reply.Bulk(first.IsFound ? NameTree.At(first) : "N/A"u8);
         reply.Field("background indexing status", lacksMemory ? "OOM failure" : "OK");
     }
 }

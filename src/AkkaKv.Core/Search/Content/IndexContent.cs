@@ -4,6 +4,28 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
 
+/// <summary>The numbers of the trees that every index has. One for each field follows, see <see cref="IndexContent.TreeOf"/>.</summary>
+internal enum IndexTree
+{
+    /// <summary>Maps each <see cref="DocumentId"/> to its <see cref="DocumentRecord"/>.</summary>
+    Documents,
+
+    /// <summary>Has the hash of each document's key, followed by its id.</summary>
+    Ids,
+
+    /// <summary>Maps the <see cref="NameTree"/> key of each document that cannot be indexed to the reason.</summary>
+    Failures,
+
+    /// <summary>A tree of numbers with the expiries of the documents.</summary>
+    Expiries,
+
+    /// <summary>Has the earliest field expiry of each hash that has one, followed by its key. It includes the failures.</summary>
+    FieldExpiries,
+
+    /// <summary>The <see cref="PostingLists"/> of the documents that lack a field, see <see cref="IndexContent.MissingTermOf"/>.</summary>
+    Missing,
+}
+
 /// <summary>
 /// The trees of one index. They are never stored, so a release may change their layout. A <see cref="Clone"/> shares all nodes.
 /// </summary>
@@ -12,53 +34,47 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>A key of a tree of numbers: a number whose bytes sort like its value, and a <see cref="DocumentId"/>.</summary>
     public const int NumberKeyBytes = sizeof(ulong) + DocumentId.Bytes;
 
-    /// <summary>Maps each <see cref="DocumentId"/> to its <see cref="DocumentRecord"/>.</summary>
-    public Tree Documents;
+    /// <summary>The number of the first field's tree.</summary>
+    private const int FirstField = (int)IndexTree.Missing + 1;
 
-    /// <summary>Has the hash of each document's key, followed by its id.</summary>
-    public Tree Ids;
-
-    /// <summary>Maps the keys that cannot be indexed to the reason.</summary>
-    public Tree Failures;
-
-    /// <summary>A tree of numbers with the expiries of the documents.</summary>
-    public Tree Expiries;
-
-    /// <summary>Has the earliest field expiry of each hash that has one, followed by its key. It includes the failures.</summary>
-    public Tree FieldExpiries;
-
-    /// <summary>The <see cref="PostingLists"/> of the documents that lack a field, see <see cref="MissingTermOf"/>.</summary>
-    public Tree Missing;
+    private Tree[] _trees = new Tree[FirstField + definition.Fields.Count];
 
     public IndexDefinition Definition => definition;
 
-    /// <summary>
-    /// One tree for each field: <see cref="PostingLists"/> for terms, a tree of numbers for numbers and points, and a map from ids for
-    /// vectors.
-    /// </summary>
-    public Tree[] Fields { get; private set; } = new Tree[definition.Fields.Count];
+    public int TreeCount => _trees.Length;
+
+    public Tree Documents => this[IndexTree.Documents];
 
     public long LastId { get; set; }
 
     /// <summary>The number of terms in all <see cref="PostingLists"/>.</summary>
-    public long TermCount { get; set; }
+    public long TermCount { get; private set; }
 
-    public long TermBytes { get; set; }
+    public long TermBytes { get; private set; }
 
     /// <summary>The number of pairs of a term and a document.</summary>
-    public long PostingCount { get; set; }
+    public long PostingCount { get; private set; }
 
     /// <summary>The memory of the trees. It follows from the documents alone, so all servers agree once they have built the index.</summary>
     public long MemoryBytes
     {
         get
         {
-            var bytes = Documents.Bytes + Ids.Bytes + Failures.Bytes + Expiries.Bytes + FieldExpiries.Bytes
-                + PostingLists.BytesOf(TermCount, TermBytes, PostingCount);
-            for (var i = 0; i < Fields.Length; i++) bytes += definition.Fields[i].HasTerms ? 0 : Fields[i].Bytes;
+            var bytes = PostingLists.BytesOf(TermCount, TermBytes, PostingCount);
+            for (var i = 0; i < (int)IndexTree.Missing; i++) bytes += _trees[i].Bytes;
+            for (var i = 0; i < definition.Fields.Count; i++) bytes += definition.Fields[i].HasTerms ? 0 : _trees[FirstField + i].Bytes;
             return HeapSize.OfTree(bytes);
         }
     }
+
+    public ref Tree this[IndexTree tree] => ref _trees[(int)tree];
+
+    public Tree this[IndexField field] => this[TreeOf(field)];
+
+    /// <summary>
+    /// A field's tree is <see cref="PostingLists"/> for terms, a tree of numbers for numbers and points, and a map from ids for vectors.
+    /// </summary>
+    public static IndexTree TreeOf(IndexField field) => (IndexTree)(FirstField + field.Ordinal);
 
     public static byte[] MissingTermOf(IndexField field) => [(byte)(0x80 | (field.Ordinal >> 7)), (byte)(0x80 | field.Ordinal)];
 
@@ -72,10 +88,17 @@ internal sealed class IndexContent(IndexDefinition definition)
         return DocumentId.Append(key, id);
     }
 
+    /// <summary>Updates the counts after the length of a term's list has changed.</summary>
+    public void Count(int termBytes, long before, long after)
+    {
+        var terms = Math.Sign(after) - Math.Sign(before);
+        (PostingCount, TermCount, TermBytes) = (PostingCount + after - before, TermCount + terms, TermBytes + (terms * termBytes));
+    }
+
     public IndexContent Clone()
     {
         var clone = (IndexContent)MemberwiseClone();
-        clone.Fields = [.. Fields];
+        clone._trees = [.. _trees];
         return clone;
     }
 
@@ -84,7 +107,7 @@ internal sealed class IndexContent(IndexDefinition definition)
     public long IdOf(ReadOnlySpan<byte> key, ulong hash)
     {
         var start = IdKey(stackalloc byte[sizeof(uint) + DocumentId.Bytes], hash, id: 0);
-        for (var cursor = Ids.Find(start); cursor.MoveNext() && cursor.Key.StartsWith(start[..sizeof(uint)]);)
+        for (var cursor = this[IndexTree.Ids].Find(start); cursor.MoveNext() && cursor.Key.StartsWith(start[..sizeof(uint)]);)
         {
             Invariant.Holds(Documents.TryGet(cursor.Key[sizeof(uint)..], out var record));
             if (new DocumentRecord(record).Key.SequenceEqual(key)) return DocumentId.In(cursor.Key);
@@ -93,7 +116,7 @@ internal sealed class IndexContent(IndexDefinition definition)
         return 0;
     }
 
-    /// <summary>Fills a buffer with a key of <see cref="Ids"/>.</summary>
+    /// <summary>Fills a buffer with a key of <see cref="IndexTree.Ids"/>.</summary>
     public static Span<byte> IdKey(Span<byte> key, ulong hash, long id)
     {
         BinaryPrimitives.WriteUInt32BigEndian(key, (uint)hash);

@@ -15,7 +15,8 @@ internal static class PostingLists
     private const int BlockPostingsMin = BlockPostingsMax / 4;
 
     private const int SuffixBytes = 1 + DocumentId.Bytes;
-    private const int StackKeyBytes = 256;
+    private const int StackKeyBytes = 128;
+    private const int ValueBytesMax = Varint.BytesMax + (BlockPostingsMax * PostingBlock.PostingBytesMax);
 
     /// <summary>Estimates the bytes of lists. A posting takes one to four, depending on the ids, and a share of its block's key.</summary>
     public static long BytesOf(long terms, long termBytes, long postings) => termBytes + (terms * (SuffixBytes + 4)) + (3 * postings);
@@ -80,13 +81,37 @@ internal static class PostingLists
         // Appended postings leave full blocks behind.
         var front = length <= BlockPostingsMax ? 0 : postings[length - 1] == posting && bound == DocumentId.Max ? length - 1 : length / 2;
         if (after == 0) tree = !isKnown ? tree : writer?.Remove(ref block) ?? block.Remove();
-        else tree = Put(tree, isKnown ? block : null, term, bound, after, postings[front..length], writer);
-        if (front > 0) tree = Put(tree, null, term, postings[front - 1].Id, after, postings[..front], writer);
+        else tree = Put(tree, isKnown ? block : default, term, bound, after, postings[front..length], writer);
+        if (front > 0) tree = Put(tree, default, term, postings[front - 1].Id, after, postings[..front], writer);
         if (bound == DocumentId.Max || growth == 0) return (before, after);
 
         block = Seek(tree, term, DocumentId.Max);
         tree = Put(tree, block, term, DocumentId.Max, after, postings[..Read(block, postings)], writer);
         return (before, after);
+    }
+
+    /// <summary>Records the edits that add postings with higher ids than any in a list, and returns its previous length.</summary>
+    public static long Append(Tree tree, ReadOnlySpan<byte> term, List<Posting> added, TreeEdit edit)
+    {
+        var last = Seek(tree, term, DocumentId.Max);
+        var before = IsOf(last, term) ? CountAt(last) : 0;
+        Span<Posting> block = stackalloc Posting[BlockPostingsMax];
+        Span<byte> key = stackalloc byte[StackKeyBytes];
+        Span<byte> value = stackalloc byte[ValueBytesMax];
+        var length = before == 0 ? 0 : Read(last, block);
+        foreach (var posting in added)
+        {
+            if (length == block.Length)
+            {
+                edit.Put(KeyOf(term, block[^1].Id, key), ValueOf(block[^1].Id, count: 0, block, value));
+                length = 0;
+            }
+
+            block[length++] = posting;
+        }
+
+        edit.Put(KeyOf(term, DocumentId.Max, key), ValueOf(DocumentId.Max, before + added.Count, block[..length], value));
+        return before;
     }
 
     private static int Read(in TreeCursor block, Span<Posting> postings)
@@ -108,16 +133,21 @@ internal static class PostingLists
         return restAt + rest.Length;
     }
 
-    /// <param name="existing">The block with this bound; null to add one.</param>
+    /// <param name="existing">The block with this bound; the default to add one.</param>
     private static Tree Put(
-        Tree tree, TreeCursor? existing, ReadOnlySpan<byte> term, long bound, long count, ReadOnlySpan<Posting> postings, TreeWriter? writer)
+        Tree tree, in TreeCursor existing, ReadOnlySpan<byte> term, long bound, long count, ReadOnlySpan<Posting> postings,
+        TreeWriter? writer)
     {
-        Span<byte> value = stackalloc byte[Varint.BytesMax + (postings.Length * PostingBlock.PostingBytesMax)];
-        var length = bound == DocumentId.Max ? Varint.Write(value, (ulong)count) : 0;
-        length += PostingBlock.Write(postings, value[length..]);
+        var value = ValueOf(bound, count, postings, stackalloc byte[ValueBytesMax]);
         var key = KeyOf(term, bound, stackalloc byte[StackKeyBytes]);
-        var cursor = existing ?? tree.Find(key);
-        return writer?.Put(ref cursor, key, value[..length]) ?? cursor.Put(key, value[..length]);
+        var cursor = existing.IsFound ? existing : tree.Find(key);
+        return writer?.Put(ref cursor, key, value) ?? cursor.Put(key, value);
+    }
+
+    private static Span<byte> ValueOf(long bound, long count, scoped ReadOnlySpan<Posting> postings, Span<byte> buffer)
+    {
+        var length = bound == DocumentId.Max ? Varint.Write(buffer, (ulong)count) : 0;
+        return buffer[..(length + PostingBlock.Write(postings, buffer[length..]))];
     }
 
     private static Span<byte> KeyOf(scoped ReadOnlySpan<byte> term, long bound, Span<byte> buffer)

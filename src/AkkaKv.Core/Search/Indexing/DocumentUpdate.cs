@@ -10,11 +10,10 @@ namespace AkkaKv.Core.Search;
 /// Brings an index from one version of a document to the next. A document can have a million words, so the work can be interrupted; the
 /// index is inconsistent meanwhile. An instance is reused for many documents.
 /// </summary>
-/// <param name="writer">Changes the trees in place; null to copy the changed paths.</param>
-internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWriter? writer)
+internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexWriter writer)
 {
-    /// <summary>The cost of one write to a large tree, in elements.</summary>
-    private const int WriteCost = 100;
+    /// <summary>The cost of a document apart from its values, in elements.</summary>
+    private const int DocumentCost = 100;
 
     private readonly DocumentValues _before = new();
     private readonly DocumentValues _after = new();
@@ -23,10 +22,10 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWri
     private long _id;
 
     /// <summary>The field whose <see cref="_changes"/> are being applied, and the next of those.</summary>
-    private int _field = content.Fields.Length;
+    private int _field = content.Definition.Fields.Count;
     private int _change;
 
-    public bool IsDone => _field == content.Fields.Length;
+    public bool IsDone => _field == content.Definition.Fields.Count;
 
     /// <summary>Begins an update, and subtracts its work. The previous one must be done.</summary>
     /// <param name="before">The document as the index has it; null if it has not seen the key.</param>
@@ -35,13 +34,13 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWri
     {
         if ((after ?? before) is not { } document) return;
         _id = before is null ? 0 : content.IdOf(document.Key, document.Hash);
-        if (_id == 0) content.Failures = content.Failures.Remove(document.Key, writer);
-        else Invariant.Holds(_before.Read(content.Definition, before!) is null);
+        if (_id != 0) Invariant.Holds(_before.Read(content.Definition, before!) is null);
+        else if (before is not null) work -= writer.Remove(IndexTree.Failures, NameTree.KeyOf(document.Key, []));
         var failure = after is null ? null : _after.Read(content.Definition, after);
-        if (failure is not null) content.Failures = content.Failures.Put(document.Key, Encoding.UTF8.GetBytes(failure), writer);
-        UpdateFieldExpiry(document.Key, before?.Times?.Soonest, after?.Times?.Soonest);
-        UpdateDocument(_id == 0 ? null : before, failure is null ? after : null);
-        work -= _before.Work + _after.Work + (2 * WriteCost);
+        if (failure is not null) work -= writer.Put(IndexTree.Failures, NameTree.KeyOf(document.Key, []), Encoding.UTF8.GetBytes(failure));
+        work -= UpdateFieldExpiry(document.Key, before?.Times?.Soonest, after?.Times?.Soonest);
+        work -= UpdateDocument(_id == 0 ? null : before, failure is null ? after : null);
+        work -= _before.Work + _after.Work + DocumentCost;
         (_field, _change) = (-1, 0);
     }
 
@@ -66,30 +65,32 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWri
         _after.Clear();
     }
 
-    private void UpdateFieldExpiry(ReadOnlySpan<byte> key, long? before, long? after)
+    // The following methods return their work.
+    private long UpdateFieldExpiry(ReadOnlySpan<byte> key, long? before, long? after)
     {
-        if (before == after) return;
+        if (before == after) return 0;
         byte[] entry = [.. new byte[sizeof(long)], .. key];
         BinaryPrimitives.WriteInt64BigEndian(entry, before ?? 0);
-        if (before is not null) content.FieldExpiries = content.FieldExpiries.Remove(entry, writer);
+        var work = before is null ? 0 : writer.Remove(IndexTree.FieldExpiries, entry);
         BinaryPrimitives.WriteInt64BigEndian(entry, after ?? 0);
-        if (after is not null) content.FieldExpiries = content.FieldExpiries.Put(entry, [], writer);
+        return work + (after is null ? 0 : writer.Put(IndexTree.FieldExpiries, entry, []));
     }
 
     /// <summary>Updates the id, the record and the expiry. Each version is null unless it is indexed.</summary>
-    private void UpdateDocument(CollectionItem? before, CollectionItem? after)
+    private long UpdateDocument(CollectionItem? before, CollectionItem? after)
     {
-        if ((after ?? before) is not { } document) return;
+        if ((after ?? before) is not { } document) return 0;
         if (before is null) _id = ++content.LastId;
         var idKey = IndexContent.IdKey(stackalloc byte[sizeof(uint) + DocumentId.Bytes], document.Hash, _id);
         var id = idKey[sizeof(uint)..];
-        if (before is null) content.Ids = content.Ids.Put(idKey, [], writer);
-        if (after is null) content.Ids = content.Ids.Remove(idKey, writer);
-        content.Documents = after is null ? content.Documents.Remove(id, writer) : content.Documents.Put(id, RecordOf(after), writer);
+        var work = after is null
+            ? writer.Remove(IndexTree.Ids, idKey) + writer.Remove(IndexTree.Documents, id)
+            : (before is null ? writer.Put(IndexTree.Ids, idKey, []) : 0) + writer.Put(IndexTree.Documents, id, RecordOf(after));
 
         var (old, next) = (before?.ExpireAt ?? Item.NoExpiry, after?.ExpireAt ?? Item.NoExpiry);
-        if (old != next && old != Item.NoExpiry) SetNumber(ref content.Expiries, (ulong)old, isPresent: false);
-        if (old != next && next != Item.NoExpiry) SetNumber(ref content.Expiries, (ulong)next, isPresent: true);
+        if (old != next && old != Item.NoExpiry) work += SetNumber(IndexTree.Expiries, (ulong)old, isPresent: false);
+        if (old != next && next != Item.NoExpiry) work += SetNumber(IndexTree.Expiries, (ulong)next, isPresent: true);
+        return work;
     }
 
     private ReadOnlySpan<byte> RecordOf(CollectionItem document)
@@ -97,7 +98,7 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWri
         if (_record.Capacity > Page.OnlyPageBytesMax) _record = new ArrayBufferWriter<byte>();
         _record.ResetWrittenCount();
         DocumentRecord.Begin(_record, document.Version, document.Key);
-        for (var i = 0; i < content.Fields.Length; i++)
+        for (var i = 0; i < content.Definition.Fields.Count; i++)
         {
             var field = content.Definition.Fields[i];
             var values = _after.Of(field);
@@ -109,50 +110,40 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, TreeWri
         return _record.WrittenSpan;
     }
 
-    /// <summary>Finds the changes of a field, and returns the work.</summary>
+    /// <summary>Finds the changes of a field.</summary>
     private long Compare(IndexField field)
     {
-        if (field.Is(FieldOptions.IndexMissing) && _before.IsMissing(field) != _after.IsMissing(field))
-            SetPosting(ref content.Missing, IndexContent.MissingTermOf(field), _after.IsMissing(field) ? 1 : 0);
+        var work = field.Is(FieldOptions.IndexMissing) && _before.IsMissing(field) != _after.IsMissing(field)
+            ? writer.Set(IndexTree.Missing, IndexContent.MissingTermOf(field), new Posting(_id, _after.IsMissing(field) ? 1 : 0))
+            : 1;
         var before = _before.Of(field);
         var after = _after.Of(field);
-        if (field.Is(FieldOptions.NoIndex) || before.SequenceEqual(after)) return 1;
+        if (field.Is(FieldOptions.NoIndex) || before.SequenceEqual(after)) return work;
         if (field.Kind == FieldKind.Vector)
         {
-            ref var vectors = ref content.Fields[field.Ordinal];
             var id = DocumentId.Append(stackalloc byte[DocumentId.Bytes], _id);
-            vectors = after.IsEmpty ? vectors.Remove(id, writer) : vectors.Put(id, after, writer);
-            return WriteCost;
+            var tree = IndexContent.TreeOf(field);
+            return work + (after.IsEmpty ? writer.Remove(tree, id) : writer.Put(tree, id, after));
         }
 
         FieldTerms.Count(content.Definition, field, before, _changes, isAfter: false);
         FieldTerms.Count(content.Definition, field, after, _changes, isAfter: true);
-        return before.Length + after.Length;
+        return work + (2L * (before.Length + after.Length));
     }
 
-    /// <summary>Writes one change of a field, and returns the work.</summary>
+    /// <summary>Writes one change of a field.</summary>
     private long Apply(IndexField field, int change)
     {
         var (before, after) = _changes.CountsAt(change);
         if (field.Kind != FieldKind.Text) (before, after) = (Math.Min(before, 1), Math.Min(after, 1));
-        if (before == after) return 1;
-        if (field.HasTerms) SetPosting(ref content.Fields[field.Ordinal], _changes.TermAt(change), after);
-        else SetNumber(ref content.Fields[field.Ordinal], IndexContent.NumberIn(_changes.TermAt(change)), isPresent: after > 0);
-        return WriteCost;
+        return before == after ? 1
+            : field.HasTerms ? writer.Set(IndexContent.TreeOf(field), _changes.TermAt(change), new Posting(_id, after))
+            : SetNumber(IndexContent.TreeOf(field), IndexContent.NumberIn(_changes.TermAt(change)), isPresent: after > 0);
     }
 
-    private void SetPosting(ref Tree lists, ReadOnlySpan<byte> term, int frequency)
-    {
-        var (before, after) = PostingLists.Set(ref lists, term, new Posting(_id, frequency), writer);
-        var terms = Math.Sign(after) - Math.Sign(before);
-        content.PostingCount += after - before;
-        content.TermCount += terms;
-        content.TermBytes += terms * term.Length;
-    }
-
-    private void SetNumber(ref Tree numbers, ulong number, bool isPresent)
+    private long SetNumber(IndexTree tree, ulong number, bool isPresent)
     {
         var key = IndexContent.NumberKey(stackalloc byte[IndexContent.NumberKeyBytes], number, _id);
-        numbers = isPresent ? numbers.Put(key, [], writer) : numbers.Remove(key, writer);
+        return isPresent ? writer.Put(tree, key, []) : writer.Remove(tree, key);
     }
 }

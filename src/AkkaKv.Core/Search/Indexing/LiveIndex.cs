@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// Keeps one index in step with one key table (rule R34). A write only queues its key with the previous document, and
-/// <see cref="Update"/> works off the queue. The build queues the existing keys, partition by partition. A version is published only when
+/// <see cref="Update"/> works off the queue. A <see cref="KeyScan"/> adds the existing keys. A version is published only when
 /// nothing is left to do, and withdrawn by the next write, so no query sees an index that lags.
 /// </summary>
 /// <remarks>
@@ -15,10 +15,10 @@ namespace AkkaKv.Core.Search;
 /// </remarks>
 internal sealed class LiveIndex
 {
-    /// <summary>The cost of looking at one key during the build, in elements.</summary>
-    private const int KeyCost = 16;
-
     private const int RetainedKeysMax = 16 * 1024;
+
+    /// <summary>The queue waits for the batch of the build until its documents have this many bytes.</summary>
+    private const long DeferredBytesMax = 8 * 1024 * 1024;
 
     private readonly TreeWriter _writer;
     private readonly Queue<byte[]> _queue = [];
@@ -31,8 +31,8 @@ internal sealed class LiveIndex
     private volatile IndexVersion? _published;
     private volatile bool _isBuilt;
 
-    /// <summary>The keys of this and later partitions are not indexed yet, so their writes need no attention.</summary>
-    private volatile int _nextPartition;
+    /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
+    private volatile KeyScan? _scan;
 
     public LiveIndex(byte[] encoded, KeyTable table, KeyComparer comparer, PagePool pages)
     {
@@ -60,7 +60,7 @@ internal sealed class LiveIndex
     public bool IsBuilt => _isBuilt;
 
     /// <summary>The share of the keys that the build has passed. For any thread.</summary>
-    public double Progress => (double)_nextPartition / KeyTable.PartitionCount;
+    public double Progress => (double)NextPartition / KeyTable.PartitionCount;
 
     /// <summary>True once the index no longer exists. It then only serves the queries that are still running.</summary>
     public bool IsDropped { get; set; }
@@ -68,12 +68,13 @@ internal sealed class LiveIndex
     /// <summary>True while the <see cref="IndexMaintainer"/> lists the index as changed.</summary>
     public bool IsScheduled { get; set; }
 
-    public bool HasBacklog => _queue.Count > 0 || !_update.IsDone;
+    /// <summary>True if <see cref="Update"/> should run.</summary>
+    public bool HasBacklog => !_update.IsDone || (_queue.Count > 0 && (_scan?.HasUnfinished != true || BacklogBytes > DeferredBytesMax));
 
-    /// <summary>The memory of the queued documents.</summary>
+    /// <summary>The memory of the queued keys and documents.</summary>
     public long BacklogBytes { get; private set; }
 
-    public bool IsCurrent => _nextPartition == KeyTable.PartitionCount && !HasBacklog;
+    public bool IsCurrent => _scan is null && !HasBacklog;
 
     /// <summary>True if a query may still be reading a withdrawn version.</summary>
     public bool HasReaders
@@ -85,6 +86,8 @@ internal sealed class LiveIndex
         }
     }
 
+    private int NextPartition => _scan?.NextPartition ?? KeyTable.PartitionCount;
+
     public bool IsQueued(ReadOnlySpan<byte> key) => _previous.ContainsKey(key);
 
     /// <summary>Notes that a key with one of the prefixes is about to change.</summary>
@@ -92,7 +95,7 @@ internal sealed class LiveIndex
     public void OnChanging(ReadOnlySpan<byte> key, ulong hash, Item? old)
     {
         Withdraw();
-        var (hasReaders, mustQueue) = (HasReaders, KeyTable.NumberOf(hash) < _nextPartition && !IsQueued(key));
+        var (hasReaders, mustQueue) = (HasReaders, KeyTable.NumberOf(hash) < NextPartition && !IsQueued(key));
         if (!hasReaders && !mustQueue) return;
         var previous = old is null ? null : (CollectionItem)Table.Heap.Read(old.Location.Address, hash)!.Pin();
         if (hasReaders && previous is not null) _superseded = _superseded.Append(previous);
@@ -103,16 +106,17 @@ internal sealed class LiveIndex
     /// <param name="work">The elements that may be visited, which it reduces.</param>
     public void Update(ref long work)
     {
+        _scan?.Continue(ref work, mayAdvance: false);
         _writer.EndBorrows();
         for (_update.Continue(ref work); work > 0 && _queue.TryDequeue(out var key); _update.Continue(ref work))
         {
             _previous.Dictionary.Remove(key, out var previous);
-            BacklogBytes -= previous?.MemoryBytes ?? 0;
+            BacklogBytes -= BytesOf(key, previous);
             var item = Table.Find(key, previous?.Hash ?? Table.Hash(key), ItemAccess.View);
             _update.Begin(previous, item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null, ref work);
         }
 
-        if (HasBacklog || _queue.Capacity <= RetainedKeysMax) return;
+        if (_queue.Count > 0 || _queue.Capacity <= RetainedKeysMax) return;
         _queue.TrimExcess();
         _previous.Dictionary.TrimExcess();
     }
@@ -120,16 +124,11 @@ internal sealed class LiveIndex
     /// <summary>Like <see cref="Update"/>, and then continues with the existing keys.</summary>
     public void Build(ref long work)
     {
-        var items = new List<Item>();
-        for (Update(ref work); work > 0 && _nextPartition < KeyTable.PartitionCount; work--)
+        while (work > 0 && !IsCurrent)
         {
-            if (Table.PartitionAt(_nextPartition++) is not { } partition) continue;
-            items.Clear();
-            partition.CopyTo(items, ItemAccess.View);
-            work -= KeyCost * items.Count;
-            foreach (var item in items)
-                if (Definition.Covers(item)) Enqueue(item.Key.ToArray(), null);
-            Update(ref work);
+            if (HasBacklog) Update(ref work);
+            else _scan!.Continue(ref work, mayAdvance: true);
+            if (_scan?.IsDone == true) _scan = null;
         }
     }
 
@@ -146,16 +145,19 @@ internal sealed class LiveIndex
     public void Discard()
     {
         Withdraw();
-        (_isBuilt, _nextPartition, BacklogBytes) = (false, 0, 0);
+        (_isBuilt, BacklogBytes) = (false, 0);
         _queue.Clear();
         _previous.Dictionary.Clear();
         Content = new IndexContent(Definition);
-        _update = new DocumentUpdate(Content, Comparer.Hash, _writer);
+        _update = new DocumentUpdate(Content, Comparer.Hash, new DirectWriter(Content, _writer));
+        _scan = new KeyScan(Content, Table, Comparer);
 
         // The new trees have no published version, and the writer must not keep the old one alive.
         _writer.SetItem(null);
         _writer.Acquire();
     }
+
+    private static long BytesOf(byte[] key, CollectionItem? previous) => HeapSize.OfBytes(key.Length) + (previous?.MemoryBytes ?? 0);
 
     private void Withdraw()
     {
@@ -169,6 +171,6 @@ internal sealed class LiveIndex
     {
         _previous.Dictionary.Add(key, previous);
         _queue.Enqueue(key);
-        BacklogBytes += previous?.MemoryBytes ?? 0;
+        BacklogBytes += BytesOf(key, previous);
     }
 }

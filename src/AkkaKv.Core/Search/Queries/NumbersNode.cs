@@ -18,7 +18,7 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
 
     public sealed override void Bind(IndexReader reader)
     {
-        var numbers = reader.Content.Fields[field.Ordinal];
+        var numbers = reader.Content[field];
         Span<byte> key = stackalloc byte[IndexContent.NumberKeyBytes];
         foreach (var (start, end) in ranges)
         {
@@ -47,7 +47,7 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
 
         foreach (var (first, count) in _spans)
         {
-            var cursor = reader.Content.Fields[field.Ordinal].At(first);
+            var cursor = reader.Content[field].At(first);
             for (var i = 0; i < count; i++, cursor.MoveNext())
                 if (Accepts(IndexContent.NumberIn(cursor.Key))) ids.Add(DocumentId.In(cursor.Key));
         }

@@ -22,6 +22,7 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     private static readonly SearchValues<byte> ValueEnds = SearchValues.Create(" \t\r\n,;()[]{}|"u8);
 
     private readonly ReadOnlySpan<byte> _text = text;
+    private readonly int _lastQuote = text.LastIndexOf((byte)'\'');
     private int _terms;
 
     public string? Error { get; private set; }
@@ -34,8 +35,13 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
     /// <summary>The text from the next character on.</summary>
     public readonly ReadOnlySpan<byte> Rest => _text[At..];
 
+    /// <summary>True at a double quote. From dialect 2 on, also at a single quote that is closed, and does not follow a letter.</summary>
+    public readonly bool IsAtQuote => Rest.StartsWith((byte)'"')
+        || (Rest.StartsWith((byte)'\'') && options.Dialect > 1 && At < _lastQuote && (At == 0 || !Words.IsLetter(_text[At - 1])));
+
     private readonly bool IsAtToken =>
-        Words.IsLetter(_text[At]) || Operators.Contains(_text[At]) || Rest is [(byte)'\\', _, ..] or [(byte)'=', (byte)'>', ..];
+        Words.IsLetter(_text[At]) || Operators.Contains(_text[At]) || Rest is [(byte)'\\', _, ..] or [(byte)'=', (byte)'>', ..]
+        || IsAtQuote;
 
     /// <summary>Skips to the next word or operator, and returns its first character; -1 at the end.</summary>
     public int Peek()

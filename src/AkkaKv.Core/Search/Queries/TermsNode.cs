@@ -75,7 +75,7 @@ internal sealed class TermsNode(IReadOnlyList<IndexField> fields, TermPattern pa
 {
     protected override void AddLists(IndexReader reader)
     {
-        foreach (var field in fields) Add(reader, reader.Content.Fields[field.Ordinal], pattern);
+        foreach (var field in fields) Add(reader, reader.Content[field], pattern);
     }
 }
 
@@ -83,5 +83,5 @@ internal sealed class TermsNode(IReadOnlyList<IndexField> fields, TermPattern pa
 internal sealed class MissingNode(IndexField field) : PostingsNode
 {
     protected override void AddLists(IndexReader reader) =>
-        Add(reader, reader.Content.Missing, new TermPattern(PatternKind.Exact, IndexContent.MissingTermOf(field)));
+        Add(reader, reader.Content[IndexTree.Missing], new TermPattern(PatternKind.Exact, IndexContent.MissingTermOf(field)));
 }

@@ -26,7 +26,7 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
     /// <summary>Returns null if the document has no vector within the radius.</summary>
     public double? Of(IndexReader reader, long id, bool isCharged)
     {
-        if (!_isOpen) (_vectors, _isOpen) = (new IdCursor(reader.Content.Fields[indexed.Ordinal]), true);
+        if (!_isOpen) (_vectors, _isOpen) = (new IdCursor(reader.Content[indexed]), true);
         var vectors = _vectors.TryFind(id) ? _vectors.Value.Span : [];
         if (vectors.IsEmpty || (isCharged && !reader.Budget.Visit(Cost * (vectors.Length / vector.Length)))) return null;
         var nearest = double.PositiveInfinity;
@@ -45,7 +45,7 @@ internal sealed class VectorRangeNode(VectorDistances distances) : QueryNode
 
     public override void Bind(IndexReader reader)
     {
-        var vectors = reader.Content.Fields[distances.Field.Ordinal];
+        var vectors = reader.Content[distances.Field];
         var bytesWithOneEach = vectors.Count * (distances.Field.Vector!.StoredBytes + DocumentId.Bytes);
         (Size, _vectorsPerDocument) = (reader.Content.Documents.Count, Math.Max(1, vectors.Bytes / Math.Max(1, bytesWithOneEach)));
     }

@@ -23,7 +23,7 @@ internal static class WordSyntax
         if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return wildcard;
         if (reader.Rest.StartsWith((byte)'%')) reader.Fail("fuzzy terms are not supported");
         var isSuffix = reader.TryTakeAdjacent("*"u8);
-        var (isQuoted, isParameter) = (reader.Rest.StartsWith((byte)'"'), reader.Rest.StartsWith((byte)'$'));
+        var (isQuoted, isParameter) = (reader.IsAtQuote, reader.Rest.StartsWith((byte)'$'));
         var text = isQuoted ? ReadQuoted(ref reader) : isParameter ? reader.TakeParameter() : ReadWord(ref reader);
         var pattern = PatternOf(Terms.Of(text), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
         return pattern.Kind == PatternKind.Exact && !isParameter && stopWords?.Contains(pattern.Text) == true ? null : pattern;
@@ -38,12 +38,9 @@ internal static class WordSyntax
         reader.SkipSpace();
         if (TryReadWildcard(ref reader, keepsCase) is { } wildcard) return wildcard;
         var isSuffix = reader.TryTakeAdjacent("*"u8);
-        var text = reader.Rest switch
-        {
-            [(byte)'"', ..] => Words.Unescape(reader.TakeQuoted()),
-            [(byte)'$', ..] => reader.TakeParameter(),
-            _ => ReadBareTag(ref reader),
-        };
+        var text = reader.IsAtQuote ? Words.Unescape(reader.TakeQuoted())
+            : reader.Rest.StartsWith((byte)'$') ? reader.TakeParameter()
+            : ReadBareTag(ref reader);
         return PatternOf(Terms.Of(text, keepsCase), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
     }
 

@@ -37,10 +37,10 @@ internal sealed class IndexReader
     public IndexReader(IndexSnapshot snapshot, WorkBudget budget)
     {
         (_snapshot, Budget, Content) = (snapshot, budget, snapshot.Content!);
-        if (CountDue(Content.FieldExpiries) is > 0 and var hashes) Content = WithoutExpiredFields(hashes);
-        var keys = CountDue(Content.Expiries);
+        if (CountDue(Content[IndexTree.FieldExpiries]) is > 0 and var hashes) Content = WithoutExpiredFields(hashes);
+        var keys = CountDue(Content[IndexTree.Expiries]);
         if (keys == 0 || !budget.Visit(keys * SortCost)) return;
-        for (var due = Content.Expiries.First; _expired.Count < keys; due.MoveNext()) _expired.Add(DocumentId.In(due.Key));
+        for (var due = Content[IndexTree.Expiries].First; _expired.Count < keys; due.MoveNext()) _expired.Add(DocumentId.In(due.Key));
         _expired.Sort();
     }
 
@@ -97,8 +97,8 @@ internal sealed class IndexReader
     private IndexContent WithoutExpiredFields(long hashes)
     {
         var (content, work) = (Content.Clone(), long.MaxValue);
-        var update = new DocumentUpdate(content, _snapshot.Listed!.Index.Comparer.Hash, writer: null);
-        for (var due = Content.FieldExpiries.First; hashes-- > 0; due.MoveNext())
+        var update = new DocumentUpdate(content, _snapshot.Listed!.Index.Comparer.Hash, new DirectWriter(content, writer: null));
+        for (var due = Content[IndexTree.FieldExpiries].First; hashes-- > 0; due.MoveNext())
         {
             var stored = _snapshot.Load(due.Key[sizeof(long)..]);
             if (!Budget.Visit((16 * SeekCost) + (IndexingCost * Math.Min(stored.Elements.Bytes, DocumentValues.BytesMax)))) break;

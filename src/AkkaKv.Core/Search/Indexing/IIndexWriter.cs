@@ -1,0 +1,41 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>Receives the changes of a <see cref="DocumentUpdate"/>. Each method returns its work, in elements.</summary>
+internal interface IIndexWriter
+{
+    long Put(IndexTree tree, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
+    long Remove(IndexTree tree, ReadOnlySpan<byte> key);
+
+    /// <summary>Adds or changes a posting, or removes it if its frequency is 0.</summary>
+    long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting);
+}
+
+/// <summary>Applies each change at once.</summary>
+/// <param name="writer">Changes the trees in place; null to copy the changed paths.</param>
+internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : IIndexWriter
+{
+    /// <summary>The cost of one write to a large tree, in elements.</summary>
+    public const int WriteCost = 200;
+
+    public long Put(IndexTree tree, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        content[tree] = content[tree].Put(key, value, writer);
+        return WriteCost;
+    }
+
+    public long Remove(IndexTree tree, ReadOnlySpan<byte> key)
+    {
+        content[tree] = content[tree].Remove(key, writer);
+        return WriteCost;
+    }
+
+    public long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting)
+    {
+        var (before, after) = PostingLists.Set(ref content[tree], term, posting, writer);
+        content.Count(term.Length, before, after);
+        return WriteCost;
+    }
+}
