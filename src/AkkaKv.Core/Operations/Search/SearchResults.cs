@@ -119,7 +119,7 @@ internal sealed class SearchResults
         return new Row(hit, payload, fields);
     }
 
-    /// <summary>Redis marks a number with <c>#</c> and a string with <c>$</c>. A number that it takes from a whole hash is a string.</summary>
+    /// <summary>Redis marks a number with <c>#</c> and a string with <c>$</c>. A number from a whole hash is a string to it.</summary>
     private ReadOnlyMemory<byte>? SortKeyOf(Hit hit)
     {
         if (hit.Value is not { } value || _options.SortBy is null) return null;

@@ -55,7 +55,7 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>The number of pairs of a term and a document.</summary>
     public long PostingCount { get; private set; }
 
-    /// <summary>The memory of the trees. It follows from the documents alone, so all servers agree once they have built the index.</summary>
+    /// <summary>The memory of the trees. It follows from the documents alone, so all servers that have built them agree.</summary>
     public long MemoryBytes
     {
         get

@@ -39,7 +39,7 @@ internal static class PostingLists
     public static PostingBlock PostingsAt(in TreeCursor block) =>
         new(IsLast(block) ? block.Value[Varint.LengthOf((ulong)CountAt(block))..] : block.Value);
 
-    /// <summary>Returns the block that holds a posting if that exists. For an unknown term, it is a block of the next one, or none.</summary>
+    /// <summary>Returns the block for a posting. For an unknown term, it is the first block of the next one, or none.</summary>
     public static TreeCursor Seek(Tree tree, scoped ReadOnlySpan<byte> term, long id)
     {
         var cursor = tree.Find(KeyOf(term, id, stackalloc byte[StackKeyBytes]));

@@ -31,8 +31,9 @@ internal sealed class DocumentValues
     /// Returns the values of a field. Strings have their lengths before them. Numbers and points are 8 bytes that sort like their values,
     /// and vectors are as <see cref="VectorFormat"/> stores them.
     /// </summary>
-    public ReadOnlySpan<byte> Of(IndexField field) =>
-        _fields.Count == 0 ? [] : _values.WrittenSpan[(field.Ordinal == 0 ? 0 : _fields[field.Ordinal - 1].End).._fields[field.Ordinal].End];
+    public ReadOnlySpan<byte> Of(IndexField field) => _fields.Count == 0
+        ? []
+        : _values.WrittenSpan[(field.Ordinal == 0 ? 0 : _fields[field.Ordinal - 1].End).._fields[field.Ordinal].End];
 
     /// <summary>Returns true if there is a document, and it lacks the field.</summary>
     public bool IsMissing(IndexField field) => _fields.Count > 0 && !_fields[field.Ordinal].IsPresent;
@@ -90,7 +91,8 @@ internal sealed class DocumentValues
         var cursor = hash.Find(field.Path.Text);
         isPresent = cursor.IsFound;
         if (!isPresent) return null;
-        if (field.Kind == FieldKind.Numeric) return FloatText.TryParse(cursor.Value, out var number) ? Add(number) : "Invalid numeric value";
+        if (field.Kind == FieldKind.Numeric)
+            return FloatText.TryParse(cursor.Value, out var number) ? Add(number) : "Invalid numeric value";
         if (field.Vector is not { } format) return AddString(field, cursor.Value);
         if (cursor.Value.Length != format.BlobBytes) return $"the vector has {cursor.Value.Length} bytes instead of {format.BlobBytes}";
         return EndVector(format, format.TryConvert(cursor.Value, _values.GetSpan(format.StoredBytes)[..format.StoredBytes]));

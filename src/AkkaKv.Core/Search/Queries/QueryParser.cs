@@ -40,7 +40,8 @@ internal ref struct QueryParser
     private readonly bool IsLegacy => _options.Dialect == 1;
 
     /// <summary>Returns the error reply, or null.</summary>
-    public static string? Parse(ReadOnlySpan<byte> text, IndexDefinition definition, QueryOptions options, WorkBudget budget, out Query query)
+    public static string? Parse(
+        ReadOnlySpan<byte> text, IndexDefinition definition, QueryOptions options, WorkBudget budget, out Query query)
     {
         query = new Query(new OrNode([]), null, []);
         if (text.Length > BytesMax) return Errors.TooLong("query", BytesMax);

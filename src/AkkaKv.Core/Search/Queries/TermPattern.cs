@@ -46,7 +46,8 @@ internal sealed record TermPattern(PatternKind Kind, byte[] Text)
         PatternKind.Exact => term.Length == Text.Length,
         PatternKind.Suffix => term.EndsWith(Text),
         PatternKind.Infix => budget.Compare((long)term.Length * Text.Length) && term.IndexOf(Text) >= 0,
-        PatternKind.Wildcard => budget.Scan((long)term.Length * Text.Length) && GlobPattern.Match(Text, term, int.MaxValue) == GlobMatch.Yes,
+        PatternKind.Wildcard =>
+            budget.Scan((long)term.Length * Text.Length) && GlobPattern.Match(Text, term, int.MaxValue) == GlobMatch.Yes,
         _ => true,
     };
 }

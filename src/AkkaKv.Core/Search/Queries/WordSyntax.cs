@@ -3,7 +3,7 @@ namespace AkkaKv.Core.Search;
 /// <summary>Parses what a query looks for in TEXT and TAG fields.</summary>
 internal static class WordSyntax
 {
-    /// <summary>Returns the length of a decimal number at the start of a text. Redis takes one as a word, with its sign and point.</summary>
+    /// <summary>Returns the length of a decimal number at the start of a text. Redis takes it as a word, with sign and point.</summary>
     public static int NumberLength(ReadOnlySpan<byte> text)
     {
         var sign = text.StartsWith((byte)'-') ? 1 : 0;

@@ -60,7 +60,7 @@ internal static class DocumentParts
             into.Add(new NamedValue(fields.Field.KeyMemory[NameTree.HashBytes..], fields.Field.ValueMemory));
     }
 
-    /// <summary>Writes a value as Redis returns it: a string without quotes, a Boolean as 1 or 0, and a whole number without a point.</summary>
+    /// <summary>As in Redis, a string has no quotes, a Boolean is 1 or 0, and a whole number has no point.</summary>
     private static void Write(JsonTree tree, in JsonNode node, JsonBuffer text)
     {
         if (node.IsContainer) new JsonFormatter(tree, text).Write(node);

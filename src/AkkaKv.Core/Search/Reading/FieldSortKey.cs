@@ -10,7 +10,7 @@ internal sealed class FieldSortKey(IndexField field) : ISortKey
     public SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record)
     {
         if (field.HasTerms && !field.Is(FieldOptions.Sortable))
-            return DocumentParts.FirstString(reader.Load(record.Key), field.Path, reader.Budget) is { } text ? new SortValue(0, text) : null;
+            return DocumentParts.FirstString(reader.Load(record.Key), field.Path, reader.Budget) is { } text ? new(0, text) : null;
         if (!record.TryGet(field, out var value)) return null;
         if (field.HasTerms) return reader.Budget.Visit(TextCost) && reader.Budget.Compare(value.Length) ? new(0, value.ToArray()) : null;
         var number = IndexContent.NumberIn(value);

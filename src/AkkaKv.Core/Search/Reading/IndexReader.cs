@@ -60,8 +60,8 @@ internal sealed class IndexReader
     public List<long> Find(QueryNode query)
     {
         query.Bind(this);
-        var all = Content.Documents.Count;
-        return Budget.Visit(query.CostFor(all)) && Budget.Allocate(query.Size * sizeof(long)) ? WithoutExpired(query.Filter(this, null)) : [];
+        var isAffordable = Budget.Visit(query.CostFor(Content.Documents.Count)) && Budget.Allocate(query.Size * sizeof(long));
+        return isAffordable ? WithoutExpired(query.Filter(this, null)) : [];
     }
 
     public List<long> WithoutExpired(List<long> ids) => _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);

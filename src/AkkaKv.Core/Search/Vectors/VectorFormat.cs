@@ -71,7 +71,7 @@ internal sealed record VectorFormat(VectorAlgorithm Algorithm, ComponentType Typ
         return TryFinish(stored);
     }
 
-    /// <summary>Sets a component of a vector in the index's form, rounded to the field's type. <see cref="TryFinish"/> must follow.</summary>
+    /// <summary>Sets a component of a stored vector, rounded to the field's type. <see cref="TryFinish"/> must follow.</summary>
     public void Set(Span<byte> stored, int index, double value)
     {
         if (IsWide) MemoryMarshal.Cast<byte, double>(stored)[index] = value;
