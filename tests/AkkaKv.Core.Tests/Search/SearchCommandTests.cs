@@ -15,7 +15,7 @@ public sealed class SearchCommandTests
             FT.SEARCH i * = -i: no such index
             FT.DROPINDEX i = -Unknown Index name
             FT.CREATE i SCHEMA t TAG = OK
-            FT.CREATE j SCHEMA t TAG = OK
+            FT.CREATE j SCHEMA t TEXT SORTABLE weight NUMERIC = OK
             FT.ALIASADD a i = OK
             FT.ALIASADD b a = -Unknown index name (or name is an alias itself)
             FT.ALIASUPDATE j i = -Alias conflicts with an existing index name

@@ -25,6 +25,9 @@ internal ref struct ArgumentReader(RequestArguments arguments, int first)
         return true;
     }
 
+    /// <summary>Returns true if the argument after the next one is a keyword.</summary>
+    public readonly bool IsSecond(ReadOnlySpan<byte> keyword) => Left > 1 && _arguments.Is(_next + 1, keyword);
+
     /// <summary>Takes a keyword that is the name of a member, in any letter case. The member None has no keyword.</summary>
     public T? TryTake<T>()
         where T : struct, Enum

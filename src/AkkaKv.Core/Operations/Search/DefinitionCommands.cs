@@ -97,6 +97,8 @@ internal sealed class FtDropIndex() : DefinitionCommand(
     /// <summary>The cost of finding and removing one document, in elements.</summary>
     private const int RemovalCost = 64;
 
+    protected override bool WorksInShard(int arguments) => arguments == 2;
+
     protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         // Some clients send an empty argument in place of DD.

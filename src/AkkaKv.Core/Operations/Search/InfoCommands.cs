@@ -7,6 +7,8 @@ namespace AkkaKv.Core.Operations.Search;
 
 internal sealed class FtList() : SearchCommand(647, "FT._LIST", "Lists the indexes.", CommandFlags.ReadOnly, KeySpec.WholeStore)
 {
+    protected override bool WorksInShard(int arguments) => true;
+
     protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         var names = new List<byte[]>();

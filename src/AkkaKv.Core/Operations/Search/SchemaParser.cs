@@ -87,6 +87,7 @@ internal static class SchemaParser
         if (reader.TryTake("SCORE"u8)) return definition with { Score = reader.TakeNumber(0, 1) };
         if (reader.TryTake("STOPWORDS"u8))
             return definition with { StopWords = new StopWords(ToList(reader.TakeList()).Select(static word => Terms.Of(word))) };
+        if (reader.TryTake("ASYNC"u8)) return definition;
         if (reader.TryTake("INDEXALL"u8)) reader.Take();
         else if (reader.TryTake("FILTER"u8) || reader.TryTake("TEMPORARY"u8)) reader.RejectFeature();
         else if (reader.Left == 0) reader.Fail("No schema found");
@@ -140,6 +141,10 @@ internal static class SchemaParser
         };
         foreach (var (keyword, option) in Keywords<FieldOptions>.All)
             if ((allowed & option) != 0 && reader.TryTake(keyword)) return field with { Options = field.Options | option };
+
+        // No option has these values, so they follow the name of a field, such as "weight".
+        foreach (var (keyword, _) in Keywords<FieldKind>.All)
+            if (reader.IsSecond(keyword) || reader.IsSecond("AS"u8)) return null;
 
         if (field.Kind == FieldKind.Tag && reader.TryTake("SEPARATOR"u8))
         {

@@ -42,10 +42,14 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
-        var error = x.Shard is null ? Execute(ref x, budget) : "ERR search indexes are not supported in a deployment of shards";
+        var isAllowed = x.Shard is null || WorksInShard(x.Count);
+        var error = isAllowed ? Execute(ref x, budget) : "ERR search indexes are not supported in a deployment of shards";
         if (x.IsInLog) budget.ForgetCause();
         return error;
     }
+
+    /// <summary>A store keeps its indexes when it becomes a shard, so they can still be listed and dropped.</summary>
+    protected virtual bool WorksInShard(int arguments) => false;
 
     /// <inheritdoc cref="Run(ref Execution, WorkBudget)"/>
     protected abstract string? Execute(ref Execution x, WorkBudget budget);
