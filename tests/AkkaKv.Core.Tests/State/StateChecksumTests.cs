@@ -126,6 +126,7 @@ public sealed class StateChecksumTests
     private const string Inspection = """
         return {redis.pcall('memory', 'usage', 'key'), redis.pcall('object', 'encoding', 'key'), redis.pcall('object', 'idletime', 'key'),
             redis.pcall('dump', 'key'), redis.call('randomkey'), redis.call('scan', 0), redis.call('keys', '1*'), redis.call('dbsize'),
+            redis.pcall('ft.search', 'index', '*'), redis.pcall('ft.tagvals', 'index', 'field'), redis.pcall('ft.info', 'index'),
             redis.call('time'), math.random(1000), tostring({}), tostring(tostring), 'inspected'}
         """;
 }
