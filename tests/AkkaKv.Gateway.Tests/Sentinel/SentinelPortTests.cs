@@ -9,6 +9,7 @@ using AkkaKv.Gateway.Sentinel;
 namespace AkkaKv.Gateway.Tests.Sentinel;
 
 /// <summary>The Sentinel port of the first of three servers. They are announced as kv1 to kv3.</summary>
+[Trait(OverTls.When, OverTls.InLongRun)]
 public sealed class SentinelPortTests
 {
     private const string GetAddress = "SENTINEL GET-MASTER-ADDR-BY-NAME mymaster";
@@ -112,6 +113,7 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Password_is_optional_but_must_be_correct()
     {
         using var fixture = Start(settings => settings with { Users = UserList.WithPassword("secret"), Time = new TestClock() });
@@ -135,6 +137,7 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Anonymous_client_counts_toward_the_limit_and_yields_to_a_client_with_a_password()
     {
         using var fixture = Start(settings => settings with { Users = UserList.WithPassword("secret"), MaxClients = 1 });
@@ -169,6 +172,7 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Subscribers_get_the_events_of_a_failover_and_no_published_messages()
     {
         using var fixture = Start(leader: 1);
@@ -189,6 +193,7 @@ public sealed class SentinelPortTests
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Server_without_a_majority_sends_its_clients_to_the_others(byte leader)
     {
         using var fixture = Start(leader: leader);
@@ -215,6 +220,7 @@ public sealed class SentinelPortTests
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
     public void Follower_without_Sentinel_clients_keeps_its_connections()
     {
         using var fixture = Start(leader: 1);
