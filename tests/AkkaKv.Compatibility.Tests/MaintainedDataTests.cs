@@ -64,19 +64,6 @@ public sealed class MaintainedDataTests : IDisposable
         Assert.Equal("1", client.Require("CONFIG", "GET", "hash-max-listpack-entries").Items[1].Text);
     }
 
-    [Theory]
-    [MemberData(nameof(Releases))]
-    public void Backup_with_an_open_staging_area_is_restored_without_it(string release)
-    {
-        var fixture = Extract(release);
-        Assert.NotNull(Fixture.Load(fixture.Backup).Staging.Area);
-        using var client = _cluster.StartAndConnect(ServerBuild.Current);
-
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster[1].Address);
-
-        fixture.AssertIsContentOf(client);
-    }
-
     public void Dispose() => _cluster.Dispose();
 
     private Fixture Extract(string release) => Fixture.ExtractMaintenance(release, _cluster.At("fixture"));

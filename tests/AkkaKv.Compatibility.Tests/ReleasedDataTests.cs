@@ -15,8 +15,6 @@ public sealed class ReleasedDataTests : IDisposable
 
     public static TheoryData<string> ReleasesWithBackups => [.. Fixture.Releases.Except([Fixture.FirstRelease])];
 
-    public static TheoryData<string> ReleasesWithShards => [.. DeploymentFixture.Releases];
-
     [Theory]
     [MemberData(nameof(Releases))]
     public void Log_replays_to_the_same_replies_costs_and_keys(string release)
@@ -50,39 +48,13 @@ public sealed class ReleasedDataTests : IDisposable
         Assert.NotEmpty(Directory.GetFiles(fixture.DataDirectory, "snapshot-*"));
         Directory.Move(fixture.DataDirectory, _cluster[1].DataDirectory);
 
-        using var client = StartServer();
+        using var client = _cluster.StartAndConnect(ServerBuild.Current);
 
         fixture.AssertIsContentOf(client);
         Assert.Equal(1, client.Require("INCR", "written-after-the-upgrade").Integer);
     }
 
-    [Theory]
-    [MemberData(nameof(ReleasesWithBackups))]
-    public void Backup_is_restored_completely_by_the_command_line(string release)
-    {
-        var fixture = Extract(release);
-        using var client = StartServer();
-
-        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", _cluster[1].Address);
-
-        fixture.AssertIsContentOf(client);
-    }
-
-    [Theory]
-    [MemberData(nameof(ReleasesWithShards))]
-    public void Backup_of_a_deployment_is_restored_completely(string release)
-    {
-        var fixture = DeploymentFixture.Extract(release, _cluster.At("fixture"));
-        using var client = StartServer();
-
-        ServerBuild.Current.Run("restore", fixture.Whole.Backup, "--users", "--servers", _cluster[1].Address);
-
-        fixture.Whole.AssertIsContentOf(client);
-    }
-
     public void Dispose() => _cluster.Dispose();
 
     private Fixture Extract(string release) => Fixture.Extract(release, _cluster.At("fixture"));
-
-    private RawClient StartServer() => _cluster.StartAndConnect(ServerBuild.Current);
 }

@@ -1,10 +1,9 @@
-using AkkaKv.Server.Tests.Processes;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 
-[Collection(nameof(RealProcesses))]
-public sealed class FileImportTests(ImportTarget target) : IClassFixture<ImportTarget>, IDisposable
+[Collection(nameof(WithImportTarget))]
+public sealed class FileImportTests(ImportTarget target) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 

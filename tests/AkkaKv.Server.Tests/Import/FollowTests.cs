@@ -1,14 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using AkkaKv.RespClient;
-using AkkaKv.Server.Tests.Processes;
 using AkkaKv.Transfer;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 
-[Collection(nameof(RealProcesses))]
-public sealed class FollowTests(ImportTarget target) : IClassFixture<ImportTarget>, IDisposable
+[Collection(nameof(WithImportTarget))]
+public sealed class FollowTests(ImportTarget target) : IDisposable
 {
     private readonly MockSource _source = new();
     private readonly CancellationTokenSource _stop = new();

@@ -4,7 +4,7 @@ using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Import;
 
-/// <summary>One server process into which the tests of a class import.</summary>
+/// <summary>One server process with the default settings, into which several test classes import and restore.</summary>
 public sealed class ImportTarget : IAsyncLifetime, IDisposable
 {
     private readonly ProcessCluster _cluster = new(1);
@@ -28,6 +28,13 @@ public sealed class ImportTarget : IAsyncLifetime, IDisposable
     {
         _client.Dispose();
         _cluster.Dispose();
+    }
+
+    /// <summary>Removes what earlier tests have stored, for a test that does not begin by replacing the data.</summary>
+    internal ServerUnderTest Emptied()
+    {
+        Assert.All(["FLUSHALL", "FUNCTION FLUSH", "SCRIPT FLUSH"], command => Assert.Equal("+OK", _cluster[1].Ask(command)));
+        return _cluster[1];
     }
 
     public string Call(string command) => _client.Execute(command.Split(' ')).ToString();

@@ -2,13 +2,12 @@ using System.Security.Cryptography.X509Certificates;
 using AkkaKv.Hosting;
 using AkkaKv.RespClient;
 using AkkaKv.Server.Commands;
-using AkkaKv.Server.Tests.Processes;
 using static AkkaKv.Server.Tests.Import.SourceData;
 
 namespace AkkaKv.Server.Tests.Import;
 
-[Collection(nameof(RealProcesses))]
-public sealed class LiveImportTests(ImportTarget target) : IClassFixture<ImportTarget>, IDisposable
+[Collection(nameof(WithImportTarget))]
+public sealed class LiveImportTests(ImportTarget target) : IDisposable
 {
     private const string ListOfTwo = "\u0001\u0002\u0001a\u0001b";
 

@@ -33,31 +33,6 @@ public sealed class ClusterCommandTests : ProcessTestBase
     }
 
     [Fact]
-    public async Task Status_doctor_and_restart_notice_a_dead_server_that_is_not_named()
-    {
-        var cluster = NewCluster(3);
-        var first = cluster[1];
-        await cluster.StartAllAsync();
-        await first.Process.EventuallyAsync(
-            async () => await ClusterReport.CollectAsync([first.ToAddress()]) is { ServingCount: 3, Unreached.IsEmpty: true }, "all serve");
-        cluster[3].Kill();
-
-        await first.Process.EventuallyAsync(
-            async () => (await ServerReport.QueryAllAsync([first.ToAddress(), cluster[2].ToAddress()])).All(report => report.IsReady),
-            "the two others serve");
-        string[][] commands =
-        [
-            ["status", "--servers", first.Address],
-            ["doctor", "--servers", first.Address, "--data", first.DataDirectory],
-            ["restart", "--servers", first.Address, "--patience", "1", "--", "touch", Folder.At("restarted")],
-        ];
-        foreach (var arguments in commands)
-            await RunAsync(arguments, ExitCode.RuntimeFailure, $"{cluster[3].Address} (server 3)");
-
-        Assert.False(File.Exists(Folder.At("restarted")));
-    }
-
-    [Fact]
     public async Task Port_in_use_is_reported_and_no_server_starts()
     {
         var cluster = NewCluster(3);

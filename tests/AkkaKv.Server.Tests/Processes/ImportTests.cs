@@ -1,14 +1,16 @@
 using AkkaKv.Server.Commands;
+using AkkaKv.Server.Tests.Import;
 
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Moves data between two servers with <c>import</c> and <c>export</c>.</summary>
-public sealed class ImportTests : ProcessTestBase
+[Collection(nameof(WithImportTarget))]
+public sealed class ImportTests(ImportTarget shared) : ProcessTestBase
 {
     [Fact]
     public async Task Import_and_export_preserve_all_data_and_bench_leaves_no_keys()
     {
-        var (source, target) = (await StartServerAsync(), await StartServerAsync());
+        var (source, target) = (await StartServerAsync(), shared.Emptied());
         foreach (var server in (ServerUnderTest[])[source, target])
             await Wait.UntilAsync(async () => await Start(["status", "--servers", server.Address]).ExitCodeAsync() == ExitCode.Success);
         using (var filled = source.ConnectConsole())

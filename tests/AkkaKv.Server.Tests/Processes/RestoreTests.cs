@@ -6,12 +6,14 @@ using AkkaKv.Core;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.RespClient;
+using AkkaKv.Server.Tests.Import;
 using AkkaKv.Transfer;
 
 namespace AkkaKv.Server.Tests.Processes;
 
 /// <summary>Tests restore together with failover, the memory limit, users and connected clients.</summary>
-public sealed class RestoreTests : ProcessTestBase
+[Collection(nameof(WithImportTarget))]
+public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
 {
     private ProcessCluster _cluster = null!;
     private ImmutableArray<ServerAddress> _servers;
@@ -83,7 +85,7 @@ public sealed class RestoreTests : ProcessTestBase
     [Fact]
     public async Task Users_are_restored_only_on_request()
     {
-        await StartAsync(servers: 1);
+        await UseSharedServerAsync();
         Send(0, "ACL", "SETUSER", "revoked", "on", ">password", "+@all");
         var file = Backup();
         Send(0, "ACL", "DELUSER", "revoked");
@@ -127,7 +129,7 @@ public sealed class RestoreTests : ProcessTestBase
     public async Task Scripts_read_a_later_time_than_those_of_the_backup_unless_the_clock_is_ignored()
     {
         const string ReadTime = "local t = redis.call('TIME') redis.call('SET', 'k', 1) return t[1] * 1000000 + t[2]";
-        await StartAsync(servers: 1);
+        await UseSharedServerAsync();
         long ScriptTime() => long.Parse(Send(0, "EVAL", ReadTime, "0"), CultureInfo.InvariantCulture);
         var state = BackupFile.Read(BackupLocation.Local(Backup()), static _ => new SnapshotReader()).Parts[0];
 
@@ -148,7 +150,7 @@ public sealed class RestoreTests : ProcessTestBase
     [Fact]
     public async Task Backup_that_records_no_time_of_a_script_is_judged_by_its_last_entry()
     {
-        await StartAsync(servers: 1);
+        await UseSharedServerAsync();
         using var output = new StringWriter();
         var soon = DateTimeOffset.UtcNow.AddMilliseconds(500);
 
@@ -179,6 +181,12 @@ public sealed class RestoreTests : ProcessTestBase
         await _cluster.StartAllAsync();
         foreach (var server in _cluster.Servers)
             await server.ExpectAsync("STAGE END 1", "+OK");
+    }
+
+    private Task UseSharedServerAsync()
+    {
+        _servers = [shared.Address];
+        return shared.Emptied().ExpectAsync("STAGE END 1", "+OK");
     }
 
     private string Send(int server, params string[] command)

@@ -3,17 +3,21 @@ using AkkaKv.Server.Commands;
 
 namespace AkkaKv.Server.Tests.Processes;
 
-/// <summary>Tests the reports on a cluster of three, in which a store of its own runs at the address of server 3.</summary>
+/// <summary>Tests the reports on a cluster of three, when server 3 is dead, and when a store of its own runs at its address.</summary>
 public sealed class TwoClustersTests : ProcessTestBase
 {
     [Fact]
-    public async Task Status_doctor_page_and_metrics_show_both_clusters()
+    public async Task Reports_show_a_dead_server_and_then_both_clusters()
     {
         var cluster = NewCluster(3);
         var (first, second, stranger) = (cluster[1], cluster[2], cluster[3]);
         await cluster.StartAllAsync();
         await stranger.ExpectAsync("SET key 1", "+OK");
+        await first.Process.EventuallyAsync(
+            async () => await ClusterReport.CollectAsync([first.ToAddress()]) is { ServingCount: 3, Unreached.IsEmpty: true }, "all serve");
         stranger.Kill();
+        await AssertThatStatusDoctorAndRestartNoticeADeadServerThatIsNotNamedAsync(first, second, dead: stranger);
+
         await RunAsync(["recover", "--data", stranger.DataDirectory, "--config", cluster.ConfigFile, "--yes"]);
         stranger.Start();
         await stranger.ExpectAsync("SET key 1", "+OK");
@@ -38,5 +42,23 @@ public sealed class TwoClustersTests : ProcessTestBase
 
         async Task<string> ClusterInfoAsync(ServerUnderTest server) => (await http.GetStringAsync(server.UriOf("metrics"))).Split('\n')
             .Single(static line => line.StartsWith("akkakv_cluster_info{cluster_id=", StringComparison.Ordinal));
+    }
+
+    private async Task AssertThatStatusDoctorAndRestartNoticeADeadServerThatIsNotNamedAsync(
+        ServerUnderTest first, ServerUnderTest second, ServerUnderTest dead)
+    {
+        await first.Process.EventuallyAsync(
+            async () => (await ServerReport.QueryAllAsync([first.ToAddress(), second.ToAddress()])).All(report => report.IsReady),
+            "the two others serve");
+        string[][] commands =
+        [
+            ["status", "--servers", first.Address],
+            ["doctor", "--servers", first.Address, "--data", first.DataDirectory],
+            ["restart", "--servers", first.Address, "--patience", "1", "--", "touch", Folder.At("restarted")],
+        ];
+        foreach (var arguments in commands)
+            await RunAsync(arguments, ExitCode.RuntimeFailure, $"{dead.Address} (server 3)");
+
+        Assert.False(File.Exists(Folder.At("restarted")));
     }
 }

@@ -1,0 +1,43 @@
+namespace AkkaKv.Compatibility.Tests;
+
+/// <summary>
+/// Checks that the command line restores the backups of earlier releases. If one of these tests fails, change the product, never the
+/// fixture.
+/// </summary>
+public sealed class RestoredBackupTests(RestoreTarget target) : IClassFixture<RestoreTarget>, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public static TheoryData<string> ReleasesWithShards => [.. DeploymentFixture.Releases];
+
+    [Theory]
+    [MemberData(nameof(ReleasedDataTests.ReleasesWithBackups), MemberType = typeof(ReleasedDataTests))]
+    public void Backup_is_restored_completely_by_the_command_line(string release) =>
+        AssertIsRestored(Fixture.Extract(release, _folder.Root));
+
+    [Theory]
+    [MemberData(nameof(ReleasesWithShards))]
+    public void Backup_of_a_deployment_is_restored_completely(string release) =>
+        AssertIsRestored(DeploymentFixture.Extract(release, _folder.Root).Whole);
+
+    [Theory]
+    [MemberData(nameof(MaintainedDataTests.Releases), MemberType = typeof(MaintainedDataTests))]
+    public void Backup_with_an_open_staging_area_is_restored_without_it(string release)
+    {
+        var fixture = Fixture.ExtractMaintenance(release, _folder.Root);
+        Assert.NotNull(Fixture.Load(fixture.Backup).Staging.Area);
+
+        AssertIsRestored(fixture);
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private void AssertIsRestored(Fixture fixture)
+    {
+        using var client = target.ConnectAndEmpty();
+
+        ServerBuild.Current.Run("restore", fixture.Backup, "--users", "--servers", target.Address);
+
+        fixture.AssertIsContentOf(client);
+    }
+}
