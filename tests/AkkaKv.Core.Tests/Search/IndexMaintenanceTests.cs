@@ -163,6 +163,19 @@ public sealed class IndexMaintenanceTests
         });
     }
 
+    [Fact]
+    public async Task Queries_and_writes_share_the_regular_expression_of_a_path()
+    {
+        var (store, tag) = (new SearchStore("FT.CREATE i ON JSON SCHEMA `$[?(@ =~ '^(x|y)*z$')]` AS t TAG"), new string('x', 500) + "z");
+        store.Do($"JSON.SET k $ [\"{tag}\"]");
+        var queries = Enumerable.Range(0, 200).Select(_ => store.Begin(SearchStore.Split("FT.SEARCH i * RETURN 1 t"))).ToList();
+        var reader = Task.Run(() => queries.ConvertAll(static query => query()));
+        while (!reader.IsCompleted) store.Do($"JSON.SET k $ [\"{tag}\"]");
+
+        Assert.All(await reader, reply => Assert.Equal($"[1, k, [t, {tag}]]", reply));
+        Assert.Equal("k", store.Keys("@t:{x*}"));
+    }
+
     private static SearchStore Filled(int keys, params string[] first)
     {
         var store = new SearchStore(first);

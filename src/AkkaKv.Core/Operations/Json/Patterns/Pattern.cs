@@ -25,31 +25,36 @@ internal readonly record struct PatternInstruction(
 
 /// <summary>
 /// A regular expression as a nondeterministic automaton (Thompson). Matching never backtracks, and its cost is the same on all replicas,
-/// which no library promises. Not thread-safe.
+/// which no library promises. Thread-safe, because the paths of a search index are shared by its writer and its queries.
 /// </summary>
 /// <param name="program">The text matches when a path through the instructions reaches their end.</param>
 internal sealed class Pattern(PatternInstruction[] program)
 {
     private const int NoCharacter = -1;
 
-    /// <summary>The last <see cref="_round"/> in which each instruction was reached.</summary>
-    private readonly long[] _reached = new long[program.Length];
-    private readonly Stack<int> _pending = new();
-    private readonly List<int> _next = [];
-    private long _round;
+    /// <summary>The state that the last match has left for reuse; null while a match has it.</summary>
+    private MatchState? _idle;
 
     /// <summary>Returns true if any part of a text matches.</summary>
     public bool IsMatch(ReadOnlySpan<byte> text, WorkBudget budget)
     {
-        _pending.Clear();
+        var state = Interlocked.Exchange(ref _idle, null) ?? new MatchState(program.Length);
+        var isMatch = IsMatch(text, state, budget);
+        Volatile.Write(ref _idle, state);
+        return isMatch;
+    }
+
+    private bool IsMatch(ReadOnlySpan<byte> text, MatchState state, WorkBudget budget)
+    {
+        state.Pending.Clear();
         for (var previous = NoCharacter; ;)
         {
             Rune.DecodeFromUtf8(text, out var rune, out var length);
             var character = text.IsEmpty ? NoCharacter : rune.Value;
-            _pending.Push(0);
-            if (Advance(previous, character, budget)) return true;
+            state.Pending.Push(0);
+            if (Advance(state, previous, character, budget)) return true;
             if (text.IsEmpty || budget.IsExhausted) return false;
-            foreach (var index in _next) _pending.Push(index);
+            foreach (var index in state.Next) state.Pending.Push(index);
             text = text[length..];
             previous = character;
         }
@@ -69,26 +74,38 @@ internal sealed class Pattern(PatternInstruction[] program)
     };
 
     /// <summary>Follows the pending instructions, and lists those that come after the character. Returns true on a match.</summary>
-    private bool Advance(int previous, int character, WorkBudget budget)
+    private bool Advance(MatchState state, int previous, int character, WorkBudget budget)
     {
         var otherCase = character == NoCharacter ? character : LetterCase.ToOther(character);
-        _round++;
-        _next.Clear();
-        while (_pending.TryPop(out var index) && budget.Visit(2))
+        var (reached, pending, round) = (state.Reached, state.Pending, ++state.Round);
+        state.Next.Clear();
+        while (pending.TryPop(out var index) && budget.Visit(2))
         {
             if (index == program.Length) return true;
-            if (_reached[index] == _round) continue;
-            _reached[index] = _round;
+            if (reached[index] == round) continue;
+            reached[index] = round;
             var (operation, distance, set, ignoresCase) = program[index];
-            if (operation is PatternOperation.Jump or PatternOperation.Fork) _pending.Push(index + distance);
-            if (Passes(operation, previous, character)) _pending.Push(index + 1);
+            if (operation is PatternOperation.Jump or PatternOperation.Fork) pending.Push(index + distance);
+            if (Passes(operation, previous, character)) pending.Push(index + 1);
             if (set is not null
                 && (set.Contains(character) || (ignoresCase && set.Contains(otherCase))) == (operation == PatternOperation.Character))
             {
-                _next.Add(index + 1);
+                state.Next.Add(index + 1);
             }
         }
 
         return false;
+    }
+
+    private sealed class MatchState(int instructions)
+    {
+        /// <summary>The last <see cref="Round"/> in which each instruction was reached.</summary>
+        public long[] Reached { get; } = new long[instructions];
+
+        public Stack<int> Pending { get; } = new();
+
+        public List<int> Next { get; } = [];
+
+        public long Round { get; set; }
     }
 }
