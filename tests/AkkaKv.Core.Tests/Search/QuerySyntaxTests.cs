@@ -125,6 +125,21 @@ public sealed class QuerySyntaxTests
     }
 
     [Fact]
+    public void Nested_clauses_do_not_read_the_text_after_them_again()
+    {
+        const string Nearest = " => [KNN 1 @v $v]";
+
+        Assert.Equal(CostOf(1, Nearest) - CostOf(1, ""), CostOf(201, Nearest) - CostOf(201, ""), tolerance: 1.0);
+
+        static double CostOf(int depth, string rest)
+        {
+            var (budget, query) = (WorkBudget.Unlimited(), TestLog.Bytes($"{new string('-', depth)}word{rest}"));
+            QueryParser.Parse(query, new IndexDefinition(), new QueryOptions { Dialect = 2 }, budget, out _);
+            return budget.Elements;
+        }
+    }
+
+    [Fact]
     public void Mutated_queries_never_throw()
     {
         var (random, answered, count) = (new Random(1), 0, LongRun.Count(20_000, 2_000_000));

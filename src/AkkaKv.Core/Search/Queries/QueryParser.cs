@@ -30,6 +30,9 @@ internal ref struct QueryParser
     private List<IndexField> _scope;
     private int _depth;
 
+    /// <summary>The last offset that no attributes follow. Nested clauses end together, and must not all scan what is after them.</summary>
+    private int _plainEnd = -1;
+
     private QueryParser(ReadOnlySpan<byte> text, IndexDefinition definition, QueryOptions options, WorkBudget budget)
     {
         (_definition, _options) = (definition, options);
@@ -92,7 +95,8 @@ internal ref struct QueryParser
             '(' => ReadGroup(),
             _ => IsLegacy ? ReadAdjacentWords() : ReadWord(),
         };
-        if (Attributes.Follow(_reader)) ApplyAttributes(node);
+        if (_reader.At != _plainEnd && Attributes.Follow(_reader)) ApplyAttributes(node);
+        else _plainEnd = _reader.At;
         _depth--;
         return node;
     }

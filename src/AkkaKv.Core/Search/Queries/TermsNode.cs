@@ -75,7 +75,7 @@ internal sealed class TermsNode(IReadOnlyList<IndexField> fields, TermPattern pa
 {
     protected override void AddLists(IndexReader reader)
     {
-        foreach (var field in fields) Add(reader, reader.Content[field], pattern);
+        for (var i = 0; i < fields.Count && !reader.Budget.IsExhausted; i++) Add(reader, reader.Content[fields[i]], pattern);
     }
 }
 
