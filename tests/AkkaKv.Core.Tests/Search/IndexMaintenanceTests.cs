@@ -93,6 +93,14 @@ public sealed class IndexMaintenanceTests
     }
 
     [Fact]
+    public void Short_definition_cannot_expand_to_large_regular_expressions()
+    {
+        var store = new SearchStore("FT.CREATE i ON JSON SCHEMA `$[?(@ =~ 'a{3000}')]` AS t TAG");
+
+        Assert.Contains("too large; use smaller counts", store.Do("FT.ALTER i SCHEMA ADD `$[?(@ =~ 'b{3000}')]` AS u TAG"));
+    }
+
+    [Fact]
     public void Index_counts_as_memory_and_gives_way_before_the_heap_is_exhausted()
     {
         var store = Filled(10_000);

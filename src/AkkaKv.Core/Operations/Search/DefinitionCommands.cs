@@ -29,7 +29,10 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     {
         var encoded = budget.IsExhausted ? [] : DefinitionCodec.Encode(definition);
         if (encoded.Length > SchemaParser.BytesMax) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
-        return budget.Visit(CodingCost * encoded.Length) ? Put(ref x, name, x.NewIndexEntry(encoded), budget) : null;
+        if (!budget.Visit(CodingCost * encoded.Length)) return null;
+        return DefinitionCodec.Decode(encoded) is null
+            ? "ERR the regular expressions in the paths of the index are too large; use smaller counts of repetitions"
+            : Put(ref x, name, x.NewIndexEntry(encoded), budget);
     }
 
     /// <summary>Stores an entry, and replies. Returns the error, or null.</summary>

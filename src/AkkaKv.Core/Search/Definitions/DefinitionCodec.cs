@@ -14,6 +14,13 @@ internal ref struct DefinitionCodec
     /// </summary>
     private const int Version = 1;
 
+    // A definition is decoded wherever it is needed, and is charged by its length. A counted repetition in a regular expression can be
+    // thousands of times as large as its text, so the paths share a budget: this much for each byte, and for some more bytes.
+    private const int ElementsPerByte = 64;
+    private const int MemoryPerByte = 256;
+    private const int FreeBytes = 2048;
+
+    private WorkBudget _budget;
     private ReadOnlySpan<byte> _rest;
     private bool _isMalformed;
 
@@ -35,10 +42,11 @@ internal ref struct DefinitionCodec
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Returns null if the bytes are malformed.</summary>
+    /// <summary>Returns null if the bytes are malformed, or the regular expressions in the paths are too large.</summary>
     public static IndexDefinition? Decode(ReadOnlySpan<byte> bytes)
     {
-        var codec = new DefinitionCodec { _rest = bytes };
+        var length = (long)bytes.Length + FreeBytes;
+        var codec = new DefinitionCodec { _rest = bytes, _budget = new WorkBudget(ElementsPerByte * length, MemoryPerByte * length) };
         if (codec.TakeNumber(int.MaxValue) != Version) return null;
         var keyType = codec.TakeNumber(1) == 1 ? ItemType.Json : ItemType.Hash;
         var definition = new IndexDefinition
@@ -120,7 +128,7 @@ internal ref struct DefinitionCodec
 
     private DocumentPath PathOf(byte[] text, ItemType keyType)
     {
-        _isMalformed |= DocumentPath.Parse(text, keyType, WorkBudget.Unlimited(), out var path) is not null;
+        _isMalformed |= DocumentPath.Parse(text, keyType, _budget, out var path) is not null || _budget.IsExhausted;
         return path;
     }
 
