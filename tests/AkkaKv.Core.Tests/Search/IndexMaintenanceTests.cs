@@ -93,6 +93,43 @@ public sealed class IndexMaintenanceTests
     }
 
     [Fact]
+    public void Script_pays_for_the_small_indexes_that_it_builds()
+    {
+        const string Script = "for i = 1, ARGV[1] do redis.call('FT.CREATE', i, 'SCHEMA', 'n', 'TAG') redis.call('FT.INFO', i) end";
+        var store = new SearchStore($"HSET k w {new string('x', 40_000)}");
+
+        Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "0", "100"));
+        Assert.Equal("nil", store.Log.Do("EVAL", Script, "0", "10"));
+    }
+
+    [Fact]
+    public void Script_pays_for_each_field_that_indexes_the_same_value()
+    {
+        const string Script = "redis.call('HSET', 'k', 'w', ARGV[1]) redis.call('FT.INFO', 'i')";
+        var store = new SearchStore($"FT.CREATE i SCHEMA {string.Join(' ', Enumerable.Range(0, 100).Select(i => $"w AS w{i} TEXT"))}");
+
+        Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "1", "k", new string('x', 40_000)));
+    }
+
+    [Fact]
+    public void Many_indexes_on_one_prefix_are_updated_on_another_thread_and_share_the_room_for_backlogs()
+    {
+        var store = new SearchStore([.. Enumerable.Range(0, 33).Select(static i => $"FT.CREATE i{i} PREFIX 2 k k SCHEMA t TAG")]);
+        var (indexes, keys) = (store.Log.State.Indexes, Enumerable.Range(0, 20).Select(static i => $"k{i}").ToList());
+        foreach (var key in keys) store.Do($"HSET {key} w {new string('x', 100_000)}");
+        Assert.True(IsOffThread(store, "DEL k1"));
+
+        indexes.Room = new IndexRoom(New: 0, All: 1_000_000);
+        indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
+        store.Do(["DEL", .. keys[1..]]);
+        Assert.Contains(indexes.Catalog.All, static listed => !listed.Index.IsBuilt);
+
+        store.Do("FT.DROPINDEX i0");
+        store.Settle();
+        Assert.False(IsOffThread(store, "DEL k1"));
+    }
+
+    [Fact]
     public void Short_definition_cannot_expand_to_large_regular_expressions()
     {
         var store = new SearchStore("FT.CREATE i ON JSON SCHEMA `$[?(@ =~ 'a{3000}')]` AS t TAG");

@@ -33,7 +33,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var (indexes, own) = (x.Log.Databases.Indexes, State.Collections.NameTree.At(cursor).ToArray());
         var entry = new IndexEntry(cursor.Value);
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
-        var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.Table.ItemMemory.Bytes : 0;
+        var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
         var isCurrent = (mayBeLarge || build <= Limits.CommandElementsMax / 2)
             && budget.Visit(build + (IndexReader.IndexingCost * Math.Max(0, indexes.UnpaidBytes))) && budget.Compare(cursor.Value.Length);
         if (isCurrent) indexes.Complete(listed.Index);

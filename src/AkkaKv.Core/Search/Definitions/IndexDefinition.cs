@@ -53,6 +53,16 @@ internal sealed record IndexDefinition
         return null;
     }
 
+    /// <summary>Returns the prefixes that do not begin with another one, so that a key has at most one of them.</summary>
+    public List<byte[]> DisjointPrefixes()
+    {
+        var (sorted, disjoint) = (Prefixes.ToList(), new List<byte[]>());
+        sorted.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        foreach (var prefix in sorted)
+            if (disjoint is not [.., var last] || !prefix.AsSpan().StartsWith(last)) disjoint.Add(prefix);
+        return disjoint;
+    }
+
     /// <summary>Returns true if an item is a document of the index, valid or not.</summary>
     public bool Covers(Item item)
     {

@@ -51,6 +51,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         indexes.Add(index);
         _attached.Add(index);
         _source = default;
+        if (!entry.IsBuilding) maintainer.OnCreated(index);
         return index;
     }
 

@@ -11,7 +11,7 @@ internal sealed class IndexMaintainer
     /// <summary>An entry may write this many bytes of documents, old and new, before its queries pay for indexing them.</summary>
     private const long FreeBytes = 2 * Limits.EntryBytesTarget;
 
-    /// <summary>Off the replica's thread, a backlog with this many bytes of previous documents is worked off at once.</summary>
+    /// <summary>Off the replica's thread, backlogs are worked off at once when they have this many bytes together.</summary>
     private const long BacklogBytesMax = 32 * 1024 * 1024;
 
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
@@ -29,6 +29,7 @@ internal sealed class IndexMaintainer
     private List<ListedIndex> _unannounced = [];
 
     private long _memoryBytes;
+    private long _backlogBytes;
     private bool _isOffThread;
     private bool _mustRecount;
     private volatile bool _lacksMemory;
@@ -51,16 +52,26 @@ internal sealed class IndexMaintainer
     public bool LacksMemory => _lacksMemory;
 
     /// <summary>
-    /// The bytes of documents that the current entry has written, and for whose indexing no query has paid. It is the same on all replicas,
-    /// however far their builds have come.
+    /// The <see cref="IndexingWeight"/> of the current entry's writes and small builds for which no query has paid. It is the same on all
+    /// replicas, however far their builds have come.
     /// </summary>
     public long UnpaidBytes { get; private set; }
 
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
-    /// <summary>True if a query in the log may have to finish a long build first.</summary>
-    public bool HasLongBuild => (_unbuilt.Count > 0 || (!Catalog.IsPublished && Refresh() && _unbuilt.Count > 0)) && !IsTableSmall;
+    /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
+    public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
+
+    /// <summary>True if queries in the log may have to finish a long build first, or many short ones.</summary>
+    public bool HasLongBuild
+    {
+        get
+        {
+            if (!Catalog.IsPublished || _mustRecount) Refresh();
+            return _unbuilt.Count > 0 && _unbuilt.Sum(static listed => listed.Index.BuildBytes) > Pace.InlineTableBytes;
+        }
+    }
 
     /// <summary>The indexes that this server has built, but the <see cref="IndexTable"/> does not list as built.</summary>
     public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Where(static one => one.Index.IsBuilt);
@@ -101,24 +112,29 @@ internal sealed class IndexMaintainer
     public void Discard(LiveIndex index)
     {
         var before = index.Content.MemoryBytes;
+        _backlogBytes -= index.BacklogBytes;
         index.Discard();
         Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
         _mustRecount = true;
     }
+
+    /// <summary>Notes a new index that counts as built, so that a query in the same entry pays for the build.</summary>
+    public void OnCreated(LiveIndex index) => UnpaidBytes += index.BuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost);
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public void OnChanging(LiveIndex index, Item? old, Item? item)
     {
         if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
         var document = (item ?? old)!;
-        if (!index.IsDropped) UnpaidBytes += (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0);
+        if (!index.IsDropped) UnpaidBytes += index.Weight.Of(documents: 1, (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0));
 
         // A queued key's item may be half changed.
         var work = long.MaxValue;
-        if (_isOffThread && index.BacklogBytes > BacklogBytesMax && !index.IsQueued(document.Key)) Work(index, ref work, builds: false);
-        if (index.BacklogBytes > BacklogBytesMax && index.BacklogBytes > Room.All - _memoryBytes) Discard(index);
-
+        if (_isOffThread && _backlogBytes > BacklogBytesMax && !index.IsQueued(document.Key)) WorkOff(index, ref work);
+        if (index.BacklogBytes > 0 && _backlogBytes > Math.Max(BacklogBytesMax, Room.All - _memoryBytes)) Discard(index);
+        _backlogBytes -= index.BacklogBytes;
         index.OnChanging(document.Key, document.Hash, old);
+        _backlogBytes += index.BacklogBytes;
         NoteBacklog(index);
     }
 
@@ -137,6 +153,7 @@ internal sealed class IndexMaintainer
         _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
         _unannounced = [.. Catalog.All.Where(static listed => listed.BuildingSince != LogIndex.Zero)];
         Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
+        _backlogBytes = Catalog.All.Sum(static listed => listed.Index.BacklogBytes);
         return true;
     }
 
@@ -147,8 +164,7 @@ internal sealed class IndexMaintainer
         var work = workMax;
         foreach (var index in _changed)
         {
-            Work(index, ref work, builds: false);
-            if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
+            WorkOff(index, ref work);
             index.Publish(Rules);
             index.IsScheduled = index.HasBacklog;
         }
@@ -170,12 +186,28 @@ internal sealed class IndexMaintainer
         return work < workMax;
     }
 
+    /// <summary>Works off a backlog in slices, and discards the index as soon as it lacks room.</summary>
+    private void WorkOff(LiveIndex index, ref long work)
+    {
+        do
+        {
+            var slice = Math.Min(work, Pace.EntryWork);
+            work -= slice;
+            Work(index, ref slice, builds: false);
+            work += slice;
+            if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
+        }
+        while (work > 0 && index.HasBacklog);
+    }
+
     private void Work(LiveIndex index, ref long work, bool builds)
     {
         if (!builds && !index.HasBacklog) return;
         var before = index.Content.MemoryBytes;
+        _backlogBytes -= index.BacklogBytes;
         if (builds) index.Build(ref work);
         else index.Update(ref work);
+        _backlogBytes += index.BacklogBytes;
         Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
     }
 }

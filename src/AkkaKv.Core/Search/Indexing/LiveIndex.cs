@@ -20,6 +20,9 @@ internal sealed class LiveIndex
     /// <summary>The queue waits for the batch of the build until its documents have this many bytes.</summary>
     private const long DeferredBytesMax = 8 * 1024 * 1024;
 
+    /// <summary>The memory of a key's places in the queue and in the dictionary, with their spare capacity.</summary>
+    private const int QueuedKeyBytes = 64;
+
     private readonly TreeWriter _writer;
     private readonly Queue<byte[]> _queue = [];
 
@@ -38,6 +41,7 @@ internal sealed class LiveIndex
     {
         (Encoded, Definition, Table, Comparer) = (encoded, DefinitionCodec.Decode(encoded)!, table, comparer);
         (_writer, _previous) = (new TreeWriter(pages), comparer.NewMap<CollectionItem?>());
+        Weight = new IndexingWeight(Definition);
         Discard();
     }
 
@@ -45,6 +49,11 @@ internal sealed class LiveIndex
     public byte[] Encoded { get; }
 
     public IndexDefinition Definition { get; }
+
+    public IndexingWeight Weight { get; }
+
+    /// <summary>The <see cref="Weight"/> of a whole build, if all keys of the table were documents.</summary>
+    public long BuildBytes => Weight.Of(Table.Count, Table.ItemMemory.Bytes);
 
     public KeyTable Table { get; }
 
@@ -157,7 +166,8 @@ internal sealed class LiveIndex
         _writer.Acquire();
     }
 
-    private static long BytesOf(byte[] key, CollectionItem? previous) => HeapSize.OfBytes(key.Length) + (previous?.MemoryBytes ?? 0);
+    private static long BytesOf(byte[] key, CollectionItem? previous) =>
+        QueuedKeyBytes + HeapSize.OfBytes(key.Length) + (previous?.MemoryBytes ?? 0);
 
     private void Withdraw()
     {

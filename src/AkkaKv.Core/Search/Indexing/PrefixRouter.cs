@@ -8,27 +8,37 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class PrefixRouter(KeyComparer comparer, IndexMaintainer maintainer) : ITableObserver
 {
+    /// <summary>With more indexes on one prefix, queueing the writes of a single entry can take seconds.</summary>
+    private const int CrowdSize = 32;
+
     private readonly Dictionary<byte[], List<LiveIndex>>.AlternateLookup<ReadOnlySpan<byte>> _indexes = comparer.NewMap<List<LiveIndex>>();
 
     /// <summary>The number of prefixes of each length.</summary>
     private readonly SortedList<int, int> _lengths = [];
 
+    private int _crowdedPrefixes;
+
     public bool IsEmpty => _lengths.Count == 0;
+
+    /// <summary>True if many indexes cover the same keys.</summary>
+    public bool IsCrowded => _crowdedPrefixes > 0;
 
     public void Add(LiveIndex index)
     {
-        foreach (var prefix in index.Definition.Prefixes)
+        foreach (var prefix in index.Definition.DisjointPrefixes())
         {
             if (!_indexes.TryGetValue(prefix, out var indexes)) _indexes[prefix] = indexes = [];
             indexes.Add(index);
+            if (indexes.Count == CrowdSize + 1) _crowdedPrefixes++;
             _lengths[prefix.Length] = _lengths.GetValueOrDefault(prefix.Length) + 1;
         }
     }
 
     public void Remove(LiveIndex index)
     {
-        foreach (var prefix in index.Definition.Prefixes)
+        foreach (var prefix in index.Definition.DisjointPrefixes())
         {
+            if (_indexes[prefix].Count == CrowdSize + 1) _crowdedPrefixes--;
             _indexes[prefix].Remove(index);
             if (_indexes[prefix].Count == 0) _indexes.Remove(prefix);
             if (--_lengths[prefix.Length] == 0) _lengths.Remove(prefix.Length);

@@ -101,7 +101,8 @@ internal sealed class IndexReader
         for (var due = Content[IndexTree.FieldExpiries].First; hashes-- > 0; due.MoveNext())
         {
             var stored = _snapshot.Load(due.Key[sizeof(long)..]);
-            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * Math.Min(stored.Elements.Bytes, DocumentValues.BytesMax)))) break;
+            var bytes = Math.Min(_snapshot.Listed.Index.Weight.Of(documents: 1, stored.Elements.Bytes), DocumentValues.BytesMax);
+            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * bytes))) break;
             update.Begin(stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime), ref work);
             update.Continue(ref work);
         }
