@@ -130,6 +130,24 @@ public sealed class IndexMaintenanceTests
     }
 
     [Fact]
+    public void Script_that_queries_more_indexes_than_fit_builds_one_after_another()
+    {
+        var store = new SearchStore([.. Enumerable.Range(0, 10).Select(static i => $"FT.CREATE i{i} SCHEMA t TAG")]);
+        for (var i = 0; i < 100; i++) store.Do($"HSET k{i} t tag{i}");
+        store.Settle();
+        var indexes = store.Log.State.Indexes;
+        indexes.Room = new IndexRoom(New: 0, All: indexes.MemoryBytes / 4);
+        indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
+        store.Do("DEL k0");
+
+        var total = store.Log.Do(
+            "EVAL", "local n = 0 for i = 0, 9 do n = n + redis.call('FT.SEARCH', 'i' .. i, '*', 'LIMIT', 0, 0)[1] end return n", "0");
+
+        Assert.Equal("990", total);
+        Assert.InRange(indexes.MemoryBytes, 1, indexes.Room.All);
+    }
+
+    [Fact]
     public void Short_definition_cannot_expand_to_large_regular_expressions()
     {
         var store = new SearchStore("FT.CREATE i ON JSON SCHEMA `$[?(@ =~ 'a{3000}')]` AS t TAG");

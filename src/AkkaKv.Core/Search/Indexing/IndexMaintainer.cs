@@ -99,12 +99,22 @@ internal sealed class IndexMaintainer
         return Advance(Pace.StepWork, mayBuild);
     }
 
-    /// <summary>Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>.</summary>
+    /// <summary>
+    /// Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>. The query must get its reply on every
+    /// replica, so it is the other indexes that give way if there is no room.
+    /// </summary>
     public void Complete(LiveIndex index)
     {
         var work = long.MaxValue;
-        foreach (var changed in _changed) Work(changed, ref work, builds: false);
-        if (!index.IsCurrent) Work(index, ref work, builds: true);
+        foreach (var changed in _changed)
+            if (changed != index && changed.HasBacklog) WorkOff(changed, ref work);
+        while (!index.IsCurrent)
+        {
+            var slice = Pace.EntryWork;
+            Work(index, ref slice, builds: true);
+            if (_memoryBytes > Room.All) MakeRoomFor(index);
+        }
+
         UnpaidBytes = Math.Min(UnpaidBytes, 0);
     }
 
@@ -198,6 +208,12 @@ internal sealed class IndexMaintainer
             if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
         }
         while (work > 0 && index.HasBacklog);
+    }
+
+    private void MakeRoomFor(LiveIndex index)
+    {
+        foreach (var (_, other, _) in Catalog.All)
+            if (_memoryBytes > Room.All && other != index && other.Content.LastId > 0) Discard(other);
     }
 
     private void Work(LiveIndex index, ref long work, bool builds)
