@@ -91,9 +91,12 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
 
     private static string KeyOf(ReadOnlyMemory<byte> name) => Encoding.Latin1.GetString(name.Span);
 
-    private static string? FindSizeProblem(IndexDefinition definition) => DefinitionCodec.Encode(definition).Length > SchemaParser.BytesMax
-        ? $"its definition has more than {SchemaParser.BytesMax} bytes"
-        : null;
+    private static string? FindSizeProblem(IndexDefinition definition) => DefinitionCodec.Encode(definition) switch
+    {
+        { Length: > SchemaParser.BytesMax } => $"its definition has more than {SchemaParser.BytesMax} bytes",
+        var encoded when DefinitionCodec.Decode(encoded) is null => "the regular expressions in its paths are too large",
+        _ => null,
+    };
 
     /// <summary>Parses the arguments of FT.ALTER that follow the name. Returns the error, or null.</summary>
     private static string? AddFields(ReadOnlyMemory<byte>[] arguments, ref IndexDefinition definition)
