@@ -75,7 +75,11 @@ internal sealed class Fixture(string root)
         if (!File.Exists(Users)) return;
         Lines.AssertEqual(File.ReadAllLines(Users), ContentDump.Users(client), "Users");
         Lines.AssertEqual(File.ReadAllLines(Functions), ContentDump.Functions(client), "Functions");
-        if (File.Exists(Indexes)) Lines.AssertEqual(File.ReadAllLines(Indexes), ContentDump.Indexes(client), "Indexes");
+
+        // Shards have no indexes.
+        var indexes = File.Exists(Indexes) ? File.ReadAllLines(Indexes) : [];
+        if (indexes is []) Assert.Empty(ContentDump.Indexes(client));
+        else Lines.AssertEqual(indexes, ContentDump.Indexes(client), "Indexes");
     }
 
     private static string Archives(string folder) => Path.Combine(AppContext.BaseDirectory, "Fixtures", folder);
