@@ -25,7 +25,7 @@ public sealed class SearchTranslatorTests : IDisposable
     [InlineData("FT.CREATE j FILTER @n SCHEMA n NUMERIC; FT.ALIASUPDATE a j; FT.DROPINDEX j", "FT.ALIASDEL a", "'j' was left out: FILTER")]
     [InlineData("FT.CREATE j TEMPORARY 9 SCHEMA n NUMERIC; FT.ALTER j SCHEMA ADD t TAG", "", "'j' was left out: TEMPORARY")]
     [InlineData("FT.CREATE j LANGUAGE chinese SCHEMA t TEXT", "", "'chinese' is not supported")]
-    [InlineData("FT.CREATE j ON JSON SCHEMA $[?(@=~'a{3000}')] TAG $[?(@=~'b{3000}')] TAG", "", "expressions in its paths are too large")]
+    [InlineData("FT.CREATE j ON JSON SCHEMA $[?(@=~'a{3000}')] TAG $[?(@=~'b{3000}')] TAG", "", "paths of the index are too large")]
     [InlineData("FT.SYNUPDATE i 1 a b", "", "'i' is imported without its synonyms")]
     [InlineData("_FT.DICTADD words a", "", "dictionaries")]
     public void Propagated_commands_become_ones_that_the_target_accepts(string commands, string expected, string warning = "")

@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 using AkkaKv.RespClient;
 
 namespace AkkaKv.Transfer;
@@ -21,7 +22,7 @@ internal static class IndexCommands
         IndexField? previous = null;
         foreach (var field in definition.Fields)
         {
-            if (previous is not null && IsOption(field.Path.Text, previous.Kind))
+            if (previous is not null && IsOption(field.Path.Text, previous))
                 commands.Add(["FT.ALTER", name, "SCHEMA", "ADD"]);
             commands[^1].AddRange(ArgumentsOf(field, definition.KeyType));
             previous = field;
@@ -31,15 +32,11 @@ internal static class IndexCommands
             Arg.Command([.. command.Select(static argument => argument is byte[] bytes ? new ReadOnlyMemory<byte>(bytes) : argument)]));
     }
 
-    private static bool IsOption(byte[] word, FieldKind kind) => Arg.Upper(word) switch
+    private static bool IsOption(byte[] word, IndexField field)
     {
-        "INDEXMISSING" => true,
-        "SORTABLE" or "UNF" or "NOINDEX" => kind != FieldKind.Vector,
-        "WITHSUFFIXTRIE" or "INDEXEMPTY" => kind is FieldKind.Text or FieldKind.Tag,
-        "NOSTEM" or "WEIGHT" or "PHONETIC" => kind == FieldKind.Text,
-        "SEPARATOR" or "CASESENSITIVE" => kind == FieldKind.Tag,
-        _ => false,
-    };
+        var reader = new ArgumentReader(new OwnedRequest("FT.CREATE", word).Arguments, first: 1);
+        return SchemaParser.TryReadOption(ref reader, field) is not null;
+    }
 
     private static List<object> OptionsOf(IndexDefinition definition)
     {

@@ -13,6 +13,16 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     /// <summary>The cost of decoding or encoding one byte of a definition, in elements.</summary>
     private const int CodingCost = 2;
 
+    /// <summary>Encodes a definition. Returns the error if it is too large to be stored; otherwise null.</summary>
+    public static string? Encode(IndexDefinition definition, WorkBudget budget, out byte[] encoded)
+    {
+        encoded = budget.IsExhausted ? [] : DefinitionCodec.Encode(definition);
+        if (encoded.Length > SchemaParser.BytesMax) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
+        return budget.Visit(CodingCost * encoded.Length) && DefinitionCodec.Decode(encoded) is null
+            ? "ERR the regular expressions in the paths of the index are too large; use smaller counts of repetitions"
+            : null;
+    }
+
     /// <summary>Finds an index by its name or an alias, and checks the user's permissions for it. Returns the error, or null.</summary>
     /// <param name="own">The index's own name; null if there is no such index.</param>
     protected static string? Find(
@@ -25,15 +35,8 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     }
 
     /// <summary>Stores a definition, and replies. Returns the error, or null.</summary>
-    protected static string? Define(ref Execution x, scoped ReadOnlySpan<byte> name, IndexDefinition definition, WorkBudget budget)
-    {
-        var encoded = budget.IsExhausted ? [] : DefinitionCodec.Encode(definition);
-        if (encoded.Length > SchemaParser.BytesMax) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
-        if (!budget.Visit(CodingCost * encoded.Length)) return null;
-        return DefinitionCodec.Decode(encoded) is null
-            ? "ERR the regular expressions in the paths of the index are too large; use smaller counts of repetitions"
-            : Put(ref x, name, x.NewIndexEntry(encoded), budget);
-    }
+    protected static string? Define(ref Execution x, scoped ReadOnlySpan<byte> name, IndexDefinition definition, WorkBudget budget) =>
+        Encode(definition, budget, out var encoded) ?? (budget.IsExhausted ? null : Put(ref x, name, x.NewIndexEntry(encoded), budget));
 
     /// <summary>Stores an entry, and replies. Returns the error, or null.</summary>
     protected static string? Put(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> entry, WorkBudget budget)

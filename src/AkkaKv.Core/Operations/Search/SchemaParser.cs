@@ -129,7 +129,7 @@ internal static class SchemaParser
     }
 
     /// <summary>Returns null if no option of the field's type is next. The next field may have the name of another type's option.</summary>
-    private static IndexField? TryReadOption(ref ArgumentReader reader, IndexField field)
+    public static IndexField? TryReadOption(ref ArgumentReader reader, IndexField field)
     {
         const FieldOptions Sorting = FieldOptions.Sortable | FieldOptions.Unf | FieldOptions.NoIndex | FieldOptions.IndexMissing;
         var allowed = field.Kind switch

@@ -91,13 +91,6 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
 
     private static string KeyOf(ReadOnlyMemory<byte> name) => Encoding.Latin1.GetString(name.Span);
 
-    private static string? FindSizeProblem(IndexDefinition definition) => DefinitionCodec.Encode(definition) switch
-    {
-        { Length: > SchemaParser.BytesMax } => $"its definition has more than {SchemaParser.BytesMax} bytes",
-        var encoded when DefinitionCodec.Decode(encoded) is null => "the regular expressions in its paths are too large",
-        _ => null,
-    };
-
     /// <summary>Parses the arguments of FT.ALTER that follow the name. Returns the error, or null.</summary>
     private static string? AddFields(ReadOnlyMemory<byte>[] arguments, ref IndexDefinition definition)
     {
@@ -106,7 +99,7 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
         if (!reader.TryTake("SCHEMA"u8) || !reader.TryTake("ADD"u8))
             return "FT.ALTER lacks SCHEMA ADD";
         definition = SchemaParser.ReadFields(ref reader, WorkBudget.Unlimited(), definition);
-        return reader.Error ?? FindSizeProblem(definition);
+        return reader.Error ?? DefinitionCommand.Encode(definition, WorkBudget.Unlimited(), out _);
     }
 
     /// <summary>A source propagates the command only if it had no such index, so a different one of that name is out of date.</summary>
@@ -114,9 +107,10 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
     {
         var reader = new ArgumentReader(new OwnedRequest("FT.CREATE", arguments).Arguments, first: 1);
         var definition = SchemaParser.ReadDefinition(ref reader, WorkBudget.Unlimited());
-        if ((targetProblem ?? reader.Error ?? FindSizeProblem(definition) ?? FindNameProblem(name)) is { } problem)
+        if ((targetProblem ?? reader.Error ?? FindNameProblem(name)) is { } problem)
             return LeaveOut(name, problem);
-        var encoded = DefinitionCodec.Encode(definition);
+        if (DefinitionCommand.Encode(definition, WorkBudget.Unlimited(), out var encoded) is { } excess)
+            return LeaveOut(name, excess);
         if (_indexes.TryGetValue(KeyOf(name), out var known) && DefinitionCodec.Encode(known).SequenceEqual(encoded))
             return [];
         List<ReadOnlyMemory<byte>[]> removals = [.. Drop(name, deletesDocuments: false), .. DeleteAlias(name)];
