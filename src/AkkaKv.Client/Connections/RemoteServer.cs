@@ -26,6 +26,10 @@ internal sealed class RemoteServer
     private readonly Func<ServerConnection> _open;
     private readonly SharedConnection _shared;
     private readonly SharedConnection _tracking;
+
+    /// <summary>A query that waits for its search index holds up all later commands of its connection.</summary>
+    private readonly SharedConnection _queries;
+
     private long _failedAt;
 
     /// <param name="options">The result of <see cref="ConnectionOptions.Restrict"/>.</param>
@@ -36,6 +40,7 @@ internal sealed class RemoteServer
         Address = options.EndPoints[0];
         _open = () => new ServerConnection(options, closing);
         _shared = new SharedConnection(_open, ReconnectInterval, replyWaitMax);
+        _queries = new SharedConnection(_open, ReconnectInterval, replyWaitMax);
         _tracking = new SharedConnection(() => changes.OpenConnection(options, closing), TrackingRetryInterval, replyWaitMax);
     }
 
@@ -56,9 +61,10 @@ internal sealed class RemoteServer
     {
         if (request.IsTracked && _tracking.Get() is { IsOpen: true } tracking)
             return await WaitAsync(_tracking.SendAsync(tracking, request), replyWait, cancellation).ConfigureAwait(false);
-        var connection = _shared.Get();
+        var shared = request.IsQuery ? _queries : _shared;
+        var connection = shared.Get();
         return await WaitUntilOpenAsync(connection, ConnectWait, cancellation).ConfigureAwait(false)
-            ?? await WaitAsync(_shared.SendAsync(connection, request), replyWait, cancellation).ConfigureAwait(false);
+            ?? await WaitAsync(shared.SendAsync(connection, request), replyWait, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Sends a blocking command on a connection of its own, at most once, and waits while the server answers reads.</summary>

@@ -26,6 +26,8 @@ internal static class CommandTraits
 
     private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
 
+    private static readonly FrozenSet<string> Queries = Set("ft.search ft.tagvals");
+
     private static readonly FrozenSet<string> Scripts = Set("eval eval_ro evalsha evalsha_ro fcall fcall_ro");
 
     private static readonly FrozenSet<string> WithoutKey = Set("""
@@ -45,6 +47,9 @@ internal static class CommandTraits
 
     /// <summary>Returns true if a command changes no data, so that it can be sent again after an unknown outcome.</summary>
     public static bool IsRead(string command) => Reads.Contains(command);
+
+    /// <summary>Returns true if a command waits while its search index is being built.</summary>
+    public static bool IsQuery(string command) => Queries.Contains(command);
 
     /// <summary>Returns true if a command runs the application's code, which chooses the reply.</summary>
     public static bool IsScript(string command) => Scripts.Contains(command);

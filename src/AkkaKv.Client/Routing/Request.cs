@@ -37,6 +37,8 @@ internal sealed record Request
 
     public bool IsBlocking { get; }
 
+    public bool IsQuery => CommandTraits.IsQuery(Command);
+
     public bool IsScript => CommandTraits.IsScript(Command);
 
     /// <summary>True for the read of a watch, after which the server should report the key's next change.</summary>
