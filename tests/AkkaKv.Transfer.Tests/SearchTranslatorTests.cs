@@ -42,6 +42,17 @@ public sealed class SearchTranslatorTests : IDisposable
         Assert.Contains("Index 'i' was left out: it has shards.", _warnings.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Every_index_that_is_left_out_is_named_however_many_warnings_precede_it()
+    {
+        var numbers = Enumerable.Range(0, 100);
+
+        Translate(string.Join("; ", numbers.Select(static i => $"XCFGSET s{i}; FT.CREATE i{i} TEMPORARY 9 SCHEMA t TAG")));
+
+        Assert.All(numbers, i => Assert.Contains($"'i{i}' was left out", _warnings.ToString(), StringComparison.Ordinal));
+        Assert.DoesNotContain("'s99'", _warnings.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("FT.CREATE j FILTER 1 SCHEMA n NUMERIC; FT.DROPINDEX j DD", "deletes the documents of index 'j'")]
     [InlineData("FT.ALIASADD a", "wrong number of arguments")]

@@ -154,7 +154,7 @@ internal sealed class RdbFile(InputBuffer input, ImportSink sink)
         {
             SavedIndexReader.Read(fields, id.Version, out var unnamed).ForEach(sink.AddIndex);
             if (unnamed > 0)
-                sink.Warnings.Add($"{unnamed} more indexes in that encoding were left out. FT._LIST at the source names them.");
+                sink.Warnings.AddAboutIndex($"{unnamed} more indexes in that encoding were left out. FT._LIST at the source names them.");
         }
         else if (SavedIndexReader.HasDictionaries(fields))
         {

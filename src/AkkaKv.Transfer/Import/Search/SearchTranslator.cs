@@ -63,7 +63,7 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
             return LeaveOut(index.Name, problem);
         var commands = IndexCommands.Create(index.Name, index.Definition).SelectMany(one => Translate(new SourceChange(0, one))).ToList();
         if (index.Caveat is { } caveat && _indexes.ContainsKey(KeyOf(index.Name)))
-            warnings.Add($"Index {Arg.Quote(index.Name.Span)} {caveat}.");
+            warnings.AddAboutIndex($"Index {Arg.Quote(index.Name.Span)} {caveat}.");
         return [.. commands, .. index.Aliases.SelectMany(alias => SetAlias(alias, index.Name))];
     }
 
@@ -165,7 +165,7 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
     {
         _hasLeftOut = true;
         var reason = problem.StartsWith("ERR ", StringComparison.Ordinal) ? problem["ERR ".Length..] : problem;
-        warnings.Add($"Index {Arg.Quote(name.Span)} was left out: {reason}. Its documents are imported.");
+        warnings.AddAboutIndex($"Index {Arg.Quote(name.Span)} was left out: {reason}. Its documents are imported.");
         return Drop(name, deletesDocuments: false);
     }
 
@@ -180,7 +180,7 @@ internal sealed class SearchTranslator(ImportWarnings warnings, string? targetPr
 
     private List<ReadOnlyMemory<byte>[]> Warn(string warning)
     {
-        warnings.Add(warning);
+        warnings.AddAboutIndex(warning);
         return [];
     }
 }
