@@ -59,6 +59,21 @@ public sealed class RegisterWorkloadTests
     }
 
     [Theory]
+    [InlineData("FT.CREATE", "ERR a store can have 10000 indexes and aliases")]
+    [InlineData("HSET", "NOPERM User tester has no permissions to run the 'hset' command")]
+    [InlineData("FT.SEARCH", "LOADING the index 'test' is being built")]
+    public async Task Search_is_reported_as_unchecked_until_a_query_has_followed_a_write(string command, string refusal)
+    {
+        var store = new SearchStore(refusal) { Refused = command };
+        await using var workload = new RegisterWorkload(_ => [store], "test", clients: 32, seed: 1, searches: true);
+
+        await UntilAsync(() => workload.UncheckedSearchReason == refusal && store.Refusals > 10);
+
+        store.Refused = null;
+        await UntilAsync(() => workload.UncheckedSearchReason is null);
+    }
+
+    [Theory]
     [InlineData("*1|:0|", null)]
     [InlineData("*4|:1|+key|+$v1|*2|+value|+v1|", "v1")]
     [InlineData("*4|:1|+key|+$v1|*2|+value|+v2|", "[1, key, $v1, [value, v2]]")]
@@ -74,6 +89,32 @@ public sealed class RegisterWorkloadTests
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!condition()) await Task.Delay(10, deadline.Token);
+    }
+
+    /// <summary>Accepts the commands of a <see cref="SearchKeyType"/> except for one, and refuses all others.</summary>
+    private sealed class SearchStore(string refusal) : ICommandClient
+    {
+        private int _refusals;
+
+        public required string? Refused { get; set; }
+
+        /// <summary>How often the <see cref="Refused"/> command was sent.</summary>
+        public int Refusals => Volatile.Read(ref _refusals);
+
+        public Task<Outcome> ExecuteAsync(params string[] command)
+        {
+            var error = refusal;
+            if (command[0] != Refused || command[1].EndsWith("absent", StringComparison.Ordinal))
+                error = command[0] is "FT.CREATE" or "FT.SEARCH" or "FT.DROPINDEX" or "HSET" or "DEL" ? "" : "LOADING";
+            else
+                Interlocked.Increment(ref _refusals);
+            new ReplyReader().Read("*1\r\n:0\r\n"u8.ToArray(), out var reply, out _);
+            return Task.FromResult(new Outcome(error == "" ? OutcomeKind.Done : OutcomeKind.Refused, reply, error));
+        }
+
+        public void Dispose()
+        {
+        }
     }
 
     /// <summary>Refuses every command, and records its name.</summary>

@@ -51,7 +51,7 @@ internal static class VerifyCommand
         if (workload.UncheckedTypesReason is { } reason)
             output.WriteLine($"JSON documents, filters or sketches were left out, because the store replied: {reason.Split(", with")[0]}");
         if (workload.UncheckedSearchReason is { } refusal)
-            output.WriteLine($"Search was left out, because the store replied: {refusal.Split(", with")[0]}");
+            output.WriteLine($"Search was left out, because its commands failed: {refusal.Split(", with")[0]}");
         var report = slots is null
             ? await CheckStoreAsync(servers, workload).ConfigureAwait(false)
             : await CheckClusterAsync(slots, workload, name, output).ConfigureAwait(false);

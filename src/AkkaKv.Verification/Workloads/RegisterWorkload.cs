@@ -26,6 +26,9 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     private readonly ClientGroup _clients;
     private readonly Lock _lock = new();
     private volatile string? _index;
+    private volatile string? _searchFailure;
+    private volatile bool _hasIndexedWrite;
+    private volatile bool _hasQueriedWrite;
     private int _generations;
     private long _done;
     private long _unknown;
@@ -71,8 +74,8 @@ internal sealed class RegisterWorkload : IAsyncDisposable
     /// <summary>The error because of which some <see cref="ModuleKeyType"/> has never been used; null if there is none.</summary>
     public string? UncheckedTypesReason => ModuleKeyType.Types.Select(WhyUnused).FirstOrDefault(static reason => reason is not null);
 
-    /// <summary>The error because of which no key has been read through an index; null if there is none.</summary>
-    public string? UncheckedSearchReason => WhyUnused(SearchKeyType.Instance);
+    /// <summary>The error because of which no query has been answered after a write to its index; null if there is none.</summary>
+    public string? UncheckedSearchReason => _hasQueriedWrite ? null : _searchFailure;
 
     /// <summary>The name of the search index, which the caller must drop; null if it cannot exist.</summary>
     public string? Index => _index;
@@ -111,6 +114,16 @@ internal sealed class RegisterWorkload : IAsyncDisposable
             Interlocked.Increment(ref _unknown);
     }
 
+    private void CountSearch(OperationKind kind, Outcome outcome)
+    {
+        if (!outcome.IsDone)
+            _searchFailure = outcome.Reason;
+        else if (kind == OperationKind.Set)
+            _hasIndexedWrite = true;
+        else if (kind == OperationKind.Get && _hasIndexedWrite)
+            _hasQueriedWrite = true;
+    }
+
     private async Task<Outcome> WriteUniqueKeyAsync(ICommandClient connection, int number, int sequence)
     {
         var key = $"{_name}-own-{number}-{sequence}";
@@ -130,6 +143,8 @@ internal sealed class RegisterWorkload : IAsyncDisposable
             var creation = await type.CreateAsync(connection, key.Name);
             if (type is SearchKeyType && creation.Kind is OutcomeKind.Done or OutcomeKind.Unknown)
                 _index = SearchKeyType.IndexOf(key.Name);
+            if (type is SearchKeyType && !ModuleKeyType.IsCreatedBy(creation))
+                _searchFailure = creation.Reason;
             if (ModuleKeyType.IsCreatedBy(creation))
             {
                 key.IsReady = true;
@@ -149,6 +164,8 @@ internal sealed class RegisterWorkload : IAsyncDisposable
         var invoked = Stopwatch.GetTimestamp();
         var outcome = await connection.ExecuteAsync(key.Type.Command(operation));
         var returned = Stopwatch.GetTimestamp();
+        if (key.Type is SearchKeyType)
+            CountSearch(operation.Kind, outcome);
         if (outcome.IsDone)
             key.Add(operation with { Output = key.Type.Output(operation.Kind, outcome.Reply!), Invoked = invoked, Returned = returned });
         else if (ModuleKeyType.ShowsAbsence(outcome))
