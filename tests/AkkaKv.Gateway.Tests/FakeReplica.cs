@@ -304,7 +304,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
             }
 
             foreach (var index in indexes.Unannounced)
-                IndexBuilt.Write(commands, index);
+                IndexState.Write(commands, index);
             if (commands.Count > 0)
                 Apply(0, 0, commands.Count, commands.Take());
         }

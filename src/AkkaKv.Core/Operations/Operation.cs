@@ -230,6 +230,9 @@ internal abstract class Operation : CommandSpec
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
+        if (!x.IsInLog || x.Log.Databases.Indexes is not { WriteCharge: > 0 } indexes) return;
+        x.Budget.ChargeElements(indexes.WriteCharge);
+        indexes.WriteCharge = 0;
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>

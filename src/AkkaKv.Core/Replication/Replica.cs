@@ -323,13 +323,14 @@ internal sealed class Replica : IReplicaView
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
+        if (!IsExecutingLargeEntry && State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var compactsAt = !IsExecutingLargeEntry && (State.Compact() | StepIndexes(now)) ? now + CompactionPause : Instant.Never;
+        var compactsAt = !IsExecutingLargeEntry && (State.Compact() | StepIndexes()) ? now + CompactionPause : Instant.Never;
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
 
@@ -791,12 +792,7 @@ internal sealed class Replica : IReplicaView
     }
 
     /// <summary>Continues to build the search indexes. Returns true if there may be more to do.</summary>
-    private bool StepIndexes(Instant now)
-    {
-        if (State.IsMetadataOnly) return false;
-        if (State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
-        return State.Indexes.Step(mayBuild: !State.IsReplaying);
-    }
+    private bool StepIndexes() => !State.IsMetadataOnly && State.Indexes.Step(mayBuild: !State.IsReplaying);
 
     private Instant Wake(Instant now)
     {

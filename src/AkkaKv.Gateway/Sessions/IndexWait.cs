@@ -7,7 +7,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// <summary>The wait of a query for an index that this server is building or updating (rule R34). Used on the loop's thread.</summary>
 internal sealed class IndexWait
 {
-    /// <summary>The longest wait, in milliseconds: the build of a few million documents.</summary>
+    /// <summary>The longest wait, in milliseconds: about the build of a million documents.</summary>
     private const int MillisecondsMax = 30_000;
 
     /// <summary>The wait for a build that lacks memory, which eviction may provide.</summary>
@@ -18,9 +18,8 @@ internal sealed class IndexWait
     private long? _since;
 
     /// <summary>Returns the error for a query that waits no longer.</summary>
-    public static string ErrorFor(KeyValueState state, ReadOnlySpan<byte> name) => LacksMemory(state, name)
-        ? $"OOM the index '{Errors.Quote(name)}' does not fit into memory; raise the limit, or remove data or indexes"
-        : IndexRead.BuildingError(name, "LOADING");
+    public static string ErrorFor(KeyValueState state, ReadOnlySpan<byte> name) =>
+        LacksMemory(state, name) ? IndexRead.MemoryError(name) : IndexRead.BuildingError(name, "LOADING");
 
     /// <summary>Returns when to try again; null if the query has waited long enough, or would wait in vain.</summary>
     public long? NextCheck(KeyValueState state, ReadOnlySpan<byte> name, long now)

@@ -42,7 +42,7 @@ public sealed class IndexMaintenanceTests
         store.Do(Create);
         var first = store.Log.State.Indexes.Catalog.All[0];
         store.Do("FT.ALTER i SCHEMA ADD u TAG");
-        store.Log.RunInternal(writer => IndexBuilt.Write(writer, first));
+        store.Log.RunInternal(writer => IndexState.Write(writer, first with { Ceiling = long.MaxValue }));
 
         Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
     }
@@ -145,6 +145,56 @@ public sealed class IndexMaintenanceTests
 
         Assert.Equal("990", total);
         Assert.InRange(indexes.MemoryBytes, 1, indexes.Room.All);
+    }
+
+    /// <summary>Fifty fields make the index a hundred times as large as the data.</summary>
+    [Fact]
+    public void Query_in_the_log_builds_no_more_than_the_ceiling_and_replies_alike_on_a_server_that_has_the_index()
+    {
+        const int Heap = 8_000_000;
+        var fields = Enumerable.Range(0, 50).Select(static i => $"t AS f{i} VECTOR FLAT 6 TYPE INT8 DIM 512 DISTANCE_METRIC L2");
+        var stores = new[] { Heap, long.MaxValue }.Select(room =>
+        {
+            var store = new SearchStore($"FT.CREATE i SCHEMA {string.Join(' ', fields)}");
+            store.Log.State.Indexes.Room = new IndexRoom(room, room) { Ceiling = Heap };
+            store.Settle();
+            for (var i = 0; i < 400; i++) store.Do($"HSET k{i} t {new string('x', 512)}");
+            return store;
+        }).ToList();
+
+        Assert.All(stores, store => Assert.StartsWith("-OOM the index 'i' does not fit", store.Do(Count)));
+        Assert.InRange(stores[0].Log.State.Indexes.MemoryBytes, 0, stores[1].Log.State.Indexes.MemoryBytes * 2 / 3);
+        Assert.Equal(stores[0].Log.State.WorkDone, stores[1].Log.State.WorkDone);
+
+        foreach (var store in stores) store.Do(["DEL", .. Enumerable.Range(10, 390).Select(static i => $"k{i}")]);
+        Assert.All(stores, store => Assert.Contains("total_results, 10", store.Do(Count)));
+    }
+
+    [Fact]
+    public void Lost_index_is_listed_as_being_built_and_can_be_dropped_with_its_documents()
+    {
+        var store = Filled(10_000, Create, "HSET invalid n word");
+        store.Log.State.Indexes.Room = new IndexRoom(New: 0, All: 0);
+        store.Do("DEL k1");
+        store.Settle();
+
+        Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
+        Assert.Equal("OK", store.Do("FT.DROPINDEX i DD"));
+        Assert.Equal("[invalid]", store.Log.Do("KEYS", "*"));
+    }
+
+    [Theory]
+    [InlineData(4, 1, false)]
+    [InlineData(100, 1, true)]
+    [InlineData(1, 1000, true)]
+    public void Script_pays_for_writes_that_many_indexes_or_fields_cover(int indexes, int fields, bool isTooLarge)
+    {
+        var schema = string.Join(' ', Enumerable.Range(0, fields).Select(static i => $"f{i} TAG"));
+        var store = new SearchStore([.. Enumerable.Range(0, indexes).Select(i => $"FT.CREATE i{i} SCHEMA {schema}")]);
+
+        var reply = store.Log.Do("EVAL", "for i = 1, 2000 do redis.call('HSET', 'k', 'f0', i) end", "1", "k");
+
+        Assert.Equal(isTooLarge ? TestLog.TooLarge : "nil", reply);
     }
 
     [Fact]

@@ -81,7 +81,7 @@ internal sealed partial class SearchStore(TestLog log)
         }
 
         foreach (var index in log.State.Indexes.Unannounced.ToList())
-            log.RunInternal(writer => IndexBuilt.Write(writer, index));
+            log.RunInternal(writer => IndexState.Write(writer, index));
     }
 
     [GeneratedRegex("`[^`]*`|[^ ]+")]

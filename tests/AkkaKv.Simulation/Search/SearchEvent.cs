@@ -37,7 +37,7 @@ internal enum SearchEvent
     /// <summary>An entry went off the replica's thread with a backlog.</summary>
     OffThreadEntry,
 
-    /// <summary>INDEXBUILT ended a build.</summary>
+    /// <summary>INDEXSTATE ended a build.</summary>
     IndexBuilt,
 
     /// <summary>A running replica replaced its state with a snapshot that has an index.</summary>

@@ -41,8 +41,8 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     /// <summary>Stores an entry, and replies. Returns the error, or null.</summary>
     protected static string? Put(ref Execution x, scoped ReadOnlySpan<byte> name, scoped ReadOnlySpan<byte> entry, WorkBudget budget)
     {
-        var table = x.GetIndexes().Put(name, entry);
         if (name.Length > IndexTable.NameBytesMax) return Errors.TooLong("the name", IndexTable.NameBytesMax);
+        var table = x.GetIndexes().Put(name, entry);
         if (table.Count > Math.Max(IndexTable.EntriesMax, x.GetIndexes().Count))
             return $"ERR a store can have {IndexTable.EntriesMax} indexes and aliases";
         if (budget.IsExhausted) return null;
@@ -113,8 +113,7 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
         if (name is null) return "Unknown Index name";
         if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
-        if (deletes && x.Log.IsStaged) DeleteStagedDocuments(ref x, definition, budget);
-        else if (deletes) DeleteDocuments(ref x, name, budget);
+        if (deletes) DeleteDocuments(ref x, name, definition, budget);
         if (budget.IsExhausted) return null;
 
         var table = x.GetIndexes().Remove(name);
@@ -129,61 +128,33 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         return null;
     }
 
-    private static void DeleteStagedDocuments(ref Execution x, IndexDefinition definition, WorkBudget budget)
+    /// <summary>Without a complete index it scans the database, so it also frees a store whose index does not fit into memory.</summary>
+    private static void DeleteDocuments(ref Execution x, byte[] name, IndexDefinition definition, WorkBudget budget)
     {
-        var keys = StagedIndexes.FindDocuments(x.Log.Databases.First.Table, definition, budget);
-        if (budget.Visit(RemovalCost * (long)keys.Count)) Delete(ref x, keys);
-    }
+        using var index = x.Log.IsStaged ? null : OpenInLog(ref x, name, budget);
+        var keys = index?.Content is { } content
+            ? KeysOf(content, budget)
+            : StagedIndexes.FindDocuments(x.Log.Databases.First.Table, definition, budget);
+        if (!budget.Visit(RemovalCost * (long)keys.Count)) return;
 
-    /// <summary>Sorts the keys first, because the order in which they were found differs between servers.</summary>
-    private static void Delete(ref Execution x, List<byte[]> keys)
-    {
-        keys.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        // The index need not follow its own end.
+        if (index?.Listed is { } listed) x.Log.Databases.Indexes.Discard(listed.Index);
+
+        // The order in which the keys were found differs between servers.
+        keys.Sort(KeyComparer.Order);
         x.SelectDatabase(0);
         foreach (var key in keys) x.Remove(x.Peek(key));
     }
 
-    private static void DeleteDocuments(ref Execution x, byte[] name, WorkBudget budget)
+    private static List<byte[]> KeysOf(IndexContent content, WorkBudget budget)
     {
-        using var index = OpenInLog(ref x, name, budget, mayBeLarge: true);
-        if (index.Content?.Documents is not { } documents || !budget.Visit(RemovalCost * documents.Count)) return;
         var keys = new List<byte[]>();
-        for (var cursor = documents.First; cursor.IsFound && !budget.IsExhausted; cursor.MoveNext())
+        for (var cursor = content.Documents.First; cursor.IsFound && budget.Visit(IndexReader.StepCost); cursor.MoveNext())
         {
             keys.Add(new DocumentRecord(cursor.Value).Key.ToArray());
             budget.Allocate(HeapSize.OfBytes(keys[^1].Length));
         }
 
-        if (budget.IsExhausted) return;
-
-        // The index need not follow its own end.
-        x.Log.Databases.Indexes.Discard(index.Listed!.Index);
-        Delete(ref x, keys);
-    }
-}
-
-/// <summary>Records that the leader's server has built an index, unless that build has been superseded (rule R34).</summary>
-internal sealed class IndexBuilt() : Operation(
-    643, "server", "INDEXBUILT index since", "Marks an index as built.", CommandFlags.Internal, KeySpec.None)
-{
-    public override int Level => FeatureLevel.V6;
-
-    public static void Write(OperationWriter writer, ListedIndex index)
-    {
-        writer.Begin(OperationTable.Get<IndexBuilt>(), 2);
-        writer.Add(index.Name);
-        writer.Add(index.BuildingSince.Value);
-    }
-
-    internal override void Run(ref Execution x)
-    {
-        var table = x.GetIndexes();
-        if (table.Find(x[1]) is { IsFound: true } cursor && new IndexEntry(cursor.Value) is { IsBuilding: true } entry
-            && entry.BuildingSince.Value == x.Integer(2))
-        {
-            x.SetIndexes(table.Put(x[1], IndexEntry.OfIndex(entry.Content, LogIndex.Zero)));
-        }
-
-        x.Reply.Ok();
+        return keys;
     }
 }

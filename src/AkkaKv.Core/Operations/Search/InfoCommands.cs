@@ -14,7 +14,7 @@ internal sealed class FtList() : SearchCommand(647, "FT._LIST", "Lists the index
         var names = new List<byte[]>();
         for (var cursor = x.GetIndexes().Elements.First; cursor.IsFound && budget.Visit(IndexReader.SortCost); cursor.MoveNext())
             if (!new IndexEntry(cursor.Value).IsAlias) names.Add(NameTree.At(cursor).ToArray());
-        names.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        names.Sort(KeyComparer.Order);
         x.Reply.Set(names.Count);
         foreach (var name in names) x.Reply.Bulk(name.AsSpan());
         return null;
@@ -70,7 +70,7 @@ internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the de
         ];
         (string Name, double Value)[] figures =
             [("percent_indexed", reader is not null ? 1 : x.IsInLog ? 0 : listed.Index.Progress), .. SizesOf(content)];
-        var lacksMemory = !x.IsInLog && reader is null && x.Read.State!.Indexes.LacksMemory;
+        var lacksMemory = x.IsInLog ? index.IsTooLarge : reader is null && x.Read.State!.Indexes.LacksMemory;
         foreach (var isResp3 in x.Reply.PerProtocol())
         {
             x.Reply.Map(DefinitionReply.MembersOf(content.Definition) + counts.Length + figures.Length + 1);

@@ -26,18 +26,17 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
     }
 
     /// <summary>Opens an index in the log. One that is being built is finished now, if the budget allows that.</summary>
-    /// <param name="mayBeLarge">True to ask for the budget of a large command, instead of treating the index as being built.</param>
-    protected static IndexSnapshot OpenInLog(ref Execution x, scoped ReadOnlySpan<byte> name, WorkBudget budget, bool mayBeLarge = false)
+    protected static IndexSnapshot OpenInLog(ref Execution x, scoped ReadOnlySpan<byte> name, WorkBudget budget)
     {
         if (x.GetIndexes().Resolve(name) is not { IsFound: true } cursor) return IndexSnapshot.InLog(null, isCurrent: false, x.ExpiryTime);
         var (indexes, own) = (x.Log.Databases.Indexes, State.Collections.NameTree.At(cursor).ToArray());
         var entry = new IndexEntry(cursor.Value);
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
         var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
-        var isCurrent = (mayBeLarge || build <= Limits.CommandElementsMax / 2)
+        var isAffordable = build <= Limits.CommandElementsMax / 2
             && budget.Visit(build + (IndexReader.IndexingCost * Math.Max(0, indexes.UnpaidBytes))) && budget.Compare(cursor.Value.Length);
-        if (isCurrent) indexes.Complete(listed.Index);
-        return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime);
+        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(x.Log.Databases.Memory.At(x.Rules)));
+        return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
     }
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
@@ -63,6 +62,9 @@ internal abstract class IndexRead(int code, string line, string summary)
     /// <param name="code">Clients repeat a request after LOADING, which a script that has already written must not invite.</param>
     public static string BuildingError(ReadOnlySpan<byte> name, string code = "ERR") =>
         $"{code} the index '{Errors.Quote(name)}' is being built; FT.INFO shows the progress";
+
+    public static string MemoryError(ReadOnlySpan<byte> name) =>
+        $"OOM the index '{Errors.Quote(name)}' does not fit into memory; raise the limit, or remove data or indexes";
 
     /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
     public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
@@ -93,7 +95,7 @@ internal abstract class IndexRead(int code, string line, string summary)
 internal abstract class IndexQuery(int code, string line, string summary) : IndexRead(code, line, summary)
 {
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
-        index.IsBehind ? BuildingError(x[1]) : Read(ref x, new IndexReader(index, budget));
+        index.IsTooLarge ? MemoryError(x[1]) : index.IsBehind ? BuildingError(x[1]) : Read(ref x, new IndexReader(index, budget));
 
     protected abstract string? Read(ref Execution x, IndexReader reader);
 }

@@ -32,6 +32,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>Without eviction, a move leaves the limit divided by this number to the shard's own clients.</summary>
     private const int MoveReserveDivisor = 16;
 
+    /// <summary>A full store exceeds its limit a little, and scripts must still be able to query its indexes.</summary>
+    private const double IndexCeilingFactor = 1.25;
+
     private readonly KeyEvictor _evictor = new(seed);
     private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
@@ -133,7 +136,11 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     {
         var (limit, others) = (LimitAt(state, now), state.MemoryBytes - state.Indexes.MemoryBytes);
         var max = limit.Max + (Evicts(state, limit) ? limit.Max / EvictionLagDivisor : 0);
-        return new IndexRoom(max == 0 ? long.MaxValue : max - others, settings.HeapRoom.DataBytesMax - others);
+
+        // The heaps of the other servers are unknown, but each has room for somewhat more than its limit.
+        var (smallest, heap) = (ConfiguredAt(state, now).Max, settings.HeapRoom.DataBytesMax);
+        var ceiling = smallest == 0 ? heap : (long)((IndexCeilingFactor * Math.Max(smallest, limit.Max)) + Limits.OrdinaryMemoryBytesMax);
+        return new IndexRoom(max == 0 ? long.MaxValue : max - others, heap - others) { Ceiling = Math.Min(ceiling, heap) };
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Proposes the removal of expired keys (R14), evicted keys (R23) and abandoned staging areas (R26). Only the leader's server does so, and
-/// the removals go through the log, so all replicas remove the same keys. The end of an index's build takes the same way (R34).
+/// the removals go through the log, so all replicas remove the same keys. The state of a search index takes the same way (R34).
 /// </summary>
 internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready)
 {

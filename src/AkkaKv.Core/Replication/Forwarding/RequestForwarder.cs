@@ -160,7 +160,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     }
 
     /// <summary>Adds to the next proposal that this server has built an index.</summary>
-    public void Announce(ListedIndex index) => IndexBuilt.Write(_commands, index);
+    public void Announce(ListedIndex index) => IndexState.Write(_commands, index);
 
     /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
     public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);

@@ -57,7 +57,7 @@ internal sealed record IndexDefinition
     public List<byte[]> DisjointPrefixes()
     {
         var (sorted, disjoint) = (Prefixes.ToList(), new List<byte[]>());
-        sorted.Sort(static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        sorted.Sort(KeyComparer.Order);
         foreach (var prefix in sorted)
             if (disjoint is not [.., var last] || !prefix.AsSpan().StartsWith(last)) disjoint.Add(prefix);
         return disjoint;

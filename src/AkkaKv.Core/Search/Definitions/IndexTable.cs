@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State.Collections;
@@ -59,41 +58,6 @@ internal static class IndexTable
     /// <summary>Returns the entry for an index whose build begins now.</summary>
     /// <param name="definition">The result of <see cref="DefinitionCodec.Encode"/>.</param>
     public static byte[] NewIndexEntry(this scoped in Execution x, ReadOnlySpan<byte> definition) =>
-        IndexEntry.OfIndex(definition, x.State!.TableOf(0)!.ItemMemory.Bytes <= InstantBuildBytesMax ? LogIndex.Zero : x.Index);
-}
-
-/// <summary>
-/// A value of the <see cref="IndexTable"/>: its kind, a log index, and the encoded definition of an index or the name behind an alias.
-/// </summary>
-internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
-{
-    public const byte Index = 0;
-
-    private const byte Alias = 1;
-    private const int HeaderBytes = 1 + sizeof(long);
-
-    private readonly ReadOnlySpan<byte> _bytes = bytes;
-
-    public bool IsAlias => _bytes[0] == Alias;
-
-    /// <summary>
-    /// The entry that began the build; zero once the leader has finished its own (rule R34). A query in the log must not depend on how far
-    /// the server that applies it has come, so it goes by this.
-    /// </summary>
-    public LogIndex BuildingSince => new(BinaryPrimitives.ReadInt64LittleEndian(_bytes[1..]));
-
-    public bool IsBuilding => BuildingSince != LogIndex.Zero;
-
-    public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];
-
-    public bool IsValid => _bytes.Length >= HeaderBytes && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content) is not null));
-
-    public static byte[] OfAlias(ReadOnlySpan<byte> index) => [Alias, .. new byte[sizeof(long)], .. index];
-
-    public static byte[] OfIndex(ReadOnlySpan<byte> definition, LogIndex buildingSince)
-    {
-        byte[] entry = [Index, .. new byte[sizeof(long)], .. definition];
-        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(1), buildingSince.Value);
-        return entry;
-    }
+        IndexEntry.OfIndex(
+            definition, x.State!.TableOf(0)!.ItemMemory.Bytes <= InstantBuildBytesMax ? LogIndex.Zero : x.Index, ceiling: 0);
 }

@@ -5,7 +5,11 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>An index as the <see cref="IndexTable"/> lists it.</summary>
 /// <param name="BuildingSince">See <see cref="IndexEntry.BuildingSince"/>.</param>
-internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex BuildingSince);
+internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex BuildingSince)
+{
+    /// <inheritdoc cref="IndexEntry.Ceiling"/>
+    public long Ceiling { get; init; }
+}
 
 /// <summary>
 /// Gives each definition of the <see cref="IndexTable"/> a <see cref="LiveIndex"/> on database 0. It compares the two when an entry ends,
@@ -69,7 +73,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         {
             var name = NameTree.At(cursor);
             if (new IndexEntry(cursor.Value) is { IsAlias: false } entry)
-                all.Add(published[name] = new ListedIndex(name.ToArray(), Get(name, entry), entry.BuildingSince));
+                all.Add(published[name] = new(name.ToArray(), Get(name, entry), entry.BuildingSince) { Ceiling = entry.Ceiling });
         }
 
         for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())

@@ -17,6 +17,9 @@ internal sealed class IndexMaintainer
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
     private const int ReserveDivisor = 16;
 
+    /// <summary>The ceiling is announced again when it has changed by itself divided by this number.</summary>
+    private const int CeilingToleranceDivisor = 16;
+
     private readonly Databases _databases;
 
     /// <summary>The indexes that may have a backlog, or are not published.</summary>
@@ -25,9 +28,10 @@ internal sealed class IndexMaintainer
     /// <summary>The indexes that were not built when they were last looked at.</summary>
     private readonly List<ListedIndex> _unbuilt = [];
 
-    /// <summary>The indexes that the <see cref="IndexTable"/> lists as being built.</summary>
+    /// <summary>The indexes that are lost, or that the <see cref="IndexTable"/> lists as being built or with another ceiling.</summary>
     private List<ListedIndex> _unannounced = [];
 
+    private long _ceiling = long.MaxValue;
     private long _memoryBytes;
     private long _backlogBytes;
     private bool _isOffThread;
@@ -43,7 +47,15 @@ internal sealed class IndexMaintainer
 
     public IndexRules Rules { get; set; } = IndexRules.Default;
 
-    public IndexRoom Room { get; set; } = IndexRoom.Unlimited;
+    public IndexRoom Room
+    {
+        get;
+        set
+        {
+            field = value;
+            if (Math.Abs(value.Ceiling - _ceiling) > _ceiling / CeilingToleranceDivisor) (_ceiling, _mustRecount) = (value.Ceiling, true);
+        }
+    } = IndexRoom.Unlimited;
 
     /// <summary>The memory of all indexes, as far as they are built. For any thread.</summary>
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);
@@ -73,8 +85,13 @@ internal sealed class IndexMaintainer
         }
     }
 
-    /// <summary>The indexes that this server has built, but the <see cref="IndexTable"/> does not list as built.</summary>
-    public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Where(static one => one.Index.IsBuilt);
+    /// <summary>
+    /// The indexes that the <see cref="IndexTable"/> does not list as this server has them. Each has this server's ceiling, or 0 if lost.
+    /// </summary>
+    public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Select(StateOf).OfType<ListedIndex>();
+
+    /// <summary>The charge for the writes of the running command, see <see cref="IndexingWeight.ChargeFor"/>.</summary>
+    public long WriteCharge { get; set; }
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
@@ -82,7 +99,7 @@ internal sealed class IndexMaintainer
     public void BeginEntry(bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        (UnpaidBytes, _isOffThread) = (-FreeBytes, isOffThread);
+        (UnpaidBytes, WriteCharge, _isOffThread) = (-FreeBytes, 0, isOffThread);
     }
 
     /// <param name="mayBuild">False while an old log is replayed, which is faster without indexes.</param>
@@ -100,22 +117,29 @@ internal sealed class IndexMaintainer
     }
 
     /// <summary>
-    /// Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>. The query must get its reply on every
-    /// replica, so it is the other indexes that give way if there is no room.
+    /// Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>. The query must get the same reply on
+    /// every replica, so it is the other indexes that give way if there is no room.
     /// </summary>
-    public void Complete(LiveIndex index)
+    /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
+    /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
+    public bool TryComplete(LiveIndex index, long bytesMax)
     {
         var work = long.MaxValue;
         foreach (var changed in _changed)
             if (changed != index && changed.HasBacklog) WorkOff(changed, ref work);
-        while (!index.IsCurrent)
+        var fitted = index.Content.MemoryBytes <= bytesMax;
+        while (!index.IsCurrent && !(index.OnlyGrows && index.Content.MemoryBytes > bytesMax))
         {
             var slice = Pace.EntryWork;
             Work(index, ref slice, builds: true);
             if (_memoryBytes > Room.All) MakeRoomFor(index);
+
+            // The rest of the queue may shrink the index again. A build from the start tells without exceeding the limit.
+            if (!index.OnlyGrows && index.Content.MemoryBytes > Math.Max(bytesMax, Room.All)) Discard(index);
         }
 
         UnpaidBytes = Math.Min(UnpaidBytes, 0);
+        return Rules.JudgesCurrentSize ? index.Content.MemoryBytes <= bytesMax : fitted && index.IsCurrent;
     }
 
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
@@ -125,7 +149,7 @@ internal sealed class IndexMaintainer
         _backlogBytes -= index.BacklogBytes;
         index.Discard();
         Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
-        _mustRecount = true;
+        (index.IsLost, _mustRecount) = (true, true);
     }
 
     /// <summary>Notes a new index that counts as built, so that a query in the same entry pays for the build.</summary>
@@ -148,6 +172,15 @@ internal sealed class IndexMaintainer
         NoteBacklog(index);
     }
 
+    /// <summary>Charges the running command for a write, unless a rollback causes it.</summary>
+    public void Charge(long elements) => WriteCharge += _databases.UndoLog.IsRollingBack ? 0 : elements;
+
+    private ListedIndex? StateOf(ListedIndex listed) =>
+        listed.BuildingSince != LogIndex.Zero ? (listed.Index.IsBuilt ? listed with { Ceiling = _ceiling } : null)
+        : listed.Index.IsLost ? listed with { Ceiling = 0 }
+        : listed.Ceiling != _ceiling ? listed with { Ceiling = _ceiling }
+        : null;
+
     private void NoteBacklog(LiveIndex index)
     {
         if (index.IsScheduled || !index.HasBacklog) return;
@@ -161,7 +194,7 @@ internal sealed class IndexMaintainer
         _mustRecount = false;
         _unbuilt.Clear();
         _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
-        _unannounced = [.. Catalog.All.Where(static listed => listed.BuildingSince != LogIndex.Zero)];
+        _unannounced = [.. Catalog.All.Where(listed => listed.BuildingSince != LogIndex.Zero || StateOf(listed) is not null)];
         Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
         _backlogBytes = Catalog.All.Sum(static listed => listed.Index.BacklogBytes);
         return true;

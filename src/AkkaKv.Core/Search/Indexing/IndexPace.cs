@@ -19,4 +19,7 @@ internal sealed record IndexPace(long EntryWork, long StepWork, long InlineTable
 internal readonly record struct IndexRoom(long New, long All)
 {
     public static IndexRoom Unlimited => new(long.MaxValue, long.MaxValue);
+
+    /// <summary>The bytes that the data and one index may have together on every server, as far as this one knows.</summary>
+    public long Ceiling { get; init; } = long.MaxValue;
 }

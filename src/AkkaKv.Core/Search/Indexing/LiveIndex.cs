@@ -74,6 +74,9 @@ internal sealed class LiveIndex
     /// <summary>True once the index no longer exists. It then only serves the queries that are still running.</summary>
     public bool IsDropped { get; set; }
 
+    /// <summary>True from the time at which the index had to give up its contents until it is built again.</summary>
+    public bool IsLost { get; set; }
+
     /// <summary>True while the <see cref="IndexMaintainer"/> lists the index as changed.</summary>
     public bool IsScheduled { get; set; }
 
@@ -84,6 +87,9 @@ internal sealed class LiveIndex
     public long BacklogBytes { get; private set; }
 
     public bool IsCurrent => _scan is null && !HasBacklog;
+
+    /// <summary>True if the index has nothing to remove, so that its memory can only grow until it is current.</summary>
+    public bool OnlyGrows => _queue.Count == 0 && _update.IsDone;
 
     /// <summary>True if a query may still be reading a withdrawn version.</summary>
     public bool HasReaders
@@ -146,7 +152,7 @@ internal sealed class LiveIndex
     {
         if (!(rules.PublishesOnlyCurrent ? IsCurrent : IsCurrent || _isBuilt) || _published is not null) return;
         _published = new IndexVersion(Content.Clone(), _superseded);
-        _isBuilt = true;
+        (_isBuilt, IsLost) = (true, false);
     }
 
     /// <summary>Frees the index's memory. The build starts over; running queries are not disturbed.</summary>

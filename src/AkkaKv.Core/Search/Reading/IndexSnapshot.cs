@@ -23,6 +23,9 @@ internal sealed class IndexSnapshot : IDisposable
     /// <summary>True if this server cannot answer yet, because the index lacks documents.</summary>
     public bool IsBehind { get; private init; }
 
+    /// <summary>True if a command in the log is <see cref="IsBehind"/> because the index is too large for the servers.</summary>
+    public bool IsTooLarge { get; private init; }
+
     /// <summary>Keys and fields whose expiry is at or before this time are gone, although the index may still have them.</summary>
     public long ExpiryTime { get; }
 
@@ -43,8 +46,13 @@ internal sealed class IndexSnapshot : IDisposable
 
     /// <summary>Opens an index for a command in the log. It is valid until the next write.</summary>
     /// <param name="isCurrent">False if the command must treat the index as being built.</param>
-    public static IndexSnapshot InLog(ListedIndex? listed, bool isCurrent, long expiryTime) =>
-        new(listed, expiryTime) { Content = isCurrent ? listed?.Index.Content : null, IsBehind = listed is not null && !isCurrent };
+    public static IndexSnapshot InLog(ListedIndex? listed, bool isCurrent, long expiryTime, bool isTooLarge = false) =>
+        new(listed, expiryTime)
+        {
+            Content = isCurrent ? listed?.Index.Content : null,
+            IsBehind = listed is not null && !isCurrent,
+            IsTooLarge = isTooLarge,
+        };
 
     /// <summary>Returns a document of the index as it is stored, including what has expired.</summary>
     public CollectionItem Load(ReadOnlySpan<byte> key)

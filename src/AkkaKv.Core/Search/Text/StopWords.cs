@@ -1,4 +1,5 @@
 using System.Text;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
 
@@ -17,7 +18,7 @@ internal sealed class StopWords
     public StopWords(IEnumerable<byte[]> terms)
     {
         _words = [.. terms];
-        Array.Sort(_words, static (left, right) => left.AsSpan().SequenceCompareTo(right));
+        Array.Sort(_words, KeyComparer.Order);
         _lengthMax = _words.Length == 0 ? -1 : _words.Max(static word => word.Length);
     }
 

@@ -3,6 +3,9 @@ namespace AkkaKv.Core.State;
 /// <summary>Compares byte strings by content, with a hash that clients cannot predict. A dictionary can be searched with a span.</summary>
 internal sealed class KeyComparer(KeyHash hash) : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
+    /// <summary>Sorts byte strings in ascending order.</summary>
+    public static Comparison<byte[]> Order { get; } = static (left, right) => left.AsSpan().SequenceCompareTo(right);
+
     public KeyHash Hash => hash;
 
     /// <summary>Creates an empty dictionary.</summary>

@@ -1,0 +1,34 @@
+using AkkaKv.Core.Search;
+
+namespace AkkaKv.Core.Operations.Search;
+
+/// <summary>
+/// Records that the leader's server has built an index and has a certain ceiling, or with a ceiling of 0 that it has lost the index (rule
+/// R34). It is ignored if another build has begun meanwhile.
+/// </summary>
+internal sealed class IndexState() : Operation(
+    643, "server", "INDEXSTATE index since ceiling", "Marks an index as built, or as lost.", CommandFlags.Internal, KeySpec.None)
+{
+    public override int Level => FeatureLevel.V6;
+
+    public static void Write(OperationWriter writer, ListedIndex index)
+    {
+        writer.Begin(OperationTable.Get<IndexState>(), 3);
+        writer.Add(index.Name);
+        writer.Add(index.BuildingSince.Value);
+        writer.Add(index.Ceiling);
+    }
+
+    internal override void Run(ref Execution x)
+    {
+        var (table, ceiling) = (x.GetIndexes(), x.Integer(3));
+        if (table.Find(x[1]) is { IsFound: true } cursor && new IndexEntry(cursor.Value) is { IsAlias: false } entry
+            && entry.BuildingSince.Value == x.Integer(2))
+        {
+            var (buildingSince, kept) = ceiling > 0 ? (LogIndex.Zero, ceiling) : (x.Index, entry.Ceiling);
+            x.SetIndexes(table.Put(x[1], IndexEntry.OfIndex(entry.Content, buildingSince, kept)));
+        }
+
+        x.Reply.Ok();
+    }
+}

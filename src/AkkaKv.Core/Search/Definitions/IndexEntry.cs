@@ -1,0 +1,44 @@
+using System.Buffers.Binary;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// A value of the <see cref="IndexTable"/>: its kind, two numbers, and the encoded definition of an index or the name behind an alias. A
+/// query in the log must not depend on the server that applies it, so it goes by these numbers (rule R34).
+/// </summary>
+internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
+{
+    public const byte Index = 0;
+    private const byte Alias = 1;
+    private const int CeilingAt = 1 + sizeof(long);
+    private const int HeaderBytes = CeilingAt + sizeof(long);
+
+    private readonly ReadOnlySpan<byte> _bytes = bytes;
+
+    public bool IsAlias => _bytes[0] == Alias;
+
+    /// <summary>The entry that began the build; zero once the leader's server has finished its own.</summary>
+    public LogIndex BuildingSince => new(BinaryPrimitives.ReadInt64LittleEndian(_bytes[1..]));
+
+    public bool IsBuilding => BuildingSince != LogIndex.Zero;
+
+    /// <summary>The last <see cref="IndexRoom.Ceiling"/> that the leader's server has announced; 0 before the first.</summary>
+    public long Ceiling => BinaryPrimitives.ReadInt64LittleEndian(_bytes[CeilingAt..]);
+
+    public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];
+
+    public bool IsValid => _bytes.Length >= HeaderBytes && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content) is not null));
+
+    public static byte[] OfAlias(ReadOnlySpan<byte> index) => [Alias, .. new byte[HeaderBytes - 1], .. index];
+
+    public static byte[] OfIndex(ReadOnlySpan<byte> definition, LogIndex buildingSince, long ceiling)
+    {
+        byte[] entry = [Index, .. new byte[HeaderBytes - 1], .. definition];
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(1), buildingSince.Value);
+        BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(CeilingAt), ceiling);
+        return entry;
+    }
+
+    /// <summary>Returns the most memory of the index with which a query in the log may use it.</summary>
+    public long BytesMaxBeside(long dataBytes) => Ceiling <= 0 ? Limits.OrdinaryMemoryBytesMax : Ceiling - dataBytes;
+}
