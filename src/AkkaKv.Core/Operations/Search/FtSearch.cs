@@ -4,10 +4,11 @@ namespace AkkaKv.Core.Operations.Search;
 
 internal sealed class FtSearch() : IndexQuery(
     650,
-    "FT.SEARCH index query [NOCONTENT] [VERBATIM] [WITHPAYLOADS] [WITHSORTKEYS] [FILTER field min max] "
+    "FT.SEARCH index query [NOCONTENT] [VERBATIM] [WITHSCORES] [WITHPAYLOADS] [WITHSORTKEYS] [FILTER field min max] "
         + "[GEOFILTER field longitude latitude radius M|KM|MI|FT] [INKEYS count key [key ...]] [INFIELDS count field [field ...]] "
-        + "[RETURN count field [field ...]] [SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] "
-        + "[DIALECT dialect]",
+        + "[RETURN count field [field ...]] [SUMMARIZE [FIELDS count field [field ...]] [FRAGS num] [LEN words] [SEPARATOR separator]] "
+        + "[HIGHLIGHT [FIELDS count field [field ...]] [TAGS open close]] [SLOP slop] [INORDER] [LANGUAGE language] [SCORER scorer] "
+        + "[SORTBY field [ASC|DESC]] [LIMIT offset num] [PARAMS count name value [name value ...]] [DIALECT dialect]",
     "Returns the documents that match a query.")
 {
     protected override string? Read(ref Execution x, IndexReader reader)
@@ -22,8 +23,10 @@ internal sealed class FtSearch() : IndexQuery(
         if (query.Nearest is { } nearest) ids = nearest.Among(reader, ids);
         var first = (int)Math.Min(options.Offset, ids.Count);
         var count = Math.Min(options.Count, ids.Count - first);
-        var hits = new Ranking(results.SortKey, options.IsDescending).Top(reader, ids, count == 0 ? 0 : first + count);
-        results.Write(x.Reply, ids.Count, hits.Skip(first));
+        var isRanked = results.SortKey is null && Scores.MayDiffer(reader.Definition, query.Filter);
+        var scores = count > 0 && (isRanked || options.WithScores) ? new Scores(reader, query.Filter, ids, options.Query) : null;
+        var ranking = isRanked ? new Ranking(scores, isDescending: true) : new Ranking(results.SortKey, options.IsDescending);
+        results.Write(x.Reply, ids.Count, ranking.Top(reader, ids, count == 0 ? 0 : first + count).Skip(first), scores);
         return null;
     }
 }

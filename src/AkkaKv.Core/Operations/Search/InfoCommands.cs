@@ -34,7 +34,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
             PostingLists.MoveToLast(ref block);
             var tag = PostingLists.TermAt(block).ToArray();
             if (!reader.Budget.Visit(IndexReader.SortCost) || !reader.Budget.Allocate(HeapSize.OfBytes(tag.Length))) break;
-            if (!hasExpired || reader.Find(new TermsNode([field], new TermPattern(PatternKind.Exact, tag))).Count > 0) tags.Add(tag);
+            if (!hasExpired || reader.Find(new TagNode(field, new TermPattern(PatternKind.Exact, tag))).Count > 0) tags.Add(tag);
         }
 
         x.Reply.Set(tags.Count);

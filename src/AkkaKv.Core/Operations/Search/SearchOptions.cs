@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -20,6 +19,11 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
     public List<(byte[] Identifier, byte[] Name)>? Returned { get; private set; }
 
     public bool HasContent => !IsWithoutContent && Returned is not [];
+
+    /// <summary>Null if no text is highlighted or summarized.</summary>
+    public HighlightOptions? Highlights { get; private set; }
+
+    public bool WithScores { get; private set; }
 
     public bool WithSortKeys { get; private set; }
 
@@ -43,7 +47,11 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
         if (!budget.Allocate(bytes) || !budget.Visit((long)arguments.Count * (ArgumentCost + (definition.Fields.Count / 2)))) return null;
         var reader = new ArgumentReader(arguments, first: 3);
         while (reader.Left > 0)
-            if (!TryReadOutput(ref reader) && !TryReadCondition(ref reader) && !TryReadMeaning(ref reader)) reader.RejectNext();
+        {
+            if (!TryReadOutput(ref reader) && !TryReadCondition(ref reader) && !Query.TryRead(ref reader, definition))
+                reader.RejectNext();
+        }
+
         return reader.Error;
     }
 
@@ -63,7 +71,10 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
         else if (reader.TryTake("NOCONTENT"u8)) IsWithoutContent = true;
         else if (reader.TryTake("WITHSORTKEYS"u8)) WithSortKeys = true;
         else if (reader.TryTake("WITHPAYLOADS"u8)) WithPayloads = true;
-        else if (reader.TryTake("WITHSCORES"u8) || reader.TryTake("HIGHLIGHT"u8) || reader.TryTake("SUMMARIZE"u8)) reader.RejectFeature();
+        else if (reader.TryTake("WITHSCORES"u8)) WithScores = true;
+        else if (reader.TryTake("HIGHLIGHT"u8)) (Highlights ??= new HighlightOptions(definition)).ReadHighlight(ref reader);
+        else if (reader.TryTake("SUMMARIZE"u8)) (Highlights ??= new HighlightOptions(definition)).ReadSummary(ref reader);
+        else if (reader.TryTake("EXPLAINSCORE"u8) || reader.TryTake("EXPANDER"u8) || reader.TryTake("PAYLOAD"u8)) reader.RejectFeature();
         else return reader.TryTake("WITHCOUNT"u8) || reader.TryTake("WITHOUTCOUNT"u8); // The count is always exact.
         return true;
     }
@@ -95,19 +106,6 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
         return true;
     }
 
-    private bool TryReadMeaning(ref ArgumentReader reader)
-    {
-        if (reader.TryTake("DIALECT"u8)) Query.Dialect = (int)reader.TakeInteger(1, 4);
-        else if (reader.TryTake("PARAMS"u8)) ReadParameters(ref reader);
-        else if (reader.TryTake("INFIELDS"u8)) ReadInFields(reader.TakeList());
-        else if (reader.TryTake("NOSTOPWORDS"u8)) Query.KeepsStopWords = true;
-        else if (reader.TryTake("LANGUAGE"u8)) SchemaParser.ReadLanguage(ref reader);
-        else if (reader.TryTake("TIMEOUT"u8)) reader.TakeInteger(0, long.MaxValue); // A result is never partial.
-        else if (reader.TryTake("SLOP"u8) || reader.TryTake("INORDER"u8) || reader.TryTake("SCORER"u8)) reader.RejectFeature();
-        else return reader.TryTake("VERBATIM"u8);
-        return true;
-    }
-
     private void ReadSortBy(ref ArgumentReader reader)
     {
         var name = reader.Take();
@@ -123,23 +121,6 @@ internal sealed class SearchOptions(IndexDefinition definition, WorkBudget budge
         {
             var identifier = list[i].ToArray();
             Returned.Add((identifier, i + 2 < list.Count && list.Is(i + 1, "AS"u8) ? list[i += 2].ToArray() : identifier));
-        }
-    }
-
-    private void ReadInFields(RequestArguments names)
-    {
-        var fields = SchemaParser.ToList(names).Select(name => definition.FindField(name)).OfType<IndexField>();
-        Query.InFields = names.Count == 0 ? null : [.. fields.Where(static field => field.Kind == FieldKind.Text).Distinct()];
-    }
-
-    private void ReadParameters(ref ArgumentReader reader)
-    {
-        var pairs = reader.TakeList();
-        if (pairs.Count % 2 != 0) reader.Fail("Parameters must be specified in PARAM VALUE pairs");
-        for (var i = 0; i + 1 < pairs.Count; i += 2)
-        {
-            if (!Query.Parameters.TryAdd(Encoding.Latin1.GetString(pairs[i]), pairs[i + 1].ToArray()))
-                reader.Fail($"Duplicate parameter `{Errors.Quote(pairs[i])}`");
         }
     }
 }

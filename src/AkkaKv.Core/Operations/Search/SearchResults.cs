@@ -14,14 +14,16 @@ internal sealed class SearchResults
 
     private readonly IndexReader _reader;
     private readonly SearchOptions _options;
+    private readonly QueryNode _filter;
     private readonly IndexField? _sortField;
 
     /// <summary>What precedes the whole document, or what RETURN names. A column has either distances or a path.</summary>
     private readonly List<(byte[] Name, VectorDistances? Distances, DocumentPath? Path)> _columns = [];
+    private Highlighter? _highlighter;
 
     public SearchResults(IndexReader reader, Query query, SearchOptions options)
     {
-        (_reader, _options, SortKey) = (reader, options, query.Nearest?.Distances);
+        (_reader, _options, _filter, SortKey) = (reader, options, query.Filter, query.Nearest?.Distances);
         var definition = reader.Definition;
         if (!reader.Budget.Visit((long)query.Distances.Count * (definition.Fields.Count + (options.Returned?.Count ?? 0)))) return;
         if (query.Distances.FirstOrDefault(one => definition.FindField(one.Name) is not null) is { } conflict)
@@ -52,9 +54,10 @@ internal sealed class SearchResults
     public static byte[] Format(double number) => Encoding.ASCII.GetBytes(
         double.IsInfinity(number) ? (number > 0 ? "inf" : "-inf") : number.ToString("g12", CultureInfo.InvariantCulture));
 
-    public void Write(ReplyWriter reply, int total, IEnumerable<Hit> hits)
+    /// <param name="scores">May be null without WITHSCORES.</param>
+    public void Write(ReplyWriter reply, int total, IEnumerable<Hit> hits, Scores? scores)
     {
-        var rows = hits.TakeWhile(_ => _reader.Budget.Allocate(RowBytes)).Select(RowOf).ToList();
+        var rows = hits.TakeWhile(_ => _reader.Budget.Allocate(RowBytes)).Select(hit => RowOf(hit, scores?.Of(hit.Id) ?? 0)).ToList();
         if (_reader.Budget.IsExhausted) return;
         foreach (var isResp3 in reply.PerProtocol())
         {
@@ -90,7 +93,7 @@ internal sealed class SearchResults
         return isPossible && DocumentPath.Parse(identifier, definition.KeyType, _reader.Budget, out var path) is null ? path : null;
     }
 
-    private Row RowOf(Hit hit)
+    private Row RowOf(Hit hit, double score)
     {
         var (budget, listsMatches, fields) = (_reader.Budget, _options.Query.Dialect >= 3, new List<NamedValue>());
         CollectionItem? document = null;
@@ -102,13 +105,17 @@ internal sealed class SearchResults
             var exists = path is null
                 ? value is not null
                 : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
+            if (path is not null && (path.Json is null || !listsMatches)) value = Highlight(path.Text, value);
             if (exists && budget.Allocate(name.Length)) fields.Add(new NamedValue(name, value));
         }
 
         var payloadField = _reader.Definition.PayloadField;
         if (_options.HasContent && _options.Returned is null)
         {
+            var columns = fields.Count;
             DocumentParts.AddAll(document ??= _reader.Load(hit.Key), listsMatches, budget, fields);
+            for (var i = columns; i < fields.Count && document.Type == ItemType.Hash; i++)
+                fields[i] = fields[i] with { Value = Highlight(fields[i].Name.Span, fields[i].Value) };
             if (payloadField is not null) fields.RemoveAll(field => field.Name.Span.SequenceEqual(payloadField.Text));
         }
 
@@ -116,7 +123,22 @@ internal sealed class SearchResults
         if (_options.WithPayloads && payloadField is not null)
             DocumentParts.TryGet(document ?? _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
         budget.Allocate(hit.Key.Length);
-        return new Row(hit, payload, fields);
+        return new Row(hit, score, payload, fields);
+    }
+
+    /// <summary>Applies HIGHLIGHT and SUMMARIZE to the value at a path, if they cover a field with that path.</summary>
+    private ReadOnlyMemory<byte>? Highlight(ReadOnlySpan<byte> path, ReadOnlyMemory<byte>? value)
+    {
+        var fields = _reader.Definition.Fields;
+        if (_options.Highlights is not { } options || value is not { } text || !_reader.Budget.Visit(fields.Count)) return value;
+        foreach (var field in fields)
+        {
+            if (!options.Covers(field) || !path.SequenceEqual(field.Path.Text)) continue;
+            _highlighter ??= new Highlighter(_reader, _filter);
+            return _highlighter.Format(field, text.Span, options.TagsOf(field), options.SummaryOf(field));
+        }
+
+        return value;
     }
 
     /// <summary>Redis marks a number with <c>#</c> and a string with <c>$</c>. A number from a whole hash is a string to it.</summary>
@@ -130,12 +152,14 @@ internal sealed class SearchResults
 
     private void WriteResp2(ReplyWriter reply, int total, List<Row> rows)
     {
-        var perRow = 1 + (_options.WithPayloads ? 1 : 0) + (_options.WithSortKeys ? 1 : 0) + (_options.HasContent ? 1 : 0);
+        var perRow = 1 + (_options.WithScores ? 1 : 0) + (_options.WithPayloads ? 1 : 0) + (_options.WithSortKeys ? 1 : 0)
+            + (_options.HasContent ? 1 : 0);
         reply.Array(1 + (perRow * rows.Count));
         reply.Integer(total);
-        foreach (var (hit, payload, fields) in rows)
+        foreach (var (hit, score, payload, fields) in rows)
         {
             reply.Bulk(hit.Key);
+            if (_options.WithScores) reply.Double(score);
             if (_options.WithPayloads) WriteValue(reply, payload);
             if (_options.WithSortKeys) WriteValue(reply, SortKeyOf(hit));
             if (_options.HasContent) reply.Array(2 * fields.Count);
@@ -162,8 +186,14 @@ internal sealed class SearchResults
         List<NamedValue> members = [new("id"u8.ToArray(), row.Hit.Key.ToArray())];
         if (_options.WithPayloads) members.Add(new("payload"u8.ToArray(), row.Payload));
         if (_options.WithSortKeys) members.Add(new("sortkey"u8.ToArray(), SortKeyOf(row.Hit)));
-        reply.Map(members.Count + (_options.HasContent ? 2 : 1));
+        reply.Map(members.Count + (_options.WithScores ? 1 : 0) + (_options.HasContent ? 2 : 1));
         WriteFields(reply, members);
+        if (_options.WithScores)
+        {
+            reply.Bulk("score"u8);
+            reply.Double(row.Score);
+        }
+
         if (_options.HasContent)
         {
             reply.Bulk("extra_attributes"u8);
@@ -175,5 +205,5 @@ internal sealed class SearchResults
         reply.Array(0);
     }
 
-    private readonly record struct Row(Hit Hit, ReadOnlyMemory<byte>? Payload, List<NamedValue> Fields);
+    private readonly record struct Row(Hit Hit, double Score, ReadOnlyMemory<byte>? Payload, List<NamedValue> Fields);
 }

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// What an index knows of a document without loading it: its version, its key, and for some fields their ordinal and a stored value. That
-/// is the numbers of a NUMERIC or GEO field, or the sort key of a sortable string.
+/// What an index knows of a document without loading it: its version, its key, its <see cref="DocumentStatistics"/>, and for some fields
+/// their ordinal and a stored value. That is the numbers of a NUMERIC or GEO field, or the sort key of a sortable string.
 /// </summary>
 internal readonly ref struct DocumentRecord
 {
@@ -13,6 +13,8 @@ internal readonly ref struct DocumentRecord
     public DocumentRecord(ReadOnlySpan<byte> bytes)
     {
         Invariant.Holds(Varint.TryRead(ref bytes, out var version) & Varint.TryReadBytes(ref bytes, out var key));
+        Invariant.Holds(Varint.TryReadBytes(ref bytes, out var statistics));
+        Statistics = statistics;
         Version = (long)version;
         Key = key;
         _fields = bytes;
@@ -22,11 +24,14 @@ internal readonly ref struct DocumentRecord
 
     public ReadOnlySpan<byte> Key { get; }
 
+    public ReadOnlySpan<byte> Statistics { get; }
+
     /// <summary>Begins a record. <see cref="WriteField"/> then adds the fields in the order of the schema.</summary>
-    public static void Begin(IBufferWriter<byte> output, LogIndex version, ReadOnlySpan<byte> key)
+    public static void Begin(IBufferWriter<byte> output, LogIndex version, ReadOnlySpan<byte> key, ReadOnlySpan<byte> statistics)
     {
         output.WriteVarint(version.Value);
         output.WriteCounted(key);
+        output.WriteCounted(statistics);
     }
 
     public static void WriteField(IBufferWriter<byte> output, IndexField field, ReadOnlySpan<byte> value)

@@ -22,7 +22,10 @@ internal enum IndexTree
     /// <summary>Has the earliest field expiry of each hash that has one, followed by its key. It includes the failures.</summary>
     FieldExpiries,
 
-    /// <summary>The <see cref="PostingLists"/> of the documents that lack a field, see <see cref="IndexContent.MissingTermOf"/>.</summary>
+    /// <summary>The <see cref="Search.Stems"/> of the words.</summary>
+    Stems,
+
+    /// <summary>The <see cref="PostingLists"/> of the documents that lack a field, see <see cref="IndexContent.TermOf"/>.</summary>
     Missing,
 }
 
@@ -40,6 +43,9 @@ internal sealed class IndexContent(IndexDefinition definition)
     private Tree[] _trees = new Tree[FirstField + definition.Fields.Count];
 
     public IndexDefinition Definition => definition;
+
+    /// <summary>The number of words that all documents have in each field.</summary>
+    public long[] WordCounts { get; private set; } = new long[definition.Fields.Count];
 
     public int TreeCount => _trees.Length;
 
@@ -76,7 +82,8 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// </summary>
     public static IndexTree TreeOf(IndexField field) => (IndexTree)(FirstField + field.Ordinal);
 
-    public static byte[] MissingTermOf(IndexField field) => [(byte)(0x80 | (field.Ordinal >> 7)), (byte)(0x80 | field.Ordinal)];
+    /// <summary>Returns a term that stands for a field.</summary>
+    public static byte[] TermOf(IndexField field) => [(byte)(0x80 | (field.Ordinal >> 7)), (byte)(0x80 | field.Ordinal)];
 
     /// <summary>Returns the number at the start of a key or of a value.</summary>
     public static ulong NumberIn(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadUInt64BigEndian(bytes);
@@ -88,6 +95,9 @@ internal sealed class IndexContent(IndexDefinition definition)
         return DocumentId.Append(key, id);
     }
 
+    /// <summary>Returns null for a tree that belongs to no field.</summary>
+    public IndexField? FieldOf(IndexTree tree) => (int)tree < FirstField ? null : definition.Fields[(int)tree - FirstField];
+
     /// <summary>Updates the counts after the length of a term's list has changed.</summary>
     public void Count(int termBytes, long before, long after)
     {
@@ -98,19 +108,21 @@ internal sealed class IndexContent(IndexDefinition definition)
     public IndexContent Clone()
     {
         var clone = (IndexContent)MemberwiseClone();
-        clone._trees = [.. _trees];
+        (clone._trees, clone.WordCounts) = ([.. _trees], [.. WordCounts]);
         return clone;
     }
 
     /// <summary>Returns the id of a key; 0 if it is not indexed.</summary>
     /// <param name="hash">The key's <see cref="KeyTable.Hash"/>.</param>
-    public long IdOf(ReadOnlySpan<byte> key, ulong hash)
+    public long IdOf(scoped ReadOnlySpan<byte> key, ulong hash, out DocumentRecord record)
     {
+        record = default;
         var start = IdKey(stackalloc byte[sizeof(uint) + DocumentId.Bytes], hash, id: 0);
         for (var cursor = this[IndexTree.Ids].Find(start); cursor.MoveNext() && cursor.Key.StartsWith(start[..sizeof(uint)]);)
         {
-            Invariant.Holds(Documents.TryGet(cursor.Key[sizeof(uint)..], out var record));
-            if (new DocumentRecord(record).Key.SequenceEqual(key)) return DocumentId.In(cursor.Key);
+            Invariant.Holds(Documents.TryGet(cursor.Key[sizeof(uint)..], out var bytes));
+            record = new DocumentRecord(bytes);
+            if (record.Key.SequenceEqual(key)) return DocumentId.In(cursor.Key);
         }
 
         return 0;

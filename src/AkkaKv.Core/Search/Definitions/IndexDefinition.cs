@@ -21,6 +21,8 @@ internal sealed record IndexDefinition
     /// <summary>The most fields, and the most prefixes, of one index.</summary>
     public const int FieldsMax = 1024;
 
+    public const string English = "english";
+
     /// <summary><see cref="ItemType.Hash"/> or <see cref="ItemType.Json"/>.</summary>
     public ItemType KeyType { get; init; } = ItemType.Hash;
 
@@ -30,7 +32,7 @@ internal sealed record IndexDefinition
     public IndexOptions Options { get; init; }
 
     /// <summary>The language of the text, in lower case.</summary>
-    public string Language { get; init; } = "english";
+    public string Language { get; init; } = English;
 
     /// <summary>The score of a document that has none of its own.</summary>
     public double Score { get; init; } = 1;
@@ -52,6 +54,10 @@ internal sealed record IndexDefinition
             if (name.SequenceEqual(Fields[i].Name)) return Fields[i];
         return null;
     }
+
+    /// <summary>Returns true if a word also matches its other forms in a field. There is a stemmer for English only.</summary>
+    public bool Stems(IndexField field) =>
+        field.Kind == FieldKind.Text && !field.Is(FieldOptions.NoStem) && (Language == English || LanguageField is not null);
 
     /// <summary>Returns the prefixes that do not begin with another one, so that a key has at most one of them.</summary>
     public List<byte[]> DisjointPrefixes()

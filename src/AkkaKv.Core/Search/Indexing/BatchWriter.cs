@@ -53,15 +53,17 @@ internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : 
         for (; !IsEmpty && work > 0; _nextTree++)
         {
             if (_changes[_nextTree] is not { } changes) continue;
-            using var edit = changes.Edit;
+            using TreeEdit edit = changes.Edit, forms = new(changes: 16);
             ref var tree = ref content[(IndexTree)_nextTree];
             foreach (var (term, postings) in changes.Lists)
             {
                 var before = PostingLists.Append(tree, term, postings, edit);
                 content.Count(term.Length, before, before + postings.Count);
+                if (before == 0 && Stems.KeyOf(content, (IndexTree)_nextTree, term) is { } form) forms.Put(form, []);
             }
 
             tree = edit.ApplyTo(tree);
+            content[IndexTree.Stems] = forms.ApplyTo(content[IndexTree.Stems]);
             (_changes[_nextTree], _work, work) = (null, _work - changes.Work, work - changes.Work);
         }
 

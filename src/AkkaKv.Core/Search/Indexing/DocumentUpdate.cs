@@ -18,8 +18,11 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
     private readonly DocumentValues _before = new();
     private readonly DocumentValues _after = new();
     private readonly TermChanges _changes = new(hash);
-    private ArrayBufferWriter<byte> _record = new();
+    private readonly RecordBuilder _record = new(content.Definition);
     private long _id;
+
+    /// <summary>The document whose record is written at the end, when its words have been counted.</summary>
+    private CollectionItem? _unrecorded;
 
     /// <summary>The field whose <see cref="_changes"/> are being applied, and the next of those.</summary>
     private int _field = content.Definition.Fields.Count;
@@ -33,7 +36,10 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
     public void Begin(CollectionItem? before, CollectionItem? after, ref long work)
     {
         if ((after ?? before) is not { } document) return;
-        _id = before is null ? 0 : content.IdOf(document.Key, document.Hash);
+        DocumentRecord previous = default;
+        _id = before is null ? 0 : content.IdOf(document.Key, document.Hash, out previous);
+        if (_id != 0) _record.Begin(previous);
+        else _record.BeginNew();
         if (_id != 0) Invariant.Holds(_before.Read(content.Definition, before!) is null);
         else if (before is not null) work -= writer.Remove(IndexTree.Failures, NameTree.KeyOf(document.Key, []));
         var failure = after is null ? null : _after.Read(content.Definition, after);
@@ -61,6 +67,13 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         }
 
         if (!IsDone) return;
+        if (_unrecorded is not null)
+        {
+            var id = DocumentId.Append(stackalloc byte[DocumentId.Bytes], _id);
+            work -= writer.Put(IndexTree.Documents, id, _record.RecordOf(_unrecorded, _after));
+        }
+
+        _unrecorded = null;
         _before.Clear();
         _after.Clear();
     }
@@ -76,7 +89,7 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         return work + (after is null ? 0 : writer.Put(IndexTree.FieldExpiries, entry, []));
     }
 
-    /// <summary>Updates the id, the record and the expiry. Each version is null unless it is indexed.</summary>
+    /// <summary>Updates the id and the expiry. Each version is null unless it is indexed.</summary>
     private long UpdateDocument(CollectionItem? before, CollectionItem? after)
     {
         if ((after ?? before) is not { } document) return 0;
@@ -85,7 +98,8 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         var id = idKey[sizeof(uint)..];
         var work = after is null
             ? writer.Remove(IndexTree.Ids, idKey) + writer.Remove(IndexTree.Documents, id)
-            : (before is null ? writer.Put(IndexTree.Ids, idKey, []) : 0) + writer.Put(IndexTree.Documents, id, RecordOf(after));
+            : before is null ? writer.Put(IndexTree.Ids, idKey, []) : 0;
+        _unrecorded = after;
 
         var (old, next) = (before?.ExpireAt ?? Item.NoExpiry, after?.ExpireAt ?? Item.NoExpiry);
         if (old != next && old != Item.NoExpiry) work += SetNumber(IndexTree.Expiries, (ulong)old, isPresent: false);
@@ -93,28 +107,11 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         return work;
     }
 
-    private ReadOnlySpan<byte> RecordOf(CollectionItem document)
-    {
-        if (_record.Capacity > Page.OnlyPageBytesMax) _record = new ArrayBufferWriter<byte>();
-        _record.ResetWrittenCount();
-        DocumentRecord.Begin(_record, document.Version, document.Key);
-        for (var i = 0; i < content.Definition.Fields.Count; i++)
-        {
-            var field = content.Definition.Fields[i];
-            var values = _after.Of(field);
-            if (field.Kind is FieldKind.Numeric or FieldKind.Geo && !values.IsEmpty) DocumentRecord.WriteField(_record, field, values);
-            else if (field.HasTerms && field.Is(FieldOptions.Sortable) && Varint.TryReadBytes(ref values, out var first))
-                DocumentRecord.WriteField(_record, field, FieldTerms.SortKeyOf(field, first));
-        }
-
-        return _record.WrittenSpan;
-    }
-
     /// <summary>Finds the changes of a field.</summary>
     private long Compare(IndexField field)
     {
         var work = field.Is(FieldOptions.IndexMissing) && _before.IsMissing(field) != _after.IsMissing(field)
-            ? writer.Set(IndexTree.Missing, IndexContent.MissingTermOf(field), new Posting(_id, _after.IsMissing(field) ? 1 : 0))
+            ? writer.Set(IndexTree.Missing, IndexContent.TermOf(field), new Posting(_id, _after.IsMissing(field) ? 1 : 0))
             : 1;
         var before = _before.Of(field);
         var after = _after.Of(field);
@@ -128,6 +125,13 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
 
         FieldTerms.Count(content.Definition, field, before, _changes, isAfter: false);
         FieldTerms.Count(content.Definition, field, after, _changes, isAfter: true);
+        if (field.Kind == FieldKind.Text)
+        {
+            var count = _changes.CountAfter();
+            content.WordCounts[field.Ordinal] += count.Total - _record.Counts[field.Ordinal].Total;
+            _record.Counts[field.Ordinal] = count;
+        }
+
         return work + (2L * (before.Length + after.Length));
     }
 

@@ -27,6 +27,9 @@ internal sealed class DocumentValues
     /// <summary>The work of the last <see cref="Read"/>, in elements.</summary>
     public long Work { get; private set; }
 
+    /// <summary>The number in the index's SCORE_FIELD; the index's own score if the document has none.</summary>
+    public double Score { get; private set; }
+
     /// <summary>
     /// Returns the values of a field. Strings have their lengths before them. Numbers and points are 8 bytes that sort like their values,
     /// and vectors are as <see cref="VectorFormat"/> stores them.
@@ -48,7 +51,8 @@ internal sealed class DocumentValues
     }
 
     /// <summary>Reads a document. Returns null, or the reason why it cannot be indexed; no field has values then.</summary>
-    public string? Read(IndexDefinition definition, CollectionItem document)
+    /// <param name="isWanted">Selects the fields to read; null for all.</param>
+    public string? Read(IndexDefinition definition, CollectionItem document, Predicate<IndexField>? isWanted = null)
     {
         Clear();
         var budget = new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
@@ -57,7 +61,7 @@ internal sealed class DocumentValues
         {
             var field = definition.Fields[i];
             var isPresent = false;
-            if (!field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable))
+            if (isWanted?.Invoke(field) ?? (!field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable)))
             {
                 problem = field.Path.Json is { } path
                     ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
@@ -69,11 +73,18 @@ internal sealed class DocumentValues
             _fields.Add((_values.WrittenCount, isPresent));
         }
 
+        Score = isWanted is null ? ScoreOf(definition, document, budget) : 0;
         var work = budget.Elements + (_values.WrittenCount / 8) + (16L * _fields.Count);
         if (problem is not null) Clear();
         Work = work;
         return problem;
     }
+
+    private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget) =>
+        definition.ScoreField is { } path && DocumentParts.TryGet(document, path, listsMatches: false, budget, out var text)
+        && !budget.IsExhausted && FloatText.TryParse(text.GetValueOrDefault().Span, out var score) && double.IsFinite(score)
+            ? score
+            : definition.Score;
 
     /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>
     private static bool TryParsePoint(ReadOnlySpan<byte> text, out Coordinates point)

@@ -36,6 +36,7 @@ internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : I
     {
         var (before, after) = PostingLists.Set(ref content[tree], term, posting, writer);
         content.Count(term.Length, before, after);
-        return WriteCost;
+        if (Math.Sign(before) == Math.Sign(after) || Stems.KeyOf(content, tree, term) is not { } form) return WriteCost;
+        return WriteCost + (after == 0 ? Remove(IndexTree.Stems, form) : Put(IndexTree.Stems, form, []));
     }
 }

@@ -27,6 +27,13 @@ internal sealed class TermChanges : IEqualityComparer<TermChanges.Slice>
 
     public (int Before, int After) CountsAt(int index) => (_terms[index].Before, _terms[index].After);
 
+    public WordCount CountAfter()
+    {
+        var (total, most) = (0, 0);
+        foreach (var (_, _, after) in _terms) (total, most) = (total + after, Math.Max(most, after));
+        return new WordCount(total, most);
+    }
+
     /// <summary>Returns room for the next term, which <see cref="Add(int, bool)"/> then counts.</summary>
     public Span<byte> Reserve(int bytes) => _bytes.GetSpan(bytes);
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using AkkaKv.Core.Operations;
 
@@ -8,7 +9,7 @@ internal static class Attributes
 {
     public const string DistanceName = "yield_distance_as";
 
-    public static readonly string[] OfText = ["weight"];
+    public static readonly string[] OfText = ["weight", "slop", "inorder", "phonetic"];
     public static readonly string[] OfRange = [DistanceName, "epsilon", "weight"];
 
     /// <summary>Those that tune an approximate search do not affect an exact one.</summary>
@@ -35,6 +36,29 @@ internal static class Attributes
 
         reader.Expect("}"u8);
         return attributes;
+    }
+
+    /// <summary>Gives a clause its weight and proximity. Returns the problem, or null.</summary>
+    /// <param name="node">Null for a clause of stop words.</param>
+    public static string? ApplyTo(QueryNode? node, SortedList<string, byte[]> attributes)
+    {
+        foreach (var (name, value) in attributes)
+        {
+            var isTrue = Ascii.EqualsIgnoreCase(value, "true"u8) || value is [(byte)'1'];
+            var isFlag = isTrue || Ascii.EqualsIgnoreCase(value, "false"u8) || value is [(byte)'0'];
+            var number = FloatText.TryParse(value, out var parsed) && double.IsFinite(parsed) ? parsed : double.NaN;
+            if (name == "weight" && !(number >= 0)) return "$weight must be a number of at least 0";
+            if (name == "slop" && !(number >= -1 && double.IsInteger(number))) return "$slop must be an integer of at least -1";
+            if (name is "inorder" or "phonetic" && !isFlag) return $"${name} must be true or false";
+            if (name == "phonetic" && isTrue) return "phonetic matching is not supported";
+
+            if (name == "weight") node?.Weight = (node.Weight ?? 1) * number;
+            if (node is not AndNode clause) continue;
+            if (name == "slop") clause.Proximity = clause.Proximity with { Slop = number < 0 ? null : (int)number };
+            if (name == "inorder") clause.Proximity = clause.Proximity with { IsInOrder = isTrue };
+        }
+
+        return null;
     }
 
     /// <summary>Takes a word that must be one of some names, and returns it in lower case.</summary>

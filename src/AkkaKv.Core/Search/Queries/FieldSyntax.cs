@@ -43,7 +43,7 @@ internal readonly record struct FieldSyntax(IndexField? Field, int Start, bool I
     /// <summary>Takes <c>{tag | ...}</c>.</summary>
     public QueryNode ReadTags(ref QueryReader reader)
     {
-        IndexField[] fields = Require(ref reader, FieldKind.Tag) is { } field ? [field] : [];
+        var field = Require(ref reader, FieldKind.Tag);
         var tags = new List<QueryNode>();
         reader.Expect("{"u8);
         do
@@ -51,7 +51,7 @@ internal readonly record struct FieldSyntax(IndexField? Field, int Start, bool I
             var (start, tag) = (reader.At, WordSyntax.ReadTag(ref reader, Field?.Is(FieldOptions.CaseSensitive) == true));
             if (tag is { Kind: PatternKind.Exact, Text: [] } && Field?.Is(FieldOptions.IndexEmpty) == false)
                 reader.FailAt(start, "Syntax error", NeedsIndexEmpty);
-            tags.Add(new TermsNode(fields, tag));
+            tags.Add(new TagNode(field, tag));
         }
         while (reader.TryTake("|"u8));
         reader.Expect("}"u8);

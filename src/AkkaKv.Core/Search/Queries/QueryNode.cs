@@ -9,6 +9,15 @@ internal abstract class QueryNode
     /// <summary>No more documents than this match. Set by <see cref="Bind"/>.</summary>
     public long Size { get; protected set; }
 
+    /// <summary>The value of <c>$weight</c>; null if the query gives none.</summary>
+    public double? Weight { get; set; }
+
+    /// <summary>True if the condition looks for words that a matching document has.</summary>
+    public virtual bool HasWords => false;
+
+    /// <summary>True if the condition adds to scores. One without words does so only if it has a weight or is optional.</summary>
+    public virtual bool IsScored => HasWords || Weight is not null;
+
     public abstract void Bind(IndexReader reader);
 
     /// <summary>Returns the elements that the query is charged for testing this many documents.</summary>
@@ -17,7 +26,35 @@ internal abstract class QueryNode
     /// <summary>Returns the documents that match, in ascending order. The caller must not change the list.</summary>
     /// <param name="candidates">The documents to test, in ascending order; null for all.</param>
     public abstract List<long> Filter(IndexReader reader, List<long>? candidates);
+
+    /// <summary>Adds the terms that <see cref="Bind"/> has found for the words.</summary>
+    public virtual void AddWords(QueryWords words, int part)
+    {
+    }
+
+    /// <summary>Adds to the scores of documents that match.</summary>
+    public void Score(Scores scores, List<long> ids, ScoreWeight outer)
+    {
+        if (ids.Count == 0 || scores.Reader.Budget.IsExhausted || !(IsScored || outer.CountsFilters)) return;
+        ScoreParts(scores, ids, Weight is { } factor ? new ScoreWeight(outer.Factor * factor, CountsFilters: true) : outer);
+    }
+
+    /// <summary>Adds to the scores of those among some documents that match.</summary>
+    public void ScoreMatches(Scores scores, List<long> ids, ScoreWeight outer)
+    {
+        if (!IsScored && !outer.CountsFilters) return;
+
+        // A word adds nothing to a document that lacks it, and a union passes the question on to its parts.
+        if (this is WordNode or OrNode) Score(scores, ids, outer);
+        else if (scores.Reader.Budget.Visit(CostFor(ids.Count))) Score(scores, Filter(scores.Reader, ids), outer);
+    }
+
+    protected virtual void ScoreParts(Scores scores, List<long> ids, ScoreWeight weight) => scores.Add(ids, weight.Factor);
 }
+
+/// <summary>What the clauses around a condition mean for its score.</summary>
+/// <param name="CountsFilters">True if a condition without words adds the factor to a score.</param>
+internal readonly record struct ScoreWeight(double Factor, bool CountsFilters);
 
 /// <summary>Matches every document.</summary>
 internal class AllNode : QueryNode
@@ -32,7 +69,18 @@ internal class AllNode : QueryNode
 /// <summary>A condition that only raises the score of the documents that meet it.</summary>
 internal sealed class OptionalNode(QueryNode inner) : AllNode
 {
-    public QueryNode Inner => inner;
+    public override bool IsScored => true;
+
+    public override void Bind(IndexReader reader)
+    {
+        inner.Bind(reader);
+        base.Bind(reader);
+    }
+
+    public override void AddWords(QueryWords words, int part) => inner.AddWords(words, part);
+
+    protected override void ScoreParts(Scores scores, List<long> ids, ScoreWeight weight) =>
+        inner.ScoreMatches(scores, ids, weight with { CountsFilters = true });
 }
 
 internal sealed class NotNode(QueryNode inner) : QueryNode
@@ -47,44 +95,6 @@ internal sealed class NotNode(QueryNode inner) : QueryNode
 
     public override List<long> Filter(IndexReader reader, List<long>? candidates) =>
         IdLists.Except(candidates ?? reader.AllIds(), inner.Filter(reader, candidates));
-}
-
-/// <summary>Begins with its smallest part, so that the others test few documents.</summary>
-internal sealed class AndNode(List<QueryNode> parts) : QueryNode
-{
-    public override void Bind(IndexReader reader)
-    {
-        foreach (var part in parts) part.Bind(reader);
-        Size = parts.Min(static part => part.Size);
-    }
-
-    public override long CostFor(long candidates) => parts.Sum(part => part.CostFor(Math.Min(candidates, Size)));
-
-    public override List<long> Filter(IndexReader reader, List<long>? candidates)
-    {
-        foreach (var part in parts.OrderBy(static part => part.Size)) candidates = part.Filter(reader, candidates);
-        return candidates!;
-    }
-}
-
-/// <summary>Without parts, it matches nothing.</summary>
-internal sealed class OrNode(List<QueryNode> parts) : QueryNode
-{
-    public override void Bind(IndexReader reader)
-    {
-        foreach (var part in parts) part.Bind(reader);
-        Size = Math.Min(parts.Sum(static part => part.Size), reader.Content.Documents.Count);
-    }
-
-    public override long CostFor(long candidates) =>
-        parts.Sum(part => part.CostFor(candidates) + (IndexReader.SortCost * Math.Min(candidates, part.Size)));
-
-    public override List<long> Filter(IndexReader reader, List<long>? candidates)
-    {
-        var union = new IdUnion();
-        foreach (var part in parts) union.Add(part.Filter(reader, candidates));
-        return union.ToList();
-    }
 }
 
 /// <summary>Matches the documents with the given keys.</summary>

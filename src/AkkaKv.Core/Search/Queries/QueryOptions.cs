@@ -13,6 +13,20 @@ internal sealed class QueryOptions
     public List<IndexField>? InFields { get; set; }
 
     public bool KeepsStopWords { get; set; }
+
+    /// <summary>True if words match only as they are written.</summary>
+    public bool IsVerbatim { get; set; }
+
+    /// <summary>The language of the words; null for that of the index.</summary>
+    public string? Language { get; set; }
+
+    /// <summary>What SLOP and INORDER demand of every clause with several words.</summary>
+    public Proximity Proximity { get; set; }
+
+    public ScorerKind Scorer { get; set; }
+
+    /// <summary>The divisor of a score in <see cref="ScorerKind.Bm25StdTanh"/>.</summary>
+    public long TanhFactor { get; set; } = 4;
 }
 
 /// <summary>A parsed query.</summary>

@@ -58,11 +58,11 @@ internal ref struct QueryParser
         return parser._reader.Error;
     }
 
-    private static QueryNode? Join(List<QueryNode?> parts, bool needsAll) => parts.OfType<QueryNode>().ToList() switch
+    private readonly QueryNode? Join(List<QueryNode?> parts, bool needsAll) => parts.OfType<QueryNode>().ToList() switch
     {
         [] => null,
         [var only] => only,
-        var several => needsAll ? new AndNode(several) : new OrNode(several),
+        var several => needsAll ? new AndNode(several) { Proximity = _options.Proximity } : new OrNode(several),
     };
 
     private QueryNode? ReadExpression() => IsLegacy ? ReadAnd(ends: ""u8) : ReadOr();
@@ -117,7 +117,9 @@ internal ref struct QueryParser
 
     private void ApplyAttributes(QueryNode? node)
     {
+        var start = _reader.At;
         var attributes = Attributes.Read(ref _reader, node is VectorRangeNode ? Attributes.OfRange : Attributes.OfText);
+        if (Attributes.ApplyTo(node, attributes) is { } problem) _reader.FailAt(start, "Syntax error", problem);
         if (node is not VectorRangeNode { Distances: { Name: null } distances }) return;
         if (!attributes.TryGetValue(Attributes.DistanceName, out var name)) return;
         distances.Name = name;
@@ -144,10 +146,13 @@ internal ref struct QueryParser
 
         if (!IsLegacy && _reader.Rest[Words.LengthAt(_reader.Rest)..].StartsWith((byte)'(') && _reader.TryTakeKeyword("ismissing"u8))
             return ReadMissing();
-        var (start, pattern) = (_reader.At, WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords));
-        if (pattern is { Kind: PatternKind.Exact, Text: [] } && !_scope.Exists(static field => field.Is(FieldOptions.IndexEmpty)))
+        var (start, scope) = (_reader.At, _scope);
+        var stems = !_options.IsVerbatim && (_options.Language ?? _definition.Language) == IndexDefinition.English;
+        var patterns = WordSyntax.Read(ref _reader, _options.KeepsStopWords ? null : _definition.StopWords, stems);
+        if (patterns is [{ Kind: PatternKind.Exact, Text: [] }] && !scope.Exists(static field => field.Is(FieldOptions.IndexEmpty)))
             _reader.FailAt(start, "Syntax error", FieldSyntax.NeedsIndexEmpty);
-        return pattern is null ? null : new TermsNode(_scope, pattern);
+        var words = patterns.ConvertAll<QueryNode>(pattern => new WordNode(scope, pattern));
+        return words.Count > 1 ? new AndNode(words) { Proximity = Proximity.Phrase } : words.FirstOrDefault();
     }
 
     private MissingNode? ReadMissing()

@@ -12,12 +12,21 @@ internal enum PatternKind
 
     /// <summary>A glob in which only <c>*</c>, <c>?</c> and the backslash are special.</summary>
     Wildcard,
+
+    /// <summary>The terms within the <see cref="TermPattern.Distance"/>.</summary>
+    Fuzzy,
 }
 
 /// <summary>Selects terms of a field.</summary>
 /// <param name="Text">A term, or a part of one.</param>
 internal sealed record TermPattern(PatternKind Kind, byte[] Text)
 {
+    /// <summary>The most edits of a fuzzy term.</summary>
+    public int Distance { get; init; }
+
+    /// <summary>True if an exact term is a word that also stands for its other forms.</summary>
+    public bool IsStemmed { get; init; }
+
     /// <summary>The start that all matching terms have.</summary>
     public ReadOnlySpan<byte> Start => Kind switch
     {
@@ -40,7 +49,7 @@ internal sealed record TermPattern(PatternKind Kind, byte[] Text)
         return new TermPattern(PatternKind.Wildcard, [.. text]);
     }
 
-    /// <summary>Tests a term that has the <see cref="Start"/>.</summary>
+    /// <summary>Tests a term that has the <see cref="Start"/>. <see cref="EditDistance"/> tests those of a fuzzy pattern.</summary>
     public bool Matches(ReadOnlySpan<byte> term, WorkBudget budget) => budget.Scan(term.Length) && Kind switch
     {
         PatternKind.Exact => term.Length == Text.Length,

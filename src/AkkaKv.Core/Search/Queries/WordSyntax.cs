@@ -3,6 +3,11 @@ namespace AkkaKv.Core.Search;
 /// <summary>Parses what a query looks for in TEXT and TAG fields.</summary>
 internal static class WordSyntax
 {
+    private const int DistanceMax = 3;
+
+    /// <summary>The memory of what a word of a phrase becomes.</summary>
+    private const int PhraseWordBytes = 256;
+
     /// <summary>Returns the length of a decimal number at the start of a text. Redis takes it as a word, with sign and point.</summary>
     public static int NumberLength(ReadOnlySpan<byte> text)
     {
@@ -16,17 +21,25 @@ internal static class WordSyntax
     public static bool StartsWithPlainWord(ReadOnlySpan<byte> text) =>
         LengthOfWord(text) is > 0 and var length && !text[length..].StartsWith((byte)'*');
 
-    /// <summary>Takes a word, a pattern or a parameter. Returns null for a stop word.</summary>
+    /// <summary>Takes a word, a pattern, a parameter or a phrase, and returns its terms without the stop words.</summary>
     /// <param name="stopWords">Null to ignore none.</param>
-    public static TermPattern? Read(ref QueryReader reader, StopWords? stopWords)
+    /// <param name="stems">True if a word outside quotes also stands for its other forms.</param>
+    public static List<TermPattern> Read(ref QueryReader reader, StopWords? stopWords, bool stems)
     {
-        if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return wildcard;
-        if (reader.Rest.StartsWith((byte)'%')) reader.Fail("fuzzy terms are not supported");
+        if (TryReadWildcard(ref reader, keepsCase: false) is { } wildcard) return [wildcard];
+        if (reader.Rest.StartsWith((byte)'%')) return [ReadFuzzy(ref reader)];
         var isSuffix = reader.TryTakeAdjacent("*"u8);
         var (isQuoted, isParameter) = (reader.IsAtQuote, reader.Rest.StartsWith((byte)'$'));
-        var text = isQuoted ? ReadQuoted(ref reader) : isParameter ? reader.TakeParameter() : ReadWord(ref reader);
-        var pattern = PatternOf(Terms.Of(text), isSuffix, isPrefix: reader.TryTakeAdjacent("*"u8));
-        return pattern.Kind == PatternKind.Exact && !isParameter && stopWords?.Contains(pattern.Text) == true ? null : pattern;
+        var terms = isQuoted ? ReadQuoted(ref reader) : [Terms.Of(isParameter ? reader.TakeParameter() : ReadWord(ref reader))];
+        var (isPrefix, patterns) = (reader.TryTakeAdjacent("*"u8), new List<TermPattern>());
+        for (var i = 0; i < terms.Count; i++)
+        {
+            var pattern = PatternOf(terms[i], isSuffix && i == 0, isPrefix && i == terms.Count - 1);
+            if (pattern.Kind != PatternKind.Exact) patterns.Add(pattern);
+            else if (isParameter || stopWords?.Contains(terms[i]) != true) patterns.Add(pattern with { IsStemmed = stems && !isQuoted });
+        }
+
+        return patterns;
     }
 
     /// <summary>
@@ -65,13 +78,28 @@ internal static class WordSyntax
         return Words.Unescape(word);
     }
 
-    private static ReadOnlySpan<byte> ReadQuoted(scoped ref QueryReader reader)
+    /// <summary>Takes a word or a parameter between one to three percent signs, which give the distance.</summary>
+    private static TermPattern ReadFuzzy(ref QueryReader reader)
     {
-        var start = reader.At;
-        var words = new Words(reader.TakeQuoted());
-        var first = words.MoveNext() ? words.Current.ToArray() : [];
-        if (words.MoveNext()) reader.FailAt(start, "Syntax error", "phrases are not supported");
-        return first;
+        var distance = 0;
+        while (distance < DistanceMax && reader.TryTakeAdjacent("%"u8)) distance++;
+        var term = Terms.Of(reader.Peek() == '$' ? reader.TakeParameter() : ReadWord(ref reader));
+        for (var i = 0; i < distance; i++) reader.Expect("%"u8);
+        return new TermPattern(PatternKind.Fuzzy, term) { Distance = distance };
+    }
+
+    /// <summary>Returns the words between quotes, or the empty term if there are none.</summary>
+    private static List<byte[]> ReadQuoted(ref QueryReader reader)
+    {
+        var terms = new List<byte[]>();
+        foreach (var word in new Words(reader.TakeQuoted()))
+        {
+            if (terms.Count > 0) reader.CountTerm();
+            if (reader.Error is not null || !reader.Budget.Allocate(PhraseWordBytes + word.Length)) break;
+            terms.Add(word.ToArray());
+        }
+
+        return terms is [] ? [[]] : terms;
     }
 
     /// <summary>The tag ends before the spaces, and the one asterisk, that precede a bar or a brace.</summary>

@@ -9,6 +9,16 @@ internal static class IdLists
 
     public static List<long> Except(List<long> ids, List<long> others) => Select(ids, others, keepsCommon: false);
 
+    /// <summary>Moves a position forward to where an id is or would be. Returns true if it is there.</summary>
+    public static bool TryAdvance(List<long> ids, ref int at, long id)
+    {
+        const int StepsMax = 8;
+        if (at + StepsMax < ids.Count && ids[at + StepsMax] < id && ids.BinarySearch(at, ids.Count - at, id, null) is var found)
+            at = found < 0 ? ~found : found;
+        while (at < ids.Count && ids[at] < id) at++;
+        return at < ids.Count && ids[at] == id;
+    }
+
     /// <summary>Sorts a list of any ids in place, removes repeated ones, and returns it.</summary>
     public static List<long> Normalize(List<long> ids)
     {

@@ -50,6 +50,8 @@ internal sealed class IndexReader
 
     public WorkBudget Budget { get; }
 
+    public KeyComparer Comparer => _snapshot.Listed!.Index.Comparer;
+
     /// <summary>The number of documents, without the expired ones.</summary>
     public long DocumentCount => Content.Documents.Count - _expired.Count;
 
@@ -64,6 +66,8 @@ internal sealed class IndexReader
         return isAffordable ? WithoutExpired(query.Filter(this, null)) : [];
     }
 
+    public bool IsExpired(long id) => _expired.BinarySearch(id) >= 0;
+
     public List<long> WithoutExpired(List<long> ids) => _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);
 
     /// <summary>Returns the ids of all documents, including the expired ones.</summary>
@@ -75,7 +79,7 @@ internal sealed class IndexReader
     }
 
     /// <summary>Returns the id of a key; 0 if it is not in the index.</summary>
-    public long IdOf(ReadOnlySpan<byte> key) => Content.IdOf(key, _snapshot.Listed!.Index.Table.Hash(key));
+    public long IdOf(ReadOnlySpan<byte> key) => Content.IdOf(key, _snapshot.Listed!.Index.Table.Hash(key), out _);
 
     /// <summary>Returns a document that the query has found, without its expired fields.</summary>
     public CollectionItem Load(ReadOnlySpan<byte> key)
@@ -97,11 +101,11 @@ internal sealed class IndexReader
     private IndexContent WithoutExpiredFields(long hashes)
     {
         var (content, work) = (Content.Clone(), long.MaxValue);
-        var update = new DocumentUpdate(content, _snapshot.Listed!.Index.Comparer.Hash, new DirectWriter(content, writer: null));
+        var update = new DocumentUpdate(content, Comparer.Hash, new DirectWriter(content, writer: null));
         for (var due = Content[IndexTree.FieldExpiries].First; hashes-- > 0; due.MoveNext())
         {
             var stored = _snapshot.Load(due.Key[sizeof(long)..]);
-            var bytes = Math.Min(_snapshot.Listed.Index.Weight.Of(documents: 1, stored.Elements.Bytes), DocumentValues.BytesMax);
+            var bytes = Math.Min(_snapshot.Listed!.Index.Weight.Of(documents: 1, stored.Elements.Bytes), DocumentValues.BytesMax);
             if (!Budget.Visit((16 * SeekCost) + (IndexingCost * bytes))) break;
             update.Begin(stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime), ref work);
             update.Continue(ref work);

@@ -1,0 +1,117 @@
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>Matches the documents that have one of some terms. Unlike Redis, it expands a pattern to all its terms, however many.</summary>
+internal abstract class PostingsNode : QueryNode
+{
+    private const int ListBytes = 96;
+
+    protected List<TermList> Lists { get; } = [];
+
+    public sealed override void Bind(IndexReader reader)
+    {
+        AddLists(reader);
+        Size = Math.Min(Lists.Sum(static list => list.Count), reader.Content.Documents.Count);
+    }
+
+    public sealed override long CostFor(long candidates) => Lists.Sum(list =>
+        IndexReader.SeekCost + IndexReader.CostOfVisiting(candidates, list.Count)
+        + (Lists.Count > 1 ? IndexReader.SortCost * Math.Min(candidates, list.Count) : 0));
+
+    public sealed override List<long> Filter(IndexReader reader, List<long>? candidates)
+    {
+        var union = new IdUnion();
+        foreach (var list in Lists)
+        {
+            union.Add(candidates is not null && list.IsProbedFor(candidates.Count)
+                ? candidates.FindAll(id => list.FrequencyIn(id) > 0)
+                : IdLists.Intersect(list.ReadIds(), candidates));
+        }
+
+        return union.ToList();
+    }
+
+    protected abstract void AddLists(IndexReader reader);
+
+    protected void Add(IndexReader reader, IndexField field, Tree lists, byte[] term)
+    {
+        if (!reader.Budget.Visit(IndexReader.SeekCost) || !reader.Budget.Scan(term.Length)) return;
+        if (PostingLists.CountOf(lists, term) is > 0 and var count && reader.Budget.Allocate(ListBytes))
+            Lists.Add(new TermList(field, lists, term, count));
+    }
+
+    /// <summary>Adds the lists of the terms of a field that match a pattern.</summary>
+    protected void Add(IndexReader reader, IndexField field, TermPattern pattern)
+    {
+        var (lists, budget) = (reader.Content[field], reader.Budget);
+        if (pattern.Kind == PatternKind.Exact) Add(reader, field, lists, pattern.Text);
+        if (pattern.Kind == PatternKind.Exact || !budget.Visit(IndexReader.SeekCost) || !budget.Scan(pattern.Text.Length)) return;
+        var isFuzzy = pattern.Kind == PatternKind.Fuzzy && budget.Visit(pattern.Text.Length);
+        var distance = isFuzzy ? new EditDistance(pattern.Text, pattern.Distance) : null;
+        var start = pattern.Start;
+        for (var block = PostingLists.Seek(lists, start, id: 0); block.IsFound && block.Key.StartsWith(start);)
+        {
+            PostingLists.MoveToLast(ref block);
+            var term = PostingLists.TermAt(block);
+            var hopeless = 0;
+            if (!budget.Visit(2 * IndexReader.StepCost)) return;
+            if ((distance?.Matches(term, budget, out hopeless) ?? pattern.Matches(term, budget)) && budget.Allocate(ListBytes + term.Length))
+                Lists.Add(new TermList(field, lists, term.ToArray(), PostingLists.CountAt(block)));
+            block.MoveNext();
+            if (hopeless > 0 && block.IsFound && block.Key.StartsWith(term[..hopeless]) && budget.Visit(IndexReader.SeekCost))
+                block = SeekAfter(lists, term[..hopeless]);
+        }
+    }
+
+    /// <summary>Finds the first term after all that have a prefix. It ends with a character, and so not with the highest byte.</summary>
+    private static TreeCursor SeekAfter(Tree lists, ReadOnlySpan<byte> prefix) =>
+        PostingLists.Seek(lists, [.. prefix[..^1], (byte)(prefix[^1] + 1)], id: 0);
+}
+
+/// <summary>Matches tags in a TAG field.</summary>
+/// <param name="field">Null to match nothing.</param>
+internal sealed class TagNode(IndexField? field, TermPattern pattern) : PostingsNode
+{
+    protected override void AddLists(IndexReader reader)
+    {
+        if (field is not null) Add(reader, field, pattern);
+    }
+}
+
+/// <summary>Matches a word in TEXT fields.</summary>
+internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pattern) : PostingsNode
+{
+    public override bool HasWords => true;
+
+    public override void AddWords(QueryWords words, int part)
+    {
+        foreach (var list in Lists) words.Add(list.Field, list.Term, part);
+    }
+
+    /// <summary>The other forms and the expansions count as one common word, so that a rare misspelling does not come first.</summary>
+    protected override void ScoreParts(Scores scores, List<long> ids, ScoreWeight weight)
+    {
+        var isOwn = Lists.ToLookup(list => list.Term.AsSpan().SequenceEqual(pattern.Text));
+        scores.AddWord(ids, isOwn[true], documents: isOwn[true].Sum(static list => list.Count), weight.Factor);
+        scores.AddWord(ids, isOwn[false], documents: Size, weight.Factor);
+    }
+
+    protected override void AddLists(IndexReader reader)
+    {
+        for (var i = 0; i < fields.Count && !reader.Budget.IsExhausted; i++)
+        {
+            Add(reader, fields[i], pattern);
+            if (!pattern.IsStemmed || !reader.Definition.Stems(fields[i])) continue;
+            foreach (var form in Stems.OtherFormsOf(reader.Content[IndexTree.Stems], fields[i], pattern.Text, reader.Budget))
+                Add(reader, fields[i], reader.Content[fields[i]], form);
+        }
+    }
+}
+
+/// <summary>Matches the documents that lack a field.</summary>
+internal sealed class MissingNode(IndexField field) : PostingsNode
+{
+    protected override void AddLists(IndexReader reader) =>
+        Add(reader, field, reader.Content[IndexTree.Missing], IndexContent.TermOf(field));
+}
