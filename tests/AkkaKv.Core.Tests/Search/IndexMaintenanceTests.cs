@@ -180,7 +180,7 @@ public sealed class IndexMaintenanceTests
 
         Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
         Assert.Equal("OK", store.Do("FT.DROPINDEX i DD"));
-        Assert.Equal("[invalid]", store.Log.Do("KEYS", "*"));
+        Assert.Equal(1, store.Log.State.Count);
     }
 
     [Theory]

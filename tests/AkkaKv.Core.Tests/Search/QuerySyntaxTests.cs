@@ -37,6 +37,10 @@ public sealed class QuerySyntaxTests
     [InlineData("goo* | *fel", "b c")]
     [InlineData("*oo*", "a c")]
     [InlineData("w'?o*l?'", "a b")]
+    [InlineData("moons", "a c")]
+    [InlineData("\"hello the world\"", "a")]
+    [InlineData("%mood% | %%%$w%%%", "a b c")]
+    [InlineData("(world hello)=>{$slop: 0; $inorder: false; $phonetic: false}", "a")]
     [InlineData("@title:world", "a")]
     [InlineData("@title|body:(world hello)", "a b")]
     [InlineData("@title:hello moon", "a")]
@@ -73,7 +77,8 @@ public sealed class QuerySyntaxTests
     [InlineData("*=>[KNN $n @v $v]", "b c")]
     [InlineData("(moon)=>[KNN 9 @v $v EF_RUNTIME 20 AS d]=>{$hybrid_policy: ADHOC_BF}", "c a")]
     [InlineData("*=>[KNN 0 @v $v]", "")]
-    public void Query_finds_its_documents(string query, string keys) => Assert.Equal(keys, _store.Keys(query, $"DIALECT 2 {Parameters}"));
+    public void Query_finds_its_documents(string query, string keys) =>
+        Assert.Equal(keys, _store.Keys(query, $"DIALECT 2 SCORER DOCSCORE {Parameters}"));
 
     [Theory]
     [InlineData("@title:hello moon", "")]
@@ -84,7 +89,7 @@ public sealed class QuerySyntaxTests
     [InlineData("hello world | \"goodbye\" moon", "a c")]
     [InlineData("(@n:[1 1]) | (@tags:{blue}) @body:world", "b")]
     [InlineData("@unknown:hello | @n:{1}", "")]
-    public void Dialect_1_binds_differently(string query, string keys) => Assert.Equal(keys, _store.Keys(query, options: ""));
+    public void Dialect_1_binds_differently(string query, string keys) => Assert.Equal(keys, _store.Keys(query, "SCORER DOCSCORE"));
 
     [Theory]
     [InlineData("(hello", "Syntax error at offset 6 near the end: expected ')'")]
@@ -101,6 +106,10 @@ public sealed class QuerySyntaxTests
     [InlineData("@n:[$t 1]", "Syntax error at offset 4 near $t 1]: expected a number")]
     [InlineData("@at:[200 0 1 km]", "Invalid GeoFilter at offset 0")]
     [InlineData("a $nope", "No such parameter `nope` at offset 2")]
+    [InlineData("%%a%", "Syntax error at offset 4 near the end: expected '%'")]
+    [InlineData("a=>{$weight: -1}", "Syntax error at offset 1 near =>{$weight: -1}: $weight must be")]
+    [InlineData("a=>{$slop: 0.5}", "Syntax error at offset 1 near =>{$slop: 0.5}: $slop must be")]
+    [InlineData("a=>{$phonetic: true}", "Syntax error at offset 1 near =>{$phonetic: true}: phonetic matching is not")]
     [InlineData("a=>{$x: 1}", "Invalid attribute x at offset 5")]
     [InlineData("*=>[KNN 1 @v $n]", "Error parsing vector similarity query at offset 13 near $n]: query vector blob size (1)")]
     [InlineData("*=>[KNN 1 @v $bad]", "Error parsing vector similarity query at offset 13 near $bad]: a component")]
@@ -153,6 +162,7 @@ public sealed class QuerySyntaxTests
             for (var edits = random.Next(1, 4); edits > 0 && random.Next(text.Length + 1) is var at; edits--)
                 text = text[..at] + (random.Next(8) == 0 ? "" : random.Pick(tokens) + text[Math.Min(text.Length, at + random.Next(2))..]);
             string[] request = ["FT.SEARCH", "i", text, "DIALECT", $"{1 + (i % 2)}", .. SearchStore.Split(Parameters)];
+            if (i % 3 == 0) request = [.. request, "WITHSCORES", "HIGHLIGHT", "SUMMARIZE", "LEN", "2", "SLOP", "1"];
 
             // A small budget ends the query at every possible point.
             var reply = i % 4 < 3 ? _store.Begin(request)() : _store.Log.Run(writer =>

@@ -38,6 +38,7 @@ public sealed class SearchModelTests
                 Assert.Equal(expected, store.Begin(request)());
                 Assert.Contains(other.Begin(request)(), new[] { expected, SearchStore.Behind });
                 if (step % 4 == 3) AssertSameInLog(request, store, other);
+                if (step % 4 == 1) AssertSameInLog([.. request, "WITHSCORES", "SCORER", "BM25STD", "HIGHLIGHT"], store, other);
                 found += expected.Length > "[0]".Length ? 1 : 0;
                 if (random.Next(6) > 0) continue;
                 Assert.All(running, static query => Assert.Equal(query.Expected, query.Finish()));
@@ -63,8 +64,13 @@ public sealed class SearchModelTests
 
     private static string Skewed(Random random, string prefix) => $"{prefix}{(int)Math.Pow(40, random.NextDouble())}";
 
+    /// <summary>Returns a word whose stem ends with its last digit and "aim".</summary>
+    private static string Word(Random random) => $"{Skewed(random, "w")}aim{random.Pick(["", "s", "ed"])}";
+
+    private static string[] WordsOf(Dictionary<string, string> fields) => fields.GetValueOrDefault("w", "").ToLowerInvariant().Split(' ');
+
     private static string Write(Random random, string key) =>
-        $"HSET {key} n {(random.Next(40) == 0 ? "invalid" : random.Next(200))} w `{Skewed(random, "w")} {Skewed(random, "W")}`"
+        $"HSET {key} n {(random.Next(40) == 0 ? "invalid" : random.Next(200))} w `{Word(random)} {Word(random).ToUpperInvariant()}`"
         + (random.Next(5) == 0 ? "" : $" t {Skewed(random, "t")},{Skewed(random, "t")}")
         + (random.Next(30) == 0 ? $" long {new string('x', 5000)}" : "");
 
@@ -122,7 +128,7 @@ public sealed class SearchModelTests
             .ThenBy(static match => match.Version.Value).ThenBy(static match => match.Key, StringComparer.Ordinal).Skip(offset).Take(15)
             .Select(static match => $", {match.Key}, [{string.Join(", ", match.Fields.Select(static f => $"{f.Key}, {f.Value}"))}]");
         return (
-            SearchStore.Split($"FT.SEARCH i `{text}` LIMIT {offset} 15 DIALECT 2 {(isSorted ? "SORTBY n DESC" : "")}"),
+            SearchStore.Split($"FT.SEARCH i `{text}` LIMIT {offset} 15 DIALECT 2 {(isSorted ? "SORTBY n DESC" : "SCORER DOCSCORE")}"),
             $"[{matches.Count}{string.Concat(page)}]");
     }
 
@@ -139,17 +145,18 @@ public sealed class SearchModelTests
 
     private static (string Text, Condition Holds) Clause(Random random, int depth)
     {
-        var (tag, word, low, width) = (Skewed(random, "t"), Skewed(random, "w"), random.Next(200), random.Pick([0, 5, 150]));
+        var (tag, word, low, width) = (Skewed(random, "t"), Word(random), random.Next(200), random.Pick([0, 5, 150]));
         var parts = Enumerable.Range(0, depth == 0 ? 0 : random.Next(2, 4)).Select(_ => Clause(random, depth - 1)).ToList();
-        return random.Next(depth == 0 ? 5 : 12) switch
+        return random.Next(depth == 0 ? 6 : 13) switch
         {
             0 => ($"@t:{{{tag}}}", fields => fields.GetValueOrDefault("t", "").Split(',').Contains(tag)),
             1 => ($"@t:{{{tag}*}}", fields => $",{fields.GetValueOrDefault("t")}".Contains("," + tag, StringComparison.Ordinal)),
-            2 => (word, fields => fields.GetValueOrDefault("w", "").Split(' ').Contains(word, StringComparer.OrdinalIgnoreCase)),
+            2 => (word, fields => WordsOf(fields).Any(one => one.Split('m')[0] == word.Split('m')[0])),
             3 => ($"@n:[{low} {low + width}]", fields => NumberOf(fields) >= low && NumberOf(fields) <= low + width),
             4 => ("ismissing(@t)", static fields => !fields.ContainsKey("t")),
-            5 or 6 => ($"-({parts[0].Text})", fields => !parts[0].Holds(fields)),
-            7 or 8 => ($"({string.Join(' ', parts.Select(static part => part.Text))})", fields => parts.All(part => part.Holds(fields))),
+            5 => ($"\"{word} w1a\"*", fields => WordsOf(fields) is [var first, ['w', '1', 'a', ..]] && first == word),
+            6 or 7 => ($"-({parts[0].Text})", fields => !parts[0].Holds(fields)),
+            8 or 9 => ($"({string.Join(' ', parts.Select(static part => part.Text))})", fields => parts.All(part => part.Holds(fields))),
             _ => ($"({string.Join('|', parts.Select(static part => part.Text))})", fields => parts.Any(part => part.Holds(fields))),
         };
     }

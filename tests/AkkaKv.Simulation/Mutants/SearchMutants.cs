@@ -1,4 +1,5 @@
 using AkkaKv.Core.Search;
+using AkkaKv.Simulation.Search;
 using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
@@ -18,11 +19,12 @@ internal static class SearchMutants
         Of("a query finds expired keys", WrongResult, new() { HidesExpired = false }),
         Of("an index is published with a backlog", WrongResult, new() { PublishesOnlyCurrent = false }),
         Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
+        Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
     ];
 
-    private static Mutant Of(string name, string violation, IndexRules rules) => new(name, violation)
+    private static Mutant Of(string name, string violation, IndexRules rules, long smallHeapBytes = 0) => new(name, violation)
     {
         IndexRules = rules,
-        AdjustPlan = static plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500 },
+        AdjustPlan = plan => plan with { Searches = true, Faults = Faults.None, Steps = 1_500, SmallHeapBytes = smallHeapBytes },
     };
 }

@@ -25,6 +25,12 @@ internal enum SearchEvent
     /// <summary>A query in the log was refused, because the build was too long for it.</summary>
     QueryInLogRefused,
 
+    /// <summary>A query in the log was refused, because the index exceeded the ceiling.</summary>
+    QueryInLogTooLarge,
+
+    /// <summary>INDEXSTATE recorded that the leader's server had discarded an index.</summary>
+    IndexLost,
+
     /// <summary>A script or transaction wrote, queried and was rolled back for good.</summary>
     Rollback,
 

@@ -82,19 +82,23 @@ internal sealed class SearchQuery
 
     public override string ToString() => string.Join(' ', Command);
 
+    private static string DrawWord(Prng random) => SearchSchema.Words[random.Next(SearchSchema.Words.Length)];
+
     private static (string Text, Func<Document, bool> Matches) DrawFilter(Prng random, int depth)
     {
-        var (tag, word) = (SearchSchema.Tags[random.Next(SearchSchema.Tags.Length)], SearchSchema.Words[random.Next(4)]);
-        var (low, kind) = (random.Next(10), random.Next(depth == 0 ? 4 : 7));
+        var (tag, word) = (SearchSchema.Tags[random.Next(SearchSchema.Tags.Length)], DrawWord(random));
+        var (low, kind) = (random.Next(10), random.Next(depth == 0 ? 6 : 9));
         if (kind == 0) return ($"(@tags:{{{tag}}})", document => document.Tags.Contains(tag));
         if (kind == 1) return ($"(@number:[{low} ({low + 10}])", document => document.Number >= low && document.Number < low + 10);
-        if (kind == 2) return ($"(@text:{word})", document => document.Words.Contains(word));
+        if (kind == 2) return ($"(@text:{word})", document => document.Words.Any(one => one[..4] == word[..4]));
         if (kind == 3) return ($"({word[..3]}*)", document => document.Words.Any(one => one[..3] == word[..3]));
+        if (kind == 4) return ($"(%{word[1..]}%)", document => document.Words.Contains(word));
+        if (kind == 5 && DrawWord(random) is var next) return ($"(\"{word} {next}\")", document => document.Words.SequenceEqual([word, next]));
         var (left, right) = (DrawFilter(random, depth - 1), DrawFilter(random, depth - 1));
         return kind switch
         {
-            4 => ($"(-{left.Text})", document => !left.Matches(document)),
-            5 => ($"({left.Text} {right.Text})", document => left.Matches(document) && right.Matches(document)),
+            6 => ($"(-{left.Text})", document => !left.Matches(document)),
+            7 => ($"({left.Text} {right.Text})", document => left.Matches(document) && right.Matches(document)),
             _ => ($"({left.Text}|{right.Text})", document => left.Matches(document) || right.Matches(document)),
         };
     }

@@ -15,7 +15,8 @@ internal sealed record SearchSchema(string Name, bool IsJson)
 
     public static string[] Tags { get; } = ["red", "green", "blue"];
 
-    public static string[] Words { get; } = ["north", "normal", "south", "west"];
+    /// <summary>Those with the same first four letters have the same stem.</summary>
+    public static string[] Words { get; } = ["north", "normal", "normally", "souths", "southing", "west"];
 
     public string[] Alter => ["FT.ALTER", Name, "SCHEMA", "ADD", .. Vector];
 

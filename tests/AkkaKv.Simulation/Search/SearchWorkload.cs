@@ -11,6 +11,9 @@ namespace AkkaKv.Simulation.Search;
 /// </summary>
 internal sealed class SearchWorkload
 {
+    /// <summary>A heap that has room for the indexes unless the ballast or a second database exists.</summary>
+    public const long SmallHeapBytes = 260_000;
+
     private static readonly IndexPace[] Paces =
     [
         new(EntryWork: 1, StepWork: 20, InlineTableBytes: 0),
@@ -49,17 +52,19 @@ internal sealed class SearchWorkload
     /// <summary>Whether every client has had a reply since the faults ended.</summary>
     public bool HasRecovered => _writers.All(static writer => writer.HasRecovered) && _readers.All(static reader => reader.HasRecovered);
 
-    /// <summary>Whether all builds have ended. The memory limit of a plan with eviction leaves no room for a new index.</summary>
+    /// <summary>Whether all builds have ended. A plan with eviction or a small heap may leave no room for an index.</summary>
     public bool IsBuilt => _cluster.Members.All(server => server.Replica?.State.Indexes is { } indexes && indexes.Catalog.All.All(
-        listed => listed.BuildingSince.Value == 0 ? listed.Index.Published is not null : _cluster.Plan.MemoryBytesMax > 0));
+        listed => (listed.BuildingSince.Value == 0 ? listed.Index.Published is not null : _cluster.Plan.MemoryBytesMax > 0)
+            || (_cluster.Plan.SmallHeapBytes > 0 && (indexes.LacksMemory || listed.Index.Published is not null))));
 
     /// <summary>Adapts a plan to larger values. The histories of ordinary clients do not allow for SWAPDB.</summary>
-    public static Plan AdjustPlan(Plan plan) => plan with
+    public static Plan AdjustPlan(Plan plan, Prng random) => plan with
     {
         IsCurrentLevel = true,
         ClientsPerServer = 0,
         Keys = 0,
         Transfers = 0,
+        SmallHeapBytes = random.Chance(0.2) || plan.SmallHeapBytes > 0 ? SmallHeapBytes : 0,
         Steps = 3 * plan.Steps,
         LogTailBytes = Math.Max(plan.LogTailBytes, 10 * Plan.LogTailBytesToCrash),
         MessageBytes = 20 * plan.MessageBytes,
@@ -92,7 +97,9 @@ internal sealed class SearchWorkload
     {
         foreach (var history in _histories.Values) history.Record(reference);
         var building = _listed.Where(static listed => listed.BuildingSince.Value != 0).Select(static listed => listed.Index).ToList();
+        var built = _listed.Where(static listed => listed.BuildingSince.Value == 0).Select(static listed => listed.Index).ToList();
         _listed = reference.Indexes.Catalog.All;
+        Count(SearchEvent.IndexLost, _listed.Any(listed => listed.BuildingSince.Value != 0 && built.Contains(listed.Index)));
         Count(SearchEvent.IndexBuilt, _listed.Any(listed => listed.BuildingSince.Value == 0 && building.Contains(listed.Index)));
     }
 

@@ -105,6 +105,9 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
     {
         var reply = replies.Items[queryAt];
         workload.Count(SearchEvent.QueryInLogRefused, SearchQuery.IsBuilding(reply));
+        var isTooLarge = reply.IsError && reply.Text.StartsWith("OOM the index", StringComparison.Ordinal);
+        workload.Count(SearchEvent.QueryInLogTooLarge, isTooLarge);
+        if (isTooLarge && Cluster.Plan.SmallHeapBytes > 0) return 0;
         if (SearchQuery.IsBuilding(reply) || SearchQuery.IsNoIndex(reply) || (query.IsNearest && SearchQuery.IsNoVector(reply))) return 0;
         var documents = new Dictionary<string, Document>();
         foreach (var (key, read) in SearchSchema.Covered.Zip(replies.Items.Skip(queryAt + 1)))

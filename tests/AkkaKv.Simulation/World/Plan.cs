@@ -83,6 +83,9 @@ internal sealed record Plan
     /// <summary>Whether clients change and query search indexes, instead of the ordinary clients.</summary>
     public bool Searches { get; init; }
 
+    /// <summary>The heap of all servers but the second, which is then at times too small for the indexes; 0 for no limit.</summary>
+    public long SmallHeapBytes { get; init; }
+
     /// <summary>Whether a client keeps changing the cluster's memory limit and eviction policy.</summary>
     public bool ChangesSettings { get; init; }
 

@@ -49,7 +49,7 @@ internal sealed class SimulatedCluster
         if (Plan.UsesAllCommands) Plan = SimulatedScripter.AdjustPlanToAllCommands(Plan);
         if (Plan.Scripters > 0) Plan = SimulatedScripter.AdjustPlan(Plan);
         if (Plan.UsesModuleTypes) Plan = ModuleRegister.AdjustPlan(Plan);
-        if (Plan.Searches) Plan = SearchWorkload.AdjustPlan(Plan);
+        if (Plan.Searches) Plan = SearchWorkload.AdjustPlan(Plan, _random);
         Timeline = timeline ?? new Timeline();
         Trace = new Trace(Timeline, recordsLines);
         Network = new SimulatedNetwork(this, Plan, _random.Fork()) { Tamper = _mutant.Tamper?.Invoke() };
@@ -357,6 +357,7 @@ internal sealed class SimulatedCluster
         Build = Servers[id.Ordinal].Build,
         RepairAcrossBuilds = Servers[id.Ordinal].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
+        HeapRoom = new HeapRoom(id.Ordinal != 1 ? Plan.SmallHeapBytes : 0) { KeepsLimits = true },
         EvictionPolicy = Plan.EvictionPolicy,
         EvictionLagBytes = Plan.EvictionLagBytes,
         CommandTimeMax = Plan.CommandTimeMax,

@@ -127,7 +127,7 @@ internal sealed class IndexMaintainer
         var work = long.MaxValue;
         foreach (var changed in _changed)
             if (changed != index && changed.HasBacklog) WorkOff(changed, ref work);
-        var fitted = index.Content.MemoryBytes <= bytesMax;
+        if (!Rules.UsesLoggedCeiling) bytesMax = Room.All;
         while (!index.IsCurrent && !(index.OnlyGrows && index.Content.MemoryBytes > bytesMax))
         {
             var slice = Pace.EntryWork;
@@ -139,7 +139,7 @@ internal sealed class IndexMaintainer
         }
 
         UnpaidBytes = Math.Min(UnpaidBytes, 0);
-        return Rules.JudgesCurrentSize ? index.Content.MemoryBytes <= bytesMax : fitted && index.IsCurrent;
+        return index.Content.MemoryBytes <= bytesMax;
     }
 
     /// <summary>Frees an index, which is then built again if it still exists.</summary>

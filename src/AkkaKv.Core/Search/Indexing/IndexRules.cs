@@ -14,8 +14,8 @@ internal sealed record IndexRules
     /// <summary>No version is published while the index has a backlog.</summary>
     public bool PublishesOnlyCurrent { get; init; } = true;
 
-    /// <summary>Whether an index is too large for a query in the log is decided by its size when it is current.</summary>
-    public bool JudgesCurrentSize { get; init; } = true;
+    /// <summary>A query in the log goes by the ceiling in the log, and not by the room of the server that applies it.</summary>
+    public bool UsesLoggedCeiling { get; init; } = true;
 
     /// <summary>A query outside the log leaves out the keys and fields that have expired.</summary>
     public bool HidesExpired { get; init; } = true;
