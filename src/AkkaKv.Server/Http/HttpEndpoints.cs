@@ -103,8 +103,8 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
                 return (StatusCodes.Status200OK, "text/html; charset=utf-8", ReadResource("page.html"));
             case "/page.css":
                 return (StatusCodes.Status200OK, "text/css; charset=utf-8", ReadResource("page.css"));
-            case "/page.js":
-                return (StatusCodes.Status200OK, "text/javascript; charset=utf-8", ReadResource("page.js"));
+            case "/page.js" or "/indexes.js":
+                return (StatusCodes.Status200OK, "text/javascript; charset=utf-8", ReadResource(request.Path.Value[1..]));
             case "/status":
                 return (StatusCodes.Status200OK, Json, ServerStatus.Create(store, events).ToJsonString());
             case "/cluster":

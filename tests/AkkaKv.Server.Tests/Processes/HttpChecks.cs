@@ -83,7 +83,7 @@ internal static partial class HttpChecks
         Assert.Equal("text/html", response.Content.Headers.ContentType?.MediaType);
 
         var page = await response.Content.ReadAsStringAsync();
-        foreach (var part in new[] { "page.css", "page.js" })
+        foreach (var part in new[] { "page.css", "page.js", "indexes.js" })
         {
             Assert.Contains($"\"{part}\"", page, StringComparison.Ordinal);
             Assert.NotEmpty(await http.GetStringAsync(At($"/{part}")));

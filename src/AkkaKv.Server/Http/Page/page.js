@@ -308,14 +308,19 @@ const hex = character => `\\x${character.charCodeAt(0).toString(16).padStart(2, 
 // A slot may move to another shard after SCAN has returned its keys.
 const hasMoved = reply => reply?.error?.startsWith('MOVED ');
 
-async function post(request) {
+async function request(content) {
   const response = await fetch('keys', {
     method: 'POST',
     headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ database, ...request }),
+    body: JSON.stringify(content),
   });
   const body = await response.json();
   if (!response.ok) throw new Error(body.problem);
+  return body;
+}
+
+async function post(content) {
+  const body = await request({ database, ...content });
   const refused = body.find(reply => reply?.error && !hasMoved(reply));
   if (refused) throw new Error(refused.error);
   return body;
@@ -397,8 +402,8 @@ function tableOf(rows) {
 }
 
 // Sends a request about one key.
-async function read(request) {
-  const replies = await post(request);
+async function read(content) {
+  const replies = await post(content);
   if (replies.some(hasMoved)) throw new Error('The key has moved to another shard.');
   return replies;
 }
