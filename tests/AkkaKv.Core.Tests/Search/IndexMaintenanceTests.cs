@@ -48,6 +48,16 @@ public sealed class IndexMaintenanceTests
     }
 
     [Fact]
+    public void Announcements_of_many_indexes_leave_room_for_writes()
+    {
+        var store = new SearchStore([.. Enumerable.Range(0, 200).Select(static i => $"FT.CREATE i{i} PREFIX 1 k{i}: SCHEMA t TAG")]);
+        var before = store.Log.State.WorkDone;
+        store.Settle();
+
+        Assert.InRange(store.Log.State.WorkDone - before, 200, Limits.EntryWorkBytesMax / 4);
+    }
+
+    [Fact]
     public void Restarted_replica_builds_nothing_during_replay_and_runs_scripts_on_another_thread()
     {
         var store = Filled(10_000, Create);

@@ -71,7 +71,8 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
         var isHuge = Random.Chance(0.05);
         if (isHuge) commands.Add(["SETRANGE", SearchWrites.Ballast, $"{Limits.CommandElementsMax / 4}", "."]);
         if (isHuge) commands.Add(["FT.DROPINDEX", query.Schema.Name]);
-        if (isHuge || Random.Chance(0.4)) commands.Add(query.Schema.Create(hasVector: Random.Chance(0.5)));
+        var creates = isHuge || Random.Chance(0.4);
+        if (creates) commands.Add(query.Schema.Create(hasVector: Random.Chance(0.5)));
         var queryAt = commands.Count;
         commands.AddRange([query.Command, .. SearchSchema.Covered.Select(query.Schema.Read)]);
         if (isHuge) commands.Add(["DEL", SearchWrites.Ballast]);
@@ -95,6 +96,8 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
         _check = reply =>
         {
             if (reply.IsError != fails) throw new SafetyViolationException($"the request with {query} replied {reply}");
+            if (!fails && creates && !reply.Items[queryAt - 1].IsError && SearchQuery.IsNoIndex(reply.Items[queryAt]))
+                throw new SafetyViolationException($"R34: {query} did not find the index that its request had created");
             if (fails) workload.Count(SearchEvent.Rollback);
             else workload.Count(isScript ? SearchEvent.QueryInScript : SearchEvent.QueryInTransaction, Check(query, reply, queryAt) > 0);
         };

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Search;
 
 namespace AkkaKv.Core.Operations.Search;
@@ -26,7 +27,10 @@ internal sealed class IndexState() : Operation(
             && entry.BuildingSince.Value == x.Integer(2))
         {
             var (buildingSince, kept) = ceiling > 0 ? (LogIndex.Zero, ceiling) : (x.Index, entry.Ceiling);
-            x.SetIndexes(table.Put(x[1], IndexEntry.OfIndex(entry.Content, buildingSince, kept)));
+
+            // Charging for the whole table, as a client's change is, would let thousands of these displace all writes.
+            x.Budget.ChargeBytes(cursor.Value.Length);
+            x.SetScriptTable(IndexTable.Name, table.Put(x[1], IndexEntry.OfIndex(entry.Content, buildingSince, kept)));
         }
 
         x.Reply.Ok();

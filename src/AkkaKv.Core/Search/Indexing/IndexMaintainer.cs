@@ -213,7 +213,10 @@ internal sealed class IndexMaintainer
         }
 
         _changed.RemoveAll(static index => !index.IsScheduled);
-        var lacksMemory = false;
+
+        // Writes wait for backlogs only, however many small indexes are new.
+        var (hasWorked, lacksMemory) = (work < workMax, false);
+        work = workMax = Math.Min(work, Math.Max(Pace.EntryWork, Pace.StepWork));
         foreach (var (_, index, buildingSince) in _unbuilt)
         {
             var room = Math.Min(Room.All - (Room.All / ReserveDivisor), buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
@@ -226,7 +229,7 @@ internal sealed class IndexMaintainer
 
         _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);
         _lacksMemory = lacksMemory;
-        return work < workMax;
+        return hasWorked || work < workMax;
     }
 
     /// <summary>Works off a backlog in slices, and discards the index as soon as it lacks room.</summary>
