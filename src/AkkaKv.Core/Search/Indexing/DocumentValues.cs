@@ -87,7 +87,7 @@ internal sealed class DocumentValues
             : definition.Score;
 
     /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>
-    private static bool TryParsePoint(ReadOnlySpan<byte> text, out Coordinates point)
+    public static bool TryParsePoint(ReadOnlySpan<byte> text, out Coordinates point)
     {
         point = default;
         var end = text.IndexOfAny(", "u8);
