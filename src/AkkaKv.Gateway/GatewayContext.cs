@@ -12,6 +12,7 @@ using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Cluster;
+using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Sentinel;
@@ -45,6 +46,7 @@ internal sealed class GatewayContext
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
+        Cursors = new CursorTable(() => LargeReadBytesMax / 4);
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);
@@ -75,6 +77,8 @@ internal sealed class GatewayContext
     public ServerTopology Topology { get; }
 
     public BackupService Backups { get; }
+
+    public CursorTable Cursors { get; }
 
     /// <summary>The current memory limit of one large read. A full heap lowers it, but not below that of an ordinary read.</summary>
     public long LargeReadBytesMax

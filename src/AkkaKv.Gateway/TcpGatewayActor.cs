@@ -312,6 +312,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         var now = _gateway.Now;
         _handshakes.EndExpired();
         _inProcess.Sweep(now);
+        _gateway.Cursors.Expire(now);
         var summary = default(ClientSummary);
         foreach (var connection in _connections.Values)
         {

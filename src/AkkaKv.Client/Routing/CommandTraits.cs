@@ -20,13 +20,13 @@ internal static class CommandTraits
         cms.query tdigest.byrank tdigest.byrevrank tdigest.cdf tdigest.info tdigest.max tdigest.min tdigest.quantile tdigest.rank
         tdigest.revrank tdigest.trimmed_mean topk.count topk.info topk.list topk.query
         json.arrindex json.arrlen json.debug json.get json.mget json.objkeys json.objlen json.resp json.strlen json.type
-        ft._list ft.info ft.search ft.tagvals
+        ft._list ft.aggregate ft.info ft.search ft.tagvals
         cluster command echo info lastsave memory ping pubsub role time
         """);
 
     private static readonly FrozenSet<string> Blocking = Set("blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin wait waitaof");
 
-    private static readonly FrozenSet<string> Queries = Set("ft.search ft.tagvals");
+    private static readonly FrozenSet<string> Queries = Set("ft.aggregate ft.search ft.tagvals");
 
     private static readonly FrozenSet<string> Scripts = Set("eval eval_ro evalsha evalsha_ro fcall fcall_ro");
 
@@ -34,7 +34,7 @@ internal static class CommandTraits
         acl backup bgrewriteaof bgsave client cluster command config dbsize debug echo flushall flushdb function info keys lastsave latency
         lolwut member module ping publish pubsub randomkey readonly readwrite role save scan script shard slowlog stage swapdb time wait
         waitaof
-        ft._list ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.dropindex ft.info ft.search ft.tagvals
+        ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.create ft.cursor ft.dropindex ft.info ft.search ft.tagvals
         """);
 
     private static readonly FrozenSet<string> WithKeySecond = Set("bitop json.debug memory object xgroup xinfo");

@@ -5,6 +5,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Cluster;
+using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.Members;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
@@ -31,7 +32,7 @@ internal static class CommandTable
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands, .. ClusterCommands.Commands,
         .. TransactionCommands.Commands, .. WaitCommands.Commands, .. BackupCommands.Commands, .. ScriptCommands.Commands,
-        .. MemberCommands.Commands, .. ShardStateCommand.Commands,
+        .. MemberCommands.Commands, .. ShardStateCommand.Commands, .. CursorCommands.Commands,
     ]);
 
     private static readonly FrozenDictionary<string, CommandSpec> ByName =

@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Statistics;
@@ -41,6 +42,8 @@ internal sealed class CurrentCommand(
     /// <summary>Completes a read or local command, unless it is an attempt that found nothing, or a PUBLISH that found no room.</summary>
     public ProcessorStep CompleteRead(bool isTimed)
     {
+        if (reads.Cursor is { } cursor)
+            CursorCommands.Open(context, cursor);
         var startsOver = _client.Blocking.MayRetry
             ? BlockingState.IsEmptyReply(context.Reply)
             : PubSubCommands.IsPublish(requests.Command!) && _client.Publisher.MustRetry(context.Reply, context.Now);

@@ -55,6 +55,9 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>The items of a read that continues on the thread pool.</summary>
     private ReadSet? _pinned;
 
+    /// <summary>Null unless the current command is an aggregation.</summary>
+    private CursorHandover? _handover;
+
     public ReadExecutor(CommandContext context, RequestCursor requests)
     {
         (_context, _gateway, _requests) = (context, context.Gateway, requests);
@@ -84,6 +87,9 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>True once the current command has exceeded the ordinary budget on the thread pool or on the replica's thread.</summary>
     public bool IsLarge { get; private set; }
 
+    /// <summary>The cursor that a finished read has left instead of a reply; otherwise null.</summary>
+    public AggregateCursor? Cursor => _handover is not null && _context.ReplyBytes == 0 ? _handover.Cursor : null;
+
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
     /// <summary>What the replica must be up to date with for <see cref="OnReplica"/>.</summary>
@@ -97,7 +103,7 @@ internal sealed class ReadExecutor : IDisposable
     private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
 
     private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
-        : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller }
+        : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = Operation is FtAggregate ? _handover ??= new() : null }
         : BasicEnvironment;
 
     private User? Caller => _context.Client.User is { IsUnrestricted: false } user ? user : null;
@@ -205,7 +211,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Releases everything that belongs to the current command.</summary>
     public void EndCommand()
     {
-        (Keys, IsResolved, IsLarge) = (default, false, false);
+        (Keys, IsResolved, IsLarge, _handover) = (default, false, false, null);
         Unpin();
         ReleasePermit();
     }

@@ -53,6 +53,29 @@ public sealed class SearchModelTests
         Assert.True(found > 150 && late > 150, $"Too little coverage: {found} results, {late} queries that outlasted writes");
     }
 
+    /// <summary>The results of these steps depend on the order of the documents, whose ids differ between the replicas.</summary>
+    [Fact]
+    public void Aggregations_reply_and_cost_the_same_on_a_replica_with_another_history()
+    {
+        string[] pipelines =
+        [
+            "LOAD 2 @n @t APPLY split(@t) AS t APPLY log(@n+1) AS x GROUPBY 1 @t REDUCE STDDEV 1 @x REDUCE TOLIST 1 @w",
+            "LOAD * FILTER @n%3 SORTBY 2 @t DESC MAX 4",
+            "LOAD 1 @__key LIMIT 2 5 GROUPBY 0 REDUCE FIRST_VALUE 1 @w REDUCE COLLECT 2 FIELDS *",
+        ];
+        var (random, store) = (new Random(1), new SearchStore(Create));
+        foreach (var batch in Enumerable.Range(0, Keys).Chunk(10))
+            store.Log.Run(writer => Array.ForEach(batch, i => writer.Add(SearchStore.Split(Write(random, $"k{i}")))));
+        var other = new SearchStore(store.Log.Copy());
+        for (var step = 0; step < 15; step++)
+        {
+            for (var changes = 0; changes < 8; changes++) Change(random, store, other);
+            var request = SearchStore.Split($"FT.AGGREGATE i * {pipelines[step % pipelines.Length]}");
+            Assert.Contains("extra_attributes", store.Begin(request, isResp3: true)(), StringComparison.Ordinal);
+            AssertSameInLog(request, store, other);
+        }
+    }
+
     private static void AssertSameInLog(string[] request, SearchStore store, SearchStore other)
     {
         var outside = store.Begin(request, isResp3: true)();

@@ -24,6 +24,8 @@ public sealed class SearchCommandTests : IDisposable
     [InlineData("FT.SEARCH own *", true)]
     [InlineData("FT.SEARCH all *", false)]
     [InlineData("FT.SEARCH alias *", false)]
+    [InlineData("FT.AGGREGATE own *", true)]
+    [InlineData("FT.AGGREGATE all *", false)]
     [InlineData("FT.TAGVALS all n", false)]
     [InlineData("FT.INFO all", false)]
     [InlineData("FT.CREATE new PREFIX 2 own: ow SCHEMA n NUMERIC", false)]

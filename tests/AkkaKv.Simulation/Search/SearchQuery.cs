@@ -3,7 +3,7 @@ using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Search;
 
-/// <summary>A random FT.SEARCH, with a predicate and a ranking that compute its result from the documents alone.</summary>
+/// <summary>A random FT.SEARCH or FT.AGGREGATE, with a predicate and a ranking that compute its result from the documents alone.</summary>
 internal sealed class SearchQuery
 {
     private const string Distance = "distance";
@@ -12,6 +12,7 @@ internal sealed class SearchQuery
     private readonly Func<Document, double> _rank = static _ => 0;
     private readonly int _rowsMax = SearchSchema.Covered.Length;
     private readonly bool _hasContent;
+    private readonly bool _isAggregation;
 
     public SearchQuery(Prng random)
     {
@@ -32,6 +33,10 @@ internal sealed class SearchQuery
                 text = $"{text}=>[KNN {_rowsMax} @vector $point AS {Distance}]";
                 options = ["PARAMS", "2", "point", Document.BlobOf(point)];
                 break;
+            case 2 when _hasContent:
+                _isAggregation = true;
+                Command = ["FT.AGGREGATE", Schema.Name, text, .. SearchAggregation.Steps, "DIALECT", "2"];
+                return;
             default:
                 break;
         }
@@ -59,6 +64,7 @@ internal sealed class SearchQuery
     public int Check(RespValue reply, IReadOnlyDictionary<string, Document> documents, string instant)
     {
         var matches = documents.Where(one => _matches(one.Value) && (!IsNearest || one.Value.Vector is not null)).ToDictionary();
+        if (_isAggregation) return SearchAggregation.IsResultOf(reply, matches) ? matches.Count : throw Violation("groups");
         var ranks = matches.Values.Select(_rank).Order().Take(_rowsMax).ToList();
         var rows = reply.Items.Skip(1).Chunk(_hasContent ? 2 : 1).ToList();
         if (reply.IsError) throw Violation("error");

@@ -18,11 +18,11 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
 {
     private const int AttemptsMax = 20;
 
-    private static readonly IndexRead Search = (IndexRead)TestCommands.Find("FT.SEARCH");
-
     private SearchQuery _query = null!;
     private LogIndex _fresh;
     private int _attempts;
+
+    private IndexRead Search => (IndexRead)TestCommands.Find(_query.Command[0]);
 
     private SearchHistory History => workload.HistoryOf(_query.Schema);
 

@@ -37,6 +37,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>See <see cref="Execution.Caller"/>. Set only for transactions, and for commands that need it.</summary>
     public Access.User? Caller { get; init; }
 
+    /// <summary>Takes the result of an aggregation with a cursor. Null in scripts and transactions, and for other commands.</summary>
+    public Search.CursorHandover? Cursor { get; init; }
+
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
 }

@@ -1,0 +1,152 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Json;
+using AkkaKv.Core.Search.Expressions;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search.Aggregation;
+
+/// <summary>Turns the documents of a query into rows. A document is loaded only for a value that the index does not have.</summary>
+/// <param name="listsMatches">True to show all matches of a JSON path, as from dialect 3 on.</param>
+internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool listsMatches)
+{
+    private const int ValueCost = 3;
+
+    /// <summary>How to get the value of each column that comes from the documents.</summary>
+    private readonly SortedList<int, Func<Hit, Value>> _sources = [];
+
+    /// <summary>The columns that the query computes.</summary>
+    private readonly SortedList<int, Func<Hit, Value>> _computed = [];
+
+    private CollectionItem? _document;
+    private bool _hasAllFields;
+
+    public Columns Columns { get; } = new(run);
+
+    private bool IsJson => reader.Definition.KeyType == ItemType.Json;
+
+    /// <summary>Adds a number that the query computes, such as a distance.</summary>
+    public void Add(byte[] name, ISortKey key)
+    {
+        if (FindField(name) is not null) run.Fail($"Property `{Errors.Quote(name)}` already exists in schema");
+        var column = Columns.Add(name);
+        _sources[column] = _computed[column] = hit =>
+            run.Budget.Visit(IndexReader.SeekCost) && key.ValueOf(reader, hit.Id, new DocumentRecord(hit.Record.Span)) is { } value
+                ? Value.Of(value.Number)
+                : default;
+    }
+
+    /// <summary>Adds what LOAD names: the key, a field of the schema or of a hash, or a JSON path.</summary>
+    public void Load(byte[] identifier, byte[] name)
+    {
+        var source = Columns.Find(identifier) is { } column ? _computed.GetValueOrDefault(column) : null;
+        source ??= FindField(identifier) is { } field ? SourceOf(field, isLoaded: true) : SourceOf(identifier);
+        _sources[Columns.Add(name)] = source;
+    }
+
+    public void LoadAll()
+    {
+        if (IsJson) Load("$"u8.ToArray(), "$"u8.ToArray());
+        else if (!_hasAllFields) (_sources[Columns.Add(null)], _hasAllFields) = (AllFieldsOf, true);
+    }
+
+    /// <summary>Adds the column of a property that a step uses without LOAD. Returns null if the documents have no such property.</summary>
+    /// <param name="mayLoad">False for an expression, which as in Redis gets only SORTABLE fields in this way.</param>
+    public int? TryAdd(byte[] name, bool mayLoad)
+    {
+        var field = FindField(name);
+        if (!_hasAllFields && !IsKey(name) && (field is null || !(mayLoad || field.Is(FieldOptions.Sortable)))) return null;
+        var column = Columns.Add(name);
+        _sources[column] = field is null ? SourceOf(name) : SourceOf(field, isLoaded: _hasAllFields);
+        return column;
+    }
+
+    /// <summary>Returns the rows, in one array that is filled again and again.</summary>
+    public IEnumerable<Value[]> Read(IReadOnlyList<Hit> hits)
+    {
+        var row = new Value[Columns.Count];
+        run.Total = hits.Count;
+        for (var next = 0; next < hits.Count && run.Budget.Visit(1 + (ValueCost * (long)_sources.Count)) && !run.IsStopped; next++)
+        {
+            _document = null;
+            for (var i = 0; i < _sources.Count && !run.IsStopped; i++)
+                row[_sources.GetKeyAtIndex(i)] = _sources.GetValueAtIndex(i)(hits[next]);
+            if (!run.IsStopped) yield return row;
+        }
+    }
+
+    private static bool IsKey(byte[] name) => name.AsSpan().SequenceEqual("__key"u8);
+
+    private IndexField? FindField(byte[] name) =>
+        run.Budget.Visit(reader.Definition.Fields.Count) ? reader.Definition.FindField(name) : null;
+
+    /// <summary>As in Redis, a name that can be in no document is not an error.</summary>
+    private Func<Hit, Value> SourceOf(byte[] identifier)
+    {
+        if (IsKey(identifier)) return hit => run.NewText(hit.Key);
+        if (IsJson && identifier is not [(byte)'$', ..]) return static _ => default;
+        run.Fail(DocumentPath.Parse(identifier, reader.Definition.KeyType, run.Budget, out var path));
+        return hit => Get(hit, path);
+    }
+
+    /// <param name="isLoaded">True for the value as it is stored. The index has only the first of an array, and may fold the case.</param>
+    private Func<Hit, Value> SourceOf(IndexField field, bool isLoaded)
+    {
+        var isSortable = field.Is(FieldOptions.Sortable);
+        var isIndexed = field.Kind == FieldKind.Numeric ? isSortable || !field.Is(FieldOptions.NoIndex) : field.HasTerms && isSortable;
+        var isExact = !IsJson && (field.Kind == FieldKind.Numeric || field.Is(FieldOptions.Unf));
+        if (isIndexed && (isExact || !isLoaded)) return hit => GetIndexed(hit, field);
+        if (IsJson || field.Kind != FieldKind.Numeric) return hit => Get(hit, field.Path);
+        return hit => Get(hit, field.Path) is var text && run.NumberOf(text) is { } number ? Value.Of(number) : text;
+    }
+
+    private Value GetIndexed(Hit hit, IndexField field)
+    {
+        // The values of all earlier fields are skipped.
+        if (!run.Budget.Scan(field.Ordinal) || !new DocumentRecord(hit.Record.Span).TryGet(field, out var value)) return default;
+        if (!field.HasTerms) return Value.Of(SortedSetValue.ScoreOf(IndexContent.NumberIn(value)));
+        return run.NewText(field.Is(FieldOptions.Unf) || !value.Contains((byte)0xC0) ? value : Terms.TextOf(value));
+    }
+
+    private Value Get(Hit hit, DocumentPath path)
+    {
+        _document ??= reader.Load(hit.Key);
+        if (path.Json is not null) return Get(new JsonTree(_document.Elements, run.Budget), path.Json);
+        return run.Budget.Scan(path.Text.Length) && DocumentParts.TryGet(_document, path, listsMatches: false, run.Budget, out var value)
+            && run.Budget.Allocate(Value.Bytes) ? Value.Of(value!.Value.ToArray()) : default;
+    }
+
+    /// <summary>If all matches are shown, the steps work with the first, or with its first element.</summary>
+    private Value Get(JsonTree tree, JsonPath path)
+    {
+        var matches = JsonPathEvaluator.Select(tree, path);
+        if (matches.Count == 0) return default;
+        if (!listsMatches) return ValueOf(tree, matches[0]);
+        using var text = new JsonBuffer(run.Budget);
+        new JsonFormatter(tree, text).Write(matches);
+        var first = matches[0].Kind == JsonKind.Array ? tree.FindElement(matches[0], 0) ?? matches[0] : matches[0];
+        return ValueOf(tree, first) with { Shown = text.Written.ToArray() };
+    }
+
+    private Value ValueOf(JsonTree tree, in JsonNode node)
+    {
+        if (node.Kind == JsonKind.Null) return Value.Null;
+        if (node.Kind == JsonKind.Boolean) return Value.Of(node.Text[0] == 't');
+        if (node.Kind == JsonKind.Number) return run.Budget.Visit(JsonNumber.Cost) ? Value.Of(node.Number.Real) : default;
+        if (node.Kind == JsonKind.String) return run.NewText(JsonString.ContentOf(node.Text, run.Budget));
+        using var text = new JsonBuffer(run.Budget);
+        new JsonFormatter(tree, text).Write(node);
+        return Value.Of(text.Written.ToArray());
+    }
+
+    private Value AllFieldsOf(Hit hit)
+    {
+        var fields = new List<NamedValue>();
+        DocumentParts.AddAll(_document ??= reader.Load(hit.Key), listsMatches: false, run.Budget, fields);
+        if (!run.Budget.Allocate(4L * Value.Bytes * fields.Count)) return default;
+        var pairs = new Value[2 * fields.Count];
+        for (var i = 0; i < fields.Count; i++)
+            (pairs[2 * i], pairs[(2 * i) + 1]) = (Value.Of(fields[i].Name.ToArray()), Value.Of(fields[i].Value!.Value.ToArray()));
+        return Value.Of(ValueKind.Map, pairs);
+    }
+}

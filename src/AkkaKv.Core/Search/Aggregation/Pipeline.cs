@@ -1,0 +1,110 @@
+using System.Text;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Search.Expressions;
+
+namespace AkkaKv.Core.Search.Aggregation;
+
+/// <summary>
+/// Collects the steps of an aggregation, and resolves the names in them. A name that cannot be resolved fails the run, and the steps must
+/// then not be used.
+/// </summary>
+internal sealed class Pipeline(DocumentRows documents, QueryOptions options, PipelineRun run) : IExpressionScope
+{
+    /// <summary>The most steps. Each is a level of recursion when a row is taken, and may nest lists more deeply.</summary>
+    public const int StepsMax = 256;
+
+    /// <summary>As in Redis, this many rows remain of a SORTBY that has neither MAX nor LIMIT.</summary>
+    private const int DefaultSortCount = 10;
+
+    private readonly List<IStep> _steps = [];
+
+    /// <summary>True if a FILTER follows the last GROUPBY, so that the number of rows is known only when all have been taken.</summary>
+    private bool _isFiltered;
+
+    /// <summary>The columns after the steps so far.</summary>
+    public Columns Columns { get; private set; } = documents.Columns;
+
+    private bool IsGrouped => Columns != documents.Columns;
+
+    public int? FindProperty(ReadOnlySpan<byte> name) =>
+        Columns.Find(name) ?? (IsGrouped ? null : documents.TryAdd(name.ToArray(), mayLoad: false));
+
+    public byte[]? FindParameter(ReadOnlySpan<byte> name) => options.Parameters.GetValueOrDefault(Encoding.Latin1.GetString(name));
+
+    /// <summary>Returns the column of a property that a step or a reducer names.</summary>
+    public int ColumnOf(byte[] name)
+    {
+        var column = Columns.Find(name) ?? (IsGrouped ? null : documents.TryAdd(name, mayLoad: true));
+        if (column is null) run.Fail($"Property `{Errors.Quote(name)}` not loaded nor in {(IsGrouped ? "pipeline" : "schema")}");
+        return column ?? 0;
+    }
+
+    public RowOrder OrderOf(List<(byte[] Name, bool IsDescending)> keys) =>
+        new([.. keys.Select(key => (ColumnOf(key.Name), key.IsDescending))]);
+
+    /// <param name="properties">Null for all.</param>
+    public void Load(List<(byte[] Identifier, byte[] Name)>? properties)
+    {
+        if (IsGrouped) run.Fail("LOAD cannot be applied after GROUPBY");
+        if (properties is null) documents.LoadAll();
+        foreach (var (identifier, name) in (properties ?? []).TakeWhile(_ => !run.IsStopped)) documents.Load(identifier, name);
+    }
+
+    public void Apply(byte[] expression, byte[] name) => _steps.Add(new ApplyStep(Parse(expression), Columns.Add(name)));
+
+    public void Filter(byte[] condition)
+    {
+        _steps.Add(new FilterStep(Parse(condition)));
+        _isFiltered = true;
+    }
+
+    /// <summary>As in Redis, a LIMIT right before a SORTBY applies to the sorted rows.</summary>
+    public void Sort(RowOrder order, long? countMax)
+    {
+        var isLimited = _steps is [.., LimitStep] and not [.., SortStep, LimitStep];
+        _steps.Insert(_steps.Count - (isLimited ? 1 : 0), new SortStep(order) { CountMax = countMax });
+    }
+
+    public void Limit(RowRange range) => _steps.Add(new LimitStep(range, readsAll: _isFiltered));
+
+    public void Group(List<byte[]> keys, List<(byte[] Name, Reducer Reducer)> reducers)
+    {
+        var output = new Columns(run);
+        foreach (var name in keys.Concat(reducers.Select(static one => one.Name)))
+        {
+            if (output.Find(name) is not null) run.Fail($"Property `{Errors.Quote(name)}` specified more than once");
+            output.Add(name);
+        }
+
+        _steps.Add(new GroupStep([.. keys.Select(ColumnOf)], [.. reducers.Select(static one => one.Reducer)], output));
+        (Columns, _isFiltered) = (output, false);
+    }
+
+    /// <summary>Passes rows through all steps.</summary>
+    /// <param name="isPaged">True if the client reads the result through a cursor, and so wants all sorted rows.</param>
+    public IEnumerable<Value[]> Transform(IEnumerable<Value[]> rows, bool isPaged)
+    {
+        for (var i = 0; i < _steps.Count; i++)
+        {
+            if (_steps[i] is SortStep sort) Bound(sort, _steps[(i + 1)..], isPaged);
+            rows = _steps[i].Transform(rows, run);
+        }
+
+        return rows;
+    }
+
+    /// <summary>Lets a sort keep only the rows that the later steps use.</summary>
+    private static void Bound(SortStep sort, List<IStep> later, bool isPaged)
+    {
+        if (later.Find(static step => step is not ApplyStep) is LimitStep limit)
+            sort.CountMax = Math.Min(sort.CountMax ?? long.MaxValue, limit.Range.End);
+        else if (!isPaged && later.TrueForAll(static step => step is ApplyStep or FilterStep))
+            sort.CountMax ??= DefaultSortCount;
+    }
+
+    private Expression Parse(byte[] text)
+    {
+        run.Fail(ExpressionParser.Parse(text, this, run.Budget, out var expression));
+        return expression;
+    }
+}

@@ -1,0 +1,55 @@
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Cursors;
+
+/// <summary>The FT.CURSOR subcommands. The id alone names a cursor, which outlives its index.</summary>
+internal static class CursorCommands
+{
+    private const CommandFlags Flags = CommandFlags.NoScript | CommandFlags.NoMulti;
+
+    public static readonly LocalCommand[] Commands =
+    [
+        new(SearchCommand.GroupName, "FT.CURSOR|READ index cursor [COUNT size]", "Returns the next rows of an aggregation.", Flags, Read,
+            isSlow: static (_, _) => true) { Categories = Categories.Search | Categories.Read },
+        new(SearchCommand.GroupName, "FT.CURSOR|DEL index cursor", "Deletes the cursor of an aggregation.", Flags, Delete)
+        {
+            Categories = Categories.Search | Categories.Read,
+        },
+    ];
+
+    /// <summary>Writes the reply of FT.AGGREGATE with WITHCURSOR.</summary>
+    public static void Open(CommandContext context, AggregateCursor cursor)
+    {
+        if (context.Gateway.Cursors.Open(cursor, context.Client.User!, context.Gateway.Now, out var page) is { } error)
+            context.Replies.Error(error);
+        else
+            page.Write(context.Replies);
+    }
+
+    private static void Read(CommandContext context, RequestArguments arguments)
+    {
+        var reader = new ArgumentReader(arguments, first: 4);
+        long? count = reader.TryTake("COUNT"u8) ? reader.TakeInteger(1, long.MaxValue) : null;
+        if (reader.Left > 0)
+            reader.RejectNext();
+        var (cursors, user, id) = (context.Gateway.Cursors, context.Client.User!, IdIn(arguments));
+        if (reader.Error is null && cursors.Read(id, user, count, context.Gateway.Now) is { } page)
+            page.Write(context.Replies);
+        else
+            context.Replies.Error(reader.Error ?? $"Cursor not found, id: {Errors.Quote(arguments[3])}");
+
+        // The client gets an error instead of this row, and must not continue without it.
+        if (context.IsLocalReplyTooLarge)
+            cursors.Delete(id, user, context.Gateway.Now);
+    }
+
+    private static void Delete(CommandContext context, RequestArguments arguments) => context.ReplyOkOrError(
+        context.Gateway.Cursors.Delete(IdIn(arguments), context.Client.User!, context.Gateway.Now) ? null : "Cursor does not exist");
+
+    private static long IdIn(RequestArguments arguments) => RespNumber.TryParse(arguments[3], out var id) ? id : 0;
+}

@@ -1,0 +1,128 @@
+using System.Security.Cryptography;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Gateway.Cursors;
+
+/// <summary>The open cursors of FT.AGGREGATE at this server. They are not replicated. Callable from any thread.</summary>
+/// <param name="bytesMax">Returns the current limit of their memory.</param>
+internal sealed class CursorTable(Func<long> bytesMax)
+{
+    public const int CursorsMax = 4096;
+
+    /// <summary>A page ends before it exceeds this size, so that its reply needs no permit for large reads.</summary>
+    public const int PageBytesMax = 1024 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<long, Entry> _open = [];
+    private long _bytes;
+
+    public int Count
+    {
+        get
+        {
+            lock (_lock)
+                return _open.Count;
+        }
+    }
+
+    /// <summary>Takes the first page of a result, and keeps the rest. Returns the error if there is no room; otherwise null.</summary>
+    public string? Open(AggregateCursor cursor, User user, long now, out CursorPage page)
+    {
+        var (result, limit) = (cursor.Result, bytesMax());
+        page = new CursorPage(result, ..result.EndOfPage(0, cursor.Options.Count, PageBytesMax), Id: 0);
+        if (page.Rows.End.Value == result.Count)
+            return null;
+        lock (_lock)
+        {
+            if (_open.Count == CursorsMax)
+                return $"ERR this server already has {CursorsMax} open cursors; read them to the end, or delete them with FT.CURSOR DEL";
+            if (_bytes + result.MemoryBytes > limit)
+            {
+                return $"ERR a cursor of {result.MemoryBytes} bytes does not fit beside {_bytes} bytes of open cursors, because their "
+                    + $"limit is {limit}; select less, delete cursors, or raise max-command-memory";
+            }
+
+            // Some clients keep the id in 32 bits. It is random, so that one from another server or an earlier run is not found.
+            var entry = new Entry(cursor, user.Name) { Next = page.Rows.End.Value, UsedAt = now };
+            do
+                page = page with { Id = RandomNumberGenerator.GetInt32(1, int.MaxValue) };
+            while (!_open.TryAdd(page.Id, entry));
+            _bytes += result.MemoryBytes;
+            return null;
+        }
+    }
+
+    /// <summary>Takes the next page, and deletes the cursor after the last. Returns null if the user has no such cursor.</summary>
+    /// <param name="count">The most rows; null for as many as before.</param>
+    public CursorPage? Read(long id, User user, long? count, long now)
+    {
+        lock (_lock)
+        {
+            if (Find(id, user, now) is not { Cursor.Result: var result } entry)
+                return null;
+            (entry.Count, entry.UsedAt) = (count ?? entry.Count, now);
+            var rows = entry.Next..(entry.Next = result.EndOfPage(entry.Next, entry.Count, PageBytesMax));
+            return new CursorPage(result, rows, entry.Next == result.Count && Remove(id) ? 0 : id);
+        }
+    }
+
+    /// <summary>Returns false if the user has no such cursor.</summary>
+    public bool Delete(long id, User user, long now)
+    {
+        lock (_lock)
+            return Find(id, user, now) is not null && Remove(id);
+    }
+
+    /// <summary>Deletes the cursors that have been idle for too long.</summary>
+    public void Expire(long now)
+    {
+        lock (_lock)
+        {
+            foreach (var (id, entry) in _open)
+            {
+                if (entry.IsExpired(now))
+                    Remove(id);
+            }
+        }
+    }
+
+    /// <summary>The user's permissions may have changed since the aggregation.</summary>
+    private Entry? Find(long id, User user, long now) =>
+        _open.TryGetValue(id, out var entry) && !entry.IsExpired(now) && entry.UserName == user.Name
+        && (user.IsUnrestricted || entry.Cursor.Prefixes.All(prefix => user.MayReadAll(prefix)))
+            ? entry
+            : null;
+
+    private bool Remove(long id)
+    {
+        var isRemoved = _open.Remove(id, out var entry);
+        _bytes -= entry?.Cursor.Result.MemoryBytes ?? 0;
+        return isRemoved;
+    }
+
+    private sealed record Entry(AggregateCursor Cursor, string UserName)
+    {
+        /// <summary>The index of the next row.</summary>
+        public int Next { get; set; }
+
+        public long Count { get; set; } = Cursor.Options.Count;
+
+        public long UsedAt { get; set; }
+
+        public bool IsExpired(long now) => now - UsedAt > Cursor.Options.IdleMilliseconds;
+    }
+}
+
+/// <summary>The rows of one reply.</summary>
+/// <param name="Id">The cursor that has the later rows; 0 if there are none.</param>
+internal readonly record struct CursorPage(AggregateResult Result, Range Rows, long Id)
+{
+    public void Write(ReplyWriter reply)
+    {
+        reply.Array(2);
+        Result.Write(reply, Rows);
+        reply.Integer(Id);
+    }
+}
