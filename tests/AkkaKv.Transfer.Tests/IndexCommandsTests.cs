@@ -18,6 +18,7 @@ public sealed class IndexCommandsTests
 
     private static readonly string[] IndexOptionTexts =
     [
+        "FILTER @__key>'k'",
         "PREFIX 1 ?", "PREFIX 3 ?  ?", "LANGUAGE German", "SCORE 0.1", "SCORE 0", "LANGUAGE_FIELD ?", "SCORE_FIELD ?", "PAYLOAD_FIELD ?",
         "STOPWORDS 0", "STOPWORDS 3 ? ? a\0b", "NOFREQS", "NOFIELDS", "NOOFFSETS", "NOHL", "MAXTEXTFIELDS", "SKIPINITIALSCAN",
     ];

@@ -22,7 +22,7 @@ public sealed class SearchTranslatorTests : IDisposable
     [InlineData("FT._DROPIFX i KEEPDOCS", "FT.DROPINDEX i")]
     [InlineData("FT._ALIASADDIFNX a i; FT._ALIASDELIFX a; FT._ALIASDELIFX a", "FT.ALIASUPDATE a i; FT.ALIASDEL a")]
     [InlineData("FT._ALTERIFNX i SCHEMA ADD g GEOSHAPE; FT.ALIASUPDATE b i", "FT.DROPINDEX i", "'i' was left out: GEOSHAPE is not")]
-    [InlineData("FT.CREATE j FILTER @n SCHEMA n NUMERIC; FT.ALIASUPDATE a j; FT.DROPINDEX j", "FT.ALIASDEL a", "'j' was left out: FILTER")]
+    [InlineData("FT.CREATE j TEMPORARY 9 SCHEMA n NUMERIC; FT.ALIASUPDATE a j; FT.DROPINDEX j", "FT.ALIASDEL a", "'j' was left out: TEMP")]
     [InlineData("FT.CREATE j TEMPORARY 9 SCHEMA n NUMERIC; FT.ALTER j SCHEMA ADD t TAG", "", "'j' was left out: TEMPORARY")]
     [InlineData("FT.CREATE j LANGUAGE chinese SCHEMA t TEXT", "", "'chinese' is not supported")]
     [InlineData("FT.CREATE j ON JSON SCHEMA $[?(@=~'a{3000}')] TAG $[?(@=~'b{3000}')] TAG", "", "paths of the index are too large")]
@@ -54,7 +54,7 @@ public sealed class SearchTranslatorTests : IDisposable
     }
 
     [Theory]
-    [InlineData("FT.CREATE j FILTER 1 SCHEMA n NUMERIC; FT.DROPINDEX j DD", "deletes the documents of index 'j'")]
+    [InlineData("FT.CREATE j TEMPORARY 9 SCHEMA n NUMERIC; FT.DROPINDEX j DD", "deletes the documents of index 'j'")]
     [InlineData("FT.ALIASADD a", "wrong number of arguments")]
     public void Change_with_an_unknown_effect_fails_the_import(string commands, string message) =>
         Assert.Contains(message, Assert.Throws<IOException>(() => Translate(commands)).Message, StringComparison.Ordinal);

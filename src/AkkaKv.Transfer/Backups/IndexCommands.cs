@@ -46,6 +46,8 @@ internal static class IndexCommands
         options.AddRange(["LANGUAGE", definition.Language, "SCORE", definition.Score]);
         if (definition.LanguageField is { } language)
             options.AddRange(["LANGUAGE_FIELD", language.Text]);
+        if (definition.FilterText is { } filter)
+            options.AddRange(["FILTER", filter]);
         if (definition.ScoreField is { } score)
             options.AddRange(["SCORE_FIELD", score.Text]);
         if (definition.PayloadField is { } payload)

@@ -102,6 +102,10 @@ public sealed class TextSearchTests
     public void Best_match_comes_first(string query, string keys) => Assert.Equal(keys, _store.Keys(query));
 
     [Fact]
+    public void Aggregation_can_use_the_scores() => Assert.Equal(
+        "[2, [__score, 3], [__score, 1]]", _store.Read("FT.AGGREGATE i rain ADDSCORES SCORER DISMAX SORTBY 2 @__score DESC"));
+
+    [Fact]
     public void Own_score_of_a_document_multiplies_that_of_its_words()
     {
         var store = new SearchStore("FT.CREATE i SCORE 0.5 SCORE_FIELD s SCHEMA w TEXT", "HSET a w x s 0.25", "HSET b w x s 1", "HSET c w x s -");

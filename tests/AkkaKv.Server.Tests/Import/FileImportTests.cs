@@ -212,11 +212,11 @@ public sealed class FileImportTests(ImportTarget target) : IDisposable
     {
         var commands = Requests(
             "HSET a:1 n 1", "HSET b:1 n 2", "FT._CREATEIFNX a PREFIX 1 a: SCHEMA n NUMERIC", "_FT._CREATEIFNX all SCHEMA n NUMERIC",
-            "FT._CREATEIFNX filtered FILTER @n>1 SCHEMA n NUMERIC", "FT._ALIASADDIFNX name all", "FT.DROP a", "HSET a:2 n 3");
+            "FT._CREATEIFNX brief TEMPORARY 9 SCHEMA n NUMERIC", "FT._ALIASADDIFNX name all", "FT.DROP a", "HSET a:2 n 3");
 
         var output = target.AssertImports(import => import.ImportFiles(Write("search.aof", commands)));
 
-        Assert.Contains("Index 'filtered' was left out: FILTER is not supported.", output);
+        Assert.Contains("Index 'brief' was left out: TEMPORARY is not supported.", output);
         Assert.Equal("[all]", target.Call("FT._LIST"));
         Assert.Equal("[2, b:1, a:2]", target.Call("EVAL return(redis.call('FT.SEARCH','name','*','NOCONTENT','SORTBY','n')) 0"));
     }

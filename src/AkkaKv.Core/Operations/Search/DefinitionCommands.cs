@@ -62,9 +62,9 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
 
 internal sealed class FtCreate() : DefinitionCommand(
     640,
-    "FT.CREATE index [ON HASH|JSON] [PREFIX count prefix [prefix ...]] [LANGUAGE language] [LANGUAGE_FIELD field] [SCORE score] "
-        + "[SCORE_FIELD field] [PAYLOAD_FIELD field] [STOPWORDS count [stopword ...]] SCHEMA field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR "
-        + "[option ...]",
+    "FT.CREATE index [ON HASH|JSON] [PREFIX count prefix [prefix ...]] [FILTER expression] [LANGUAGE language] [LANGUAGE_FIELD field] "
+        + "[SCORE score] [SCORE_FIELD field] [PAYLOAD_FIELD field] [STOPWORDS count [stopword ...]] "
+        + "SCHEMA field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR [option ...]",
     "Creates an index on hashes or JSON documents.", CommandFlags.DenyOutOfMemory)
 {
     protected override string? Execute(ref Execution x, WorkBudget budget)

@@ -26,7 +26,8 @@ internal static class DefinitionReply
     {
         List<(string Name, byte[]? Value)> options =
         [
-            ("default_language", definition.Language == "english" ? null : Encoding.ASCII.GetBytes(definition.Language)),
+            ("filter", definition.FilterText),
+            ("default_language", definition.Language == IndexDefinition.English ? null : Encoding.ASCII.GetBytes(definition.Language)),
             ("language_field", definition.LanguageField?.Text),
             ("score_field", definition.ScoreField?.Text),
             ("payload_field", definition.PayloadField?.Text),

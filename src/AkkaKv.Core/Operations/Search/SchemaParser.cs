@@ -11,7 +11,8 @@ internal static class SchemaParser
     /// <summary>The longest encoded definition, and so the most that its names and stop words can have.</summary>
     public const int BytesMax = 256 * 1024;
 
-    private const double WeightMax = 1e12;
+    /// <summary>The largest WEIGHT or EPSILON.</summary>
+    private const double FactorMax = 1e12;
 
     /// <summary>The languages that Redis accepts, without Chinese, which needs a dictionary to find its words.</summary>
     private static readonly string[] Languages =
@@ -58,6 +59,7 @@ internal static class SchemaParser
             fields.Add(field);
         }
 
+        reader.Fail(DocumentFilter.Parse(definition, budget, out _));
         return definition;
     }
 
@@ -83,13 +85,14 @@ internal static class SchemaParser
         if (reader.TryTake("ON"u8))
             return definition with { KeyType = reader.Take<KeyType>() == KeyType.Json ? ItemType.Json : ItemType.Hash };
         if (reader.TryTake("PREFIX"u8)) return definition with { Prefixes = ReadPrefixes(ref reader) };
+        if (reader.TryTake("FILTER"u8)) return definition with { FilterText = reader.Take().ToArray() };
         if (reader.TryTake("LANGUAGE"u8)) return definition with { Language = ReadLanguage(ref reader) };
         if (reader.TryTake("SCORE"u8)) return definition with { Score = reader.TakeNumber(0, 1) };
         if (reader.TryTake("STOPWORDS"u8))
             return definition with { StopWords = new StopWords(ToList(reader.TakeList()).Select(static word => Terms.Of(word))) };
         if (reader.TryTake("ASYNC"u8)) return definition;
         if (reader.TryTake("INDEXALL"u8)) reader.Take();
-        else if (reader.TryTake("FILTER"u8) || reader.TryTake("TEMPORARY"u8)) reader.RejectFeature();
+        else if (reader.TryTake("TEMPORARY"u8)) reader.RejectFeature();
         else if (reader.Left == 0) reader.Fail("No schema found");
         else reader.RejectNext();
         return definition;
@@ -154,7 +157,7 @@ internal static class SchemaParser
         }
 
         if (field.Kind != FieldKind.Text) return null;
-        if (reader.TryTake("WEIGHT"u8)) return field with { Weight = reader.TakeNumber(0, WeightMax) };
+        if (reader.TryTake("WEIGHT"u8)) return field with { Weight = reader.TakeNumber(0, FactorMax) };
         if (!reader.TryTake("PHONETIC"u8)) return null;
         var matcher = Errors.Quote(reader.Take());
         if (!PhoneticMatchers.Contains(matcher)) reader.Reject($"expected one of {string.Join(", ", PhoneticMatchers)}");
@@ -194,7 +197,7 @@ internal static class SchemaParser
         if (options.TryTake("M"u8)) return format with { Links = (int)options.TakeInteger(2, VectorFormat.LinksMax) };
         if (options.TryTake("EF_CONSTRUCTION"u8)) return format with { EfConstruction = (int)options.TakeInteger(1, int.MaxValue) };
         if (options.TryTake("EF_RUNTIME"u8)) return format with { EfRuntime = (int)options.TakeInteger(1, int.MaxValue) };
-        if (options.TryTake("EPSILON"u8)) return format with { Epsilon = options.TakeNumber(0, WeightMax) };
+        if (options.TryTake("EPSILON"u8)) return format with { Epsilon = options.TakeNumber(0, FactorMax) };
         options.RejectNext();
         return format;
     }

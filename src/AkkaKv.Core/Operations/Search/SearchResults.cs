@@ -154,8 +154,7 @@ internal sealed class SearchResults
     {
         var perRow = 1 + (_options.WithScores ? 1 : 0) + (_options.WithPayloads ? 1 : 0) + (_options.WithSortKeys ? 1 : 0)
             + (_options.HasContent ? 1 : 0);
-        reply.Array(1 + (perRow * rows.Count));
-        reply.Integer(total);
+        ResultEnvelope.BeginResp2(reply, total, perRow * rows.Count);
         foreach (var (hit, score, payload, fields) in rows)
         {
             reply.Bulk(hit.Key);
@@ -169,16 +168,9 @@ internal sealed class SearchResults
 
     private void WriteResp3(ReplyWriter reply, int total, List<Row> rows)
     {
-        reply.Map(5);
-        reply.Bulk("attributes"u8);
-        reply.Array(0);
-        reply.Field("format", "STRING");
-        reply.Bulk("results"u8);
-        reply.Array(rows.Count);
+        ResultEnvelope.BeginResp3(reply, rows.Count);
         foreach (var row in rows) WriteResp3(reply, row);
-        reply.Field("total_results", total);
-        reply.Bulk("warning"u8);
-        reply.Array(0);
+        ResultEnvelope.EndResp3(reply, total);
     }
 
     private void WriteResp3(ReplyWriter reply, Row row)

@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Operations.Json;
 using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -75,7 +74,7 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
         }
     }
 
-    private static bool IsKey(byte[] name) => name.AsSpan().SequenceEqual("__key"u8);
+    private static bool IsKey(byte[] name) => name.AsSpan().SequenceEqual(DocumentProperties.KeyName);
 
     private IndexField? FindField(byte[] name) =>
         run.Budget.Visit(reader.Definition.Fields.Count) ? reader.Definition.FindField(name) : null;
@@ -108,36 +107,8 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
         return run.NewText(field.Is(FieldOptions.Unf) || !value.Contains((byte)0xC0) ? value : Terms.TextOf(value));
     }
 
-    private Value Get(Hit hit, DocumentPath path)
-    {
-        _document ??= reader.Load(hit.Key);
-        if (path.Json is not null) return Get(new JsonTree(_document.Elements, run.Budget), path.Json);
-        return run.Budget.Scan(path.Text.Length) && DocumentParts.TryGet(_document, path, listsMatches: false, run.Budget, out var value)
-            && run.Budget.Allocate(Value.Bytes) ? Value.Of(value!.Value.ToArray()) : default;
-    }
-
-    /// <summary>If all matches are shown, the steps work with the first, or with its first element.</summary>
-    private Value Get(JsonTree tree, JsonPath path)
-    {
-        var matches = JsonPathEvaluator.Select(tree, path);
-        if (matches.Count == 0) return default;
-        if (!listsMatches) return ValueOf(tree, matches[0]);
-        using var text = new JsonBuffer(run.Budget);
-        new JsonFormatter(tree, text).Write(matches);
-        var first = matches[0].Kind == JsonKind.Array ? tree.FindElement(matches[0], 0) ?? matches[0] : matches[0];
-        return ValueOf(tree, first) with { Shown = text.Written.ToArray() };
-    }
-
-    private Value ValueOf(JsonTree tree, in JsonNode node)
-    {
-        if (node.Kind == JsonKind.Null) return Value.Null;
-        if (node.Kind == JsonKind.Boolean) return Value.Of(node.Text[0] == 't');
-        if (node.Kind == JsonKind.Number) return run.Budget.Visit(JsonNumber.Cost) ? Value.Of(node.Number.Real) : default;
-        if (node.Kind == JsonKind.String) return run.NewText(JsonString.ContentOf(node.Text, run.Budget));
-        using var text = new JsonBuffer(run.Budget);
-        new JsonFormatter(tree, text).Write(node);
-        return Value.Of(text.Written.ToArray());
-    }
+    private Value Get(Hit hit, DocumentPath path) =>
+        DocumentProperties.ValueOf(_document ??= reader.Load(hit.Key), path, listsMatches, run);
 
     private Value AllFieldsOf(Hit hit)
     {

@@ -30,6 +30,7 @@ internal ref struct DefinitionCodec
         output.WriteVarint(Version);
         output.WriteVarint(definition.KeyType == ItemType.Json ? 1 : 0);
         Write(output, definition.Prefixes);
+        Write(output, definition.FilterText is null ? [] : [definition.FilterText]);
         output.WriteVarint((long)definition.Options);
         output.WriteCounted(Encoding.ASCII.GetBytes(definition.Language));
         output.WriteVarint(BitConverter.DoubleToInt64Bits(definition.Score));
@@ -53,6 +54,7 @@ internal ref struct DefinitionCodec
         {
             KeyType = keyType,
             Prefixes = codec.TakeList(),
+            FilterText = codec.TakeNumber(1) == 0 ? null : codec.TakeBytes(),
             Options = (IndexOptions)codec.TakeNumber(((int)IndexOptions.SkipInitialScan * 2) - 1),
             Language = Encoding.ASCII.GetString(codec.TakeBytes()),
             Score = codec.TakeDouble(),
@@ -62,7 +64,8 @@ internal ref struct DefinitionCodec
             StopWords = codec.TakeNumber(1) == 0 ? StopWords.Default : new StopWords(codec.TakeList()),
             Fields = codec.TakeFields(keyType),
         };
-        return codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0 ? null : definition;
+        if (codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0) return null;
+        return DocumentFilter.Parse(definition, WorkBudget.Unlimited(), out var filter) is null ? definition with { Filter = filter } : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<byte[]> strings)

@@ -29,6 +29,12 @@ internal sealed record IndexDefinition
     /// <summary>At least one prefix, which may be empty.</summary>
     public IReadOnlyList<byte[]> Prefixes { get; init; } = [[]];
 
+    /// <summary>The expression of FILTER; null if there is none.</summary>
+    public byte[]? FilterText { get; init; }
+
+    /// <summary>The parsed <see cref="FilterText"/>, which only <see cref="DefinitionCodec.Decode"/> sets.</summary>
+    public DocumentFilter? Filter { get; init; }
+
     public IndexOptions Options { get; init; }
 
     /// <summary>The language of the text, in lower case.</summary>

@@ -45,7 +45,7 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         var failure = after is null ? null : _after.Read(content.Definition, after);
         if (failure is not null) work -= writer.Put(IndexTree.Failures, NameTree.KeyOf(document.Key, []), Encoding.UTF8.GetBytes(failure));
         work -= UpdateFieldExpiry(document.Key, before?.Times?.Soonest, after?.Times?.Soonest);
-        work -= UpdateDocument(_id == 0 ? null : before, failure is null ? after : null);
+        work -= UpdateDocument(_id == 0 ? null : before, failure is null && !_after.IsFilteredOut ? after : null);
         work -= _before.Work + _after.Work + DocumentCost;
         (_field, _change) = (-1, 0);
     }

@@ -27,6 +27,9 @@ internal sealed class DocumentValues
     /// <summary>The work of the last <see cref="Read"/>, in elements.</summary>
     public long Work { get; private set; }
 
+    /// <summary>True if the index's FILTER has left the last document out. That is no failure, but no field has values.</summary>
+    public bool IsFilteredOut { get; private set; }
+
     /// <summary>The number in the index's SCORE_FIELD; the index's own score if the document has none.</summary>
     public double Score { get; private set; }
 
@@ -56,8 +59,9 @@ internal sealed class DocumentValues
     {
         Clear();
         var budget = new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
-        string? problem = null;
-        for (var i = 0; i < definition.Fields.Count && problem is null; i++)
+        IsFilteredOut = isWanted is null && definition.Filter?.Accepts(document, budget) == false;
+        var problem = budget.IsExhausted ? "the FILTER needs too much work" : null;
+        for (var i = 0; i < definition.Fields.Count && problem is null && !IsFilteredOut; i++)
         {
             var field = definition.Fields[i];
             var isPresent = false;

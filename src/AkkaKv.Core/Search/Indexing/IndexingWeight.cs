@@ -15,18 +15,21 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     /// <summary>A write is not charged for this many indexes that have up to 32 different fields each.</summary>
     private const int FreeIndexes = 4;
 
+    /// <summary>A filter can read a value this often in the time in which a field indexes it.</summary>
+    private const int FilterReadsPerField = 2;
+
     /// <summary>A path with <c>..</c> or repeated selectors counts as reading a value at most this often.</summary>
     private const int ReadsMax = 1024;
 
     /// <summary>Looking for a field in a document takes as long as indexing this many bytes.</summary>
     private const int FieldBytes = 8;
 
-    private readonly long _documentBytes = FieldBytes * definition.Fields.Count;
+    private readonly long _documentBytes = (FieldBytes * definition.Fields.Count) + (4 * (definition.FilterText?.Length ?? 0));
 
     /// <summary>How often the fields read the part of a document that they read most.</summary>
     private readonly int _overlap = definition.Fields
         .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
-        .Select(static part => part.Value).Append(1).Max();
+        .Select(static part => part.Value).Append(1).Max() + ((definition.Filter?.Reads ?? 0) / FilterReadsPerField);
 
     /// <summary>Returns the elements that a write is charged for its indexes, so that a short script cannot cause hours of work.</summary>
     /// <param name="weight">The weight of the document in all its indexes, with <see cref="UpdateBytes"/> for each.</param>

@@ -30,12 +30,11 @@ internal static class ReportedIndex
         if (info.IsError)
             throw new NotSupportedException($"the source refused FT.INFO: {info.Text}");
         var keys = Require(info, "index_definition");
-        if (Find(keys, "filter") is { IsNull: false, Bytes.IsEmpty: false })
-            throw new NotSupportedException("FILTER is not supported");
         return new IndexDefinition
         {
             KeyType = Require(keys, "key_type").Text == "JSON" ? ItemType.Json : ItemType.Hash,
             Prefixes = BytesOf(Require(keys, "prefixes")),
+            FilterText = Find(keys, "filter") is { IsNull: false, Bytes.IsEmpty: false } filter ? filter.Bytes.ToArray() : null,
             Options = Require(info, "index_options").Items.Aggregate(IndexOptions.None, (all, one) => all | Parse<IndexOptions>(one)),
             Language = Find(keys, "default_language")?.Text ?? "english",
             Score = NumberOf(keys, "default_score") ?? 1,

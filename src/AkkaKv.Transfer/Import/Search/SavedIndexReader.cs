@@ -167,12 +167,11 @@ internal ref struct SavedIndexReader
         if (!keyType.AsSpan().SequenceEqual("JSON"u8) && !keyType.AsSpan().SequenceEqual("HASH"u8))
             _fields.Fail();
         var prefixes = ReadList(isTerminated: true);
-        if (ReadOptionalPath() is not null)
-            _unsupported = "FILTER";
         var definition = new IndexDefinition
         {
             KeyType = keyType is [(byte)'J', ..] ? ItemType.Json : ItemType.Hash,
             Prefixes = prefixes,
+            FilterText = ReadOptionalPath()?.Text,
             LanguageField = ReadOptionalPath(),
             ScoreField = ReadOptionalPath(),
             PayloadField = ReadOptionalPath(),

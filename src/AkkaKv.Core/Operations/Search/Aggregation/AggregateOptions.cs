@@ -16,6 +16,8 @@ internal sealed class AggregateOptions
     /// <summary>Each adds a step. Their names are resolved after the query is parsed, which needs the last arguments.</summary>
     public List<Action<Pipeline>> Steps { get; } = [];
 
+    public bool AddsScores { get; private set; }
+
     /// <summary>Null without WITHCURSOR.</summary>
     public CursorOptions? Cursor { get; private set; }
 
@@ -52,7 +54,7 @@ internal sealed class AggregateOptions
         {
             if (TryReadStep(ref reader) is { } step) Steps.Add(step);
             else if (reader.TryTake("WITHCURSOR"u8)) ReadCursor(ref reader);
-            else if (reader.TryTake("ADDSCORES"u8)) reader.RejectFeature();
+            else if (reader.TryTake("ADDSCORES"u8)) AddsScores = true;
             else if (!TryReadCount(ref reader) && !Query.TryRead(ref reader, definition)) reader.RejectNext();
             if (Steps.Count > Pipeline.StepsMax) reader.Fail($"ERR an aggregation may have at most {Pipeline.StepsMax} steps");
         }

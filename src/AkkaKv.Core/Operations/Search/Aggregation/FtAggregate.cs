@@ -8,7 +8,7 @@ internal sealed class FtAggregate() : IndexQuery(
     "FT.AGGREGATE index query [VERBATIM] [LOAD count field [field ...]] [APPLY expression AS name] [FILTER expression] "
         + "[GROUPBY count property [property ...] [REDUCE function count argument [argument ...] [AS name]]] "
         + "[SORTBY count property [ASC|DESC] [MAX num]] [LIMIT offset num] [WITHCURSOR [COUNT size] [MAXIDLE milliseconds]] "
-        + "[PARAMS count name value [name value ...]] [DIALECT dialect]",
+        + "[ADDSCORES] [SCORER scorer] [PARAMS count name value [name value ...]] [DIALECT dialect]",
     "Groups, sorts and transforms the documents that match a query.")
 {
     protected override string? Read(ref Execution x, IndexReader reader)
@@ -24,6 +24,7 @@ internal sealed class FtAggregate() : IndexQuery(
         var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
         var documents = new DocumentRows(reader, run, listsMatches: options.Query.Dialect >= 3);
         foreach (var distances in query.Distances) documents.Add(distances.Name!, distances);
+        if (options.AddsScores) documents.Add("__score"u8.ToArray(), new Scores(reader, query.Filter, ids, options.Query));
         var pipeline = new Pipeline(documents, options.Query, run);
         foreach (var addStep in options.Steps.TakeWhile(_ => !run.IsStopped)) addStep(pipeline);
         if (run.IsStopped) return run.Error;

@@ -1,0 +1,39 @@
+namespace AkkaKv.Core.Tests.Search;
+
+public sealed class DocumentFilterTests
+{
+    [Fact]
+    public void Documents_enter_and_leave_the_index_as_they_pass_the_filter()
+    {
+        var store = new SearchStore(
+            "HSET a age 20", "HSET b age 9", "HSET c age old", "HSET d n invalid", "HSET _e age 30",
+            "FT.CREATE i FILTER `@age >= 18 && !startswith(@__key, '_')` SCHEMA n NUMERIC");
+        Assert.Equal("a", store.Keys("*"));
+        Assert.Matches("filter, @age >= 18.*hash_indexing_failures, 0", store.Read("FT.INFO i"));
+
+        store.Do("HINCRBY b age 10");
+        store.Do("RENAME _e e");
+        store.Do("HPEXPIRE a 5 FIELDS 1 age");
+        store.Log.Timestamp += 10;
+        store.Do("SET other 1");
+        Assert.Equal("b e", store.Keys("*"));
+
+        store.Log.Reload();
+        store.Settle();
+        store.Do("FT.DROPINDEX i DD");
+        Assert.Equal(("0", "2"), (store.Do("DEL b e"), store.Do("DEL c d")));
+    }
+
+    [Fact]
+    public void Filter_of_JSON_documents_names_fields_of_the_schema()
+    {
+        var store = new SearchStore(
+            "FT.CREATE i ON JSON FILTER `@kind == 'cat'` SCHEMA $.a.kind AS kind TAG", """JSON.SET a $ {"a":{"kind":"cat"}}""",
+            """JSON.SET b $ {"a":{"kind":"dog"}}""");
+
+        Assert.Equal("a", store.Keys("*"));
+        Assert.StartsWith("-Property `x` not loaded", store.Do("FT.CREATE j ON JSON FILTER @x SCHEMA $.n AS n NUMERIC"));
+        Assert.StartsWith("-Syntax error at offset 3", store.Do("FT.CREATE j FILTER @n> SCHEMA n NUMERIC"));
+        Assert.Contains("4096 bytes", store.Do($"FT.CREATE j FILTER {new string('1', 5000)} SCHEMA n NUMERIC"));
+    }
+}
