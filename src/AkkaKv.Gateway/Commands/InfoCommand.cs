@@ -31,7 +31,8 @@ internal static class InfoCommand
         ("Clients", Clients), ("Memory", Memory), ("Persistence", Persistence), ("Stats", StatisticsFields.WriteTotals),
         ("Replication", (_, text) => Replication(context, text)), ("CPU", Cpu), ("Modules", static (_, text) => Modules.WriteInfo(text)),
         ("Commandstats", StatisticsFields.WriteCommands), ("Errorstats", StatisticsFields.WriteErrors),
-        ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Akkakv", AkkaKv),
+        ("Latencystats", StatisticsFields.WriteLatencies), ("Cluster", Cluster), ("Keyspace", Keyspace), ("Search", Search),
+        ("Akkakv", AkkaKv),
     ]);
 
     /// <summary>Replies with those of the sections that the request selects.</summary>
@@ -59,7 +60,7 @@ internal static class InfoCommand
 
     private static bool IsWanted(RequestArguments arguments, string section)
     {
-        var isDefault = section is not ("Commandstats" or "Latencystats");
+        var isDefault = section is not ("Commandstats" or "Latencystats" or "Search");
         for (var i = 1; i < arguments.Count; i++)
         {
             if (Ascii.EqualsIgnoreCase(arguments[i], section) || arguments.Is(i, "ALL"u8) || arguments.Is(i, "EVERYTHING"u8)
@@ -179,6 +180,14 @@ internal static class InfoCommand
 
     private static void Cluster(GatewayContext gateway, StringBuilder text) =>
         Field(text, "cluster_enabled", gateway.Topology.IsClusterMode ? 1 : 0);
+
+    private static void Search(GatewayContext gateway, StringBuilder text)
+    {
+        var indexes = gateway.View.State.Indexes;
+        Field(text, "search_number_of_indexes", indexes.Catalog.All.Count);
+        Field(text, "search_used_memory_indexes", indexes.MemoryBytes);
+        Field(text, "search_global_total_user", gateway.Cursors.Count); // Redis's name for the open cursors.
+    }
 
     private static void Keyspace(GatewayContext gateway, StringBuilder text)
     {

@@ -10,12 +10,12 @@ public sealed class InfoSectionTests
         string[] headings =
         [
             "Server", "Clients", "Memory", "Persistence", "Stats", "Replication", "CPU", "Modules", "Commandstats", "Errorstats",
-            "Latencystats", "Cluster", "Keyspace", "Akkakv",
+            "Latencystats", "Cluster", "Keyspace", "Search", "Akkakv",
         ];
         using var fixture = new GatewayFixture();
         var client = fixture.Connect();
         Assert.Equal(headings, HeadingsOf(client, "all"));
-        Assert.Equal(headings.Except(["Commandstats", "Latencystats"]), HeadingsOf(client, "default"));
+        Assert.Equal(headings.Except(["Commandstats", "Latencystats", "Search"]), HeadingsOf(client, "default"));
         Assert.All(headings, heading => Assert.Equal([heading], HeadingsOf(client, heading.ToLowerInvariant())));
     }
 

@@ -32,7 +32,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
 
     private (Item? Definitions, KeyTable? Table) _source;
 
-    /// <summary>The indexes as of the last <see cref="Refresh"/>.</summary>
+    /// <summary>The indexes as of the last <see cref="Refresh"/>. Replaced, never modified, so any thread may read it.</summary>
     public IReadOnlyList<ListedIndex> All { get; private set; } = [];
 
     /// <summary>False in a state that has just been loaded. For any thread.</summary>
