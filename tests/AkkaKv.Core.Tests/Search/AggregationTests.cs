@@ -94,6 +94,17 @@ public sealed class AggregationTests
         string Sorted(string steps) => _store.Read($"FT.AGGREGATE i * SORTBY 1 @n {steps}");
     }
 
+    [Fact]
+    public void Documents_of_one_entry_are_in_the_order_of_their_keys()
+    {
+        string[] keys = ["k:b", "k:a-long-tie-2", "k:", "k:a-long-tie-1", "k:a\0", "k:a-long-tie", "k:a"];
+        _store.Log.Run(writer => Array.ForEach(keys, key => writer.Add(["HSET", key, "n", "1"])));
+
+        Assert.Equal(
+            $"[1, [k, [{string.Join(", ", keys.Order(StringComparer.Ordinal))}]]]",
+            _store.Read("FT.AGGREGATE i @n:[1,1] GROUPBY 0 REDUCE TOLIST 1 @__key AS k"));
+    }
+
     /// <summary>Each repetition doubles the size of a value, or multiplies the number of rows.</summary>
     [Theory]
     [InlineData("APPLY format('%s%s',@x,@x) AS x")]

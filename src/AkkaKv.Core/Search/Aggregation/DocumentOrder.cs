@@ -1,3 +1,5 @@
+using System.Buffers.Binary;
+
 namespace AkkaKv.Core.Search.Aggregation;
 
 /// <summary>
@@ -6,33 +8,62 @@ namespace AkkaKv.Core.Search.Aggregation;
 /// </summary>
 internal static class DocumentOrder
 {
-    private const int HitBytes = 64;
-    private const int HitCost = 2 * IndexReader.SortCost;
+    private const int DocumentBytes = 32;
+    private const int DocumentCost = 2 * IndexReader.SortCost;
 
     /// <param name="key">Null for the order of the last writes.</param>
-    public static IReadOnlyList<Hit> Sort(IndexReader reader, List<long> ids, ISortKey? key) =>
+    public static IEnumerable<Hit> Sort(IndexReader reader, List<long> ids, ISortKey? key) =>
         key is null ? ByVersion(reader, ids) : new Ranking(key, isDescending: false).Top(reader, ids, ids.Count);
 
     /// <summary>Gives the order of a <see cref="Ranking"/> without a key. For all documents, sorting numbers is much faster.</summary>
-    private static Hit[] ByVersion(IndexReader reader, List<long> ids)
+    private static IEnumerable<Hit> ByVersion(IndexReader reader, List<long> ids)
     {
-        var cost = IndexReader.CostOfVisiting(ids.Count, reader.Content.Documents.Count) + (HitCost * (long)ids.Count);
-        if (!reader.Budget.Visit(cost) || !reader.Budget.Allocate(HitBytes * (long)ids.Count)) return [];
-        var (hits, versions, documents) = (new Hit[ids.Count], new long[ids.Count], new IdCursor(reader.Content.Documents));
-        for (var i = 0; i < hits.Length; i++)
+        var cost = IndexReader.CostOfVisiting(ids.Count, reader.Content.Documents.Count) + (DocumentCost * (long)ids.Count);
+        if (!reader.Budget.Visit(cost) || !reader.Budget.Allocate(DocumentBytes * (long)ids.Count)) return [];
+        var (records, numbers, order) = (new ReadOnlyMemory<byte>[ids.Count], new ulong[ids.Count], new int[ids.Count]);
+        var documents = new IdCursor(reader.Content.Documents);
+        for (var i = 0; i < ids.Count; i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
-            (hits[i], versions[i]) = (new Hit(ids[i], documents.Value, null), new DocumentRecord(documents.Value.Span).Version);
+            (records[i], numbers[i], order[i]) = (documents.Value, (ulong)new DocumentRecord(documents.Value.Span).Version, i);
         }
 
-        Array.Sort(versions, hits);
-        var ranking = new Ranking(key: null, isDescending: false);
-        for (int start = 0, end = 1; start < hits.Length; start = end++)
+        Comparison<int> byKey = (left, right) => KeyIn(records[left]).SequenceCompareTo(KeyIn(records[right]));
+        foreach (var entry in SortAndFindTies(numbers, order, ..))
         {
-            while (end < hits.Length && versions[end] == versions[start]) end++;
-            Array.Sort(hits, start, end - start, ranking);
+            TakeDistinctiveBytes(records, order.AsSpan(entry), numbers.AsSpan(entry));
+            foreach (var similar in SortAndFindTies(numbers, order, entry)) order.AsSpan(similar).Sort(byKey);
         }
 
-        return hits;
+        return order.Select(i => new Hit(ids[i], records[i], null));
+    }
+
+    private static ReadOnlySpan<byte> KeyIn(ReadOnlyMemory<byte> record) => new DocumentRecord(record.Span).Key;
+
+    /// <summary>Sorts a part of both arrays by the numbers, and returns the runs of equal ones. The caller may change each run.</summary>
+    private static IEnumerable<Range> SortAndFindTies(ulong[] numbers, int[] order, Range part)
+    {
+        var (first, count) = part.GetOffsetAndLength(numbers.Length);
+        Array.Sort(numbers, order, first, count);
+        for (int start = first, end = first + 1; start < first + count; start = end++)
+        {
+            while (end < first + count && numbers[end] == numbers[start]) end++;
+            if (end - start > 1) yield return start..end;
+        }
+    }
+
+    /// <summary>Takes the first bytes of some keys after their common prefix, as numbers that sort like them.</summary>
+    private static void TakeDistinctiveBytes(ReadOnlyMemory<byte>[] records, ReadOnlySpan<int> order, Span<ulong> numbers)
+    {
+        var prefix = KeyIn(records[order[0]]);
+        foreach (var i in order) prefix = prefix[..prefix.CommonPrefixLength(KeyIn(records[i]))];
+        Span<byte> bytes = stackalloc byte[sizeof(ulong)];
+        for (var i = 0; i < order.Length; i++)
+        {
+            var rest = KeyIn(records[order[i]])[prefix.Length..];
+            bytes.Clear();
+            rest[..Math.Min(rest.Length, bytes.Length)].CopyTo(bytes);
+            numbers[i] = BinaryPrimitives.ReadUInt64BigEndian(bytes);
+        }
     }
 }

@@ -12,13 +12,14 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     private const int ValueCost = 3;
 
     /// <summary>How to get the value of each column that comes from the documents.</summary>
-    private readonly SortedList<int, Func<Hit, Value>> _sources = [];
+    private readonly SortedDictionary<int, Func<Hit, Value>> _sources = [];
 
     /// <summary>The columns that the query computes.</summary>
-    private readonly SortedList<int, Func<Hit, Value>> _computed = [];
+    private readonly SortedDictionary<int, Func<Hit, Value>> _computed = [];
 
     private CollectionItem? _document;
     private bool _hasAllFields;
+    private int _fieldsMax;
 
     public Columns Columns { get; } = new(run);
 
@@ -61,16 +62,16 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     }
 
     /// <summary>Returns the rows, in one array that is filled again and again.</summary>
-    public IEnumerable<Value[]> Read(IReadOnlyList<Hit> hits)
+    public IEnumerable<Value[]> Read(IEnumerable<Hit> hits)
     {
-        var row = new Value[Columns.Count];
-        run.Total = hits.Count;
-        for (var next = 0; next < hits.Count && run.Budget.Visit(1 + (ValueCost * (long)_sources.Count)) && !run.IsStopped; next++)
+        var (row, sources) = (new Value[Columns.Count], _sources.ToArray());
+        foreach (var hit in hits)
         {
             _document = null;
-            for (var i = 0; i < _sources.Count && !run.IsStopped; i++)
-                row[_sources.GetKeyAtIndex(i)] = _sources.GetValueAtIndex(i)(hits[next]);
-            if (!run.IsStopped) yield return row;
+            run.Budget.Visit(1 + (ValueCost * (long)sources.Length));
+            for (var i = 0; i < sources.Length && !run.IsStopped; i++) row[sources[i].Key] = sources[i].Value(hit);
+            if (run.IsStopped) break;
+            yield return row;
         }
     }
 
@@ -114,7 +115,11 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     {
         var fields = new List<NamedValue>();
         DocumentParts.AddAll(_document ??= reader.Load(hit.Key), listsMatches: false, run.Budget, fields);
-        if (!run.Budget.Allocate(4L * Value.Bytes * fields.Count)) return default;
+
+        // Most rows are dropped before the next is made. A step that keeps one pays for its fields again.
+        var added = Math.Max(0, fields.Count - _fieldsMax);
+        _fieldsMax += added;
+        if (!run.Budget.Visit(ValueCost * (long)fields.Count) || !run.Budget.Allocate(2L * Value.ItemBytes * added)) return default;
         var pairs = new Value[2 * fields.Count];
         for (var i = 0; i < fields.Count; i++)
             (pairs[2 * i], pairs[(2 * i) + 1]) = (Value.Of(fields[i].Name.ToArray()), Value.Of(fields[i].Value!.Value.ToArray()));

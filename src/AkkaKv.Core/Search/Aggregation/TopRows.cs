@@ -25,6 +25,8 @@ internal sealed class TopRows(RowOrder order, long countMax, PipelineRun run)
 
         // After the first drop, a row takes the memory of an earlier one.
         if (!run.Budget.Visit(comparisons * cost) || !(_last is null ? run.Budget.Allocate(bytes) : run.Budget.Compare(bytes))) return;
+        foreach (ref readonly var value in row.AsSpan())
+            if (value.Kind == ValueKind.Map && !run.Budget.Allocate((long)Value.ItemBytes * value.Items.Length)) return;
         _rows.Add(([.. row], _added++));
         if (_rows.Count / 2 < countMax) return;
         SortAndDrop();

@@ -23,6 +23,9 @@ internal readonly struct Value
     /// <summary>The memory of a value in a row or a list, without its contents.</summary>
     public const int Bytes = 32;
 
+    /// <summary>The memory of a string in a list, without its bytes.</summary>
+    public const int ItemBytes = 2 * Bytes;
+
     private const int HeaderBytes = 16;
 
     private readonly object? _content;

@@ -21,7 +21,7 @@ internal sealed class FtAggregate() : IndexQuery(
 
         var ids = reader.Find(query.Filter);
         if (query.Nearest is { } nearest) ids = nearest.Among(reader, ids);
-        var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
+        var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed) { Total = ids.Count };
         var documents = new DocumentRows(reader, run, listsMatches: options.Query.Dialect >= 3);
         foreach (var distances in query.Distances) documents.Add(distances.Name!, distances);
         if (options.AddsScores) documents.Add("__score"u8.ToArray(), new Scores(reader, query.Filter, ids, options.Query));
