@@ -14,7 +14,7 @@ public sealed class EnglishStemmerTests
     [InlineData("generously:generous communication:communic arsenal:arsenal skies:sky dying:die news:news herrings:herring")]
     [InlineData("a:a ed:ed ies:ie ing:ing 1990:1990 x_s:x_s")]
     public void Words_have_the_stems_of_the_Snowball_algorithm(string pairs) =>
-        Assert.Equal(pairs, string.Join(' ', pairs.Split(' ').Select(static pair => pair.Split(':')[0]).Select(static w => $"{w}:{StemOf(w)}")));
+        Assert.All(pairs.Split(' ').Select(static pair => pair.Split(':')), static pair => Assert.Equal(pair[1], StemOf(pair[0])));
 
     [Fact]
     public void Any_term_has_a_stem_that_is_no_longer()
@@ -28,6 +28,6 @@ public sealed class EnglishStemmerTests
         }
     }
 
-    internal static string StemOf(string word) =>
+    private static string StemOf(string word) =>
         Encoding.UTF8.GetString(EnglishStemmer.StemOf(Encoding.UTF8.GetBytes(word), new byte[EnglishStemmer.WordBytesMax]));
 }

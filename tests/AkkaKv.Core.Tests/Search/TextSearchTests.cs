@@ -108,7 +108,8 @@ public sealed class TextSearchTests
     [Fact]
     public void Own_score_of_a_document_multiplies_that_of_its_words()
     {
-        var store = new SearchStore("FT.CREATE i SCORE 0.5 SCORE_FIELD s SCHEMA w TEXT", "HSET a w x s 0.25", "HSET b w x s 1", "HSET c w x s -");
+        var store = new SearchStore(
+            "FT.CREATE i SCORE 0.5 SCORE_FIELD s SCHEMA w TEXT", "HSET a w x s 0.25", "HSET b w x s 1", "HSET c w x s -");
 
         Assert.Equal("[3, b, 1, c, 0.5, a, 0.25]", store.Read("FT.SEARCH i * NOCONTENT WITHSCORES"));
         Assert.Equal("[3, b, 1, c, 0.5, a, 0.25]", store.Read("FT.SEARCH i x NOCONTENT WITHSCORES SCORER BM25STD.NORM"));

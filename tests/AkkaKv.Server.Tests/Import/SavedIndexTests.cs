@@ -62,7 +62,8 @@ public sealed class SavedIndexTests
     {
         object[] indexes =
         [
-            Index("filtered", Number, filter: [1, "matched_terms()\0"]), Index("temporary", Number, flags: 0x253), Index("text", Number, language: 4),
+            Index("filtered", Number, filter: [1, "matched_terms()\0"]), Index("temporary", Number, flags: 0x253),
+            Index("text", Number, language: 4),
             Index("shape", ["g\0", 0, 0x20, 0, -1, 1]), Index("graph", ["v\0", 0, 0x10, 0, -1, 8, 2, 3, 0, 0, 2, 0, 0, 1, 2, 3, 4, 5, 0.1]),
             Index("plain", Number),
         ];

@@ -99,7 +99,8 @@ internal sealed class SearchQuery
         if (kind == 2) return ($"(@text:{word})", document => document.Words.Any(one => one[..4] == word[..4]));
         if (kind == 3) return ($"({word[..3]}*)", document => document.Words.Any(one => one[..3] == word[..3]));
         if (kind == 4) return ($"(%{word[1..]}%)", document => document.Words.Contains(word));
-        if (kind == 5 && DrawWord(random) is var next) return ($"(\"{word} {next}\")", document => document.Words.SequenceEqual([word, next]));
+        if (kind == 5 && DrawWord(random) is var next)
+            return ($"(\"{word} {next}\")", document => document.Words.SequenceEqual([word, next]));
         var (left, right) = (DrawFilter(random, depth - 1), DrawFilter(random, depth - 1));
         return kind switch
         {

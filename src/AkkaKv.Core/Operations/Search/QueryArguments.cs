@@ -1,6 +1,5 @@
 using System.Text;
 using AkkaKv.Core.Search;
-using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;

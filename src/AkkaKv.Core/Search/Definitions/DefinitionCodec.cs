@@ -65,7 +65,8 @@ internal ref struct DefinitionCodec
             Fields = codec.TakeFields(keyType),
         };
         if (codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0) return null;
-        return DocumentFilter.Parse(definition, WorkBudget.Unlimited(), out var filter) is null ? definition with { Filter = filter } : null;
+        var error = DocumentFilter.Parse(definition, WorkBudget.Unlimited(), out var filter);
+        return error is null ? definition with { Filter = filter } : null;
     }
 
     private static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<byte[]> strings)

@@ -56,7 +56,8 @@ internal abstract class PostingsNode : QueryNode
             var term = PostingLists.TermAt(block);
             var hopeless = 0;
             if (!budget.Visit(2 * IndexReader.StepCost)) return;
-            if ((distance?.Matches(term, budget, out hopeless) ?? pattern.Matches(term, budget)) && budget.Allocate(ListBytes + term.Length))
+            var matches = distance?.Matches(term, budget, out hopeless) ?? pattern.Matches(term, budget);
+            if (matches && budget.Allocate(ListBytes + term.Length))
                 Lists.Add(new TermList(field, lists, term.ToArray(), PostingLists.CountAt(block)));
             block.MoveNext();
             if (hopeless > 0 && block.IsFound && block.Key.StartsWith(term[..hopeless]) && budget.Visit(IndexReader.SeekCost))

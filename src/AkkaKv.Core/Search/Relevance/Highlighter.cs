@@ -30,7 +30,8 @@ internal sealed class Highlighter(IndexReader reader, QueryNode query)
         FindWords(field, text);
         var tagBytes = (long)_hits.Count * (tags is null ? 0 : tags.Open.Length + (long)tags.Close.Length);
         var fragments = summary is null ? [] : ChooseFragments(summary);
-        if (!reader.Budget.Allocate(2 * (text.Length + tagBytes + ((long)fragments.Count * (summary?.Separator.Length ?? 0))))) return default;
+        var separatorBytes = (long)fragments.Count * (summary?.Separator.Length ?? 0);
+        if (!reader.Budget.Allocate(2 * (text.Length + tagBytes + separatorBytes))) return default;
         var output = new ArrayBufferWriter<byte>();
         if (summary is null) Write(output, text, Range.All, tags, isFragment: false);
         foreach (var (first, last) in fragments)
@@ -82,7 +83,7 @@ internal sealed class Highlighter(IndexReader reader, QueryNode query)
             else groups.Add((hit, hit, 1));
         }
 
-        var best = groups.OrderByDescending(static group => group.Hits).Take(summary.Fragments).OrderBy(static group => group.First).ToList();
+        var best = groups.OrderByDescending(static group => group.Hits).Take(summary.Fragments).Order().ToList();
         var fragments = new List<(int First, int Last)>();
         for (var i = 0; i < best.Count; i++)
         {

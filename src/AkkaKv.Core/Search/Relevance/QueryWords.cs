@@ -5,18 +5,19 @@ namespace AkkaKv.Core.Search;
 /// <summary>The terms that some parts of a query have found, by which their words are recognized in the text of a document.</summary>
 internal sealed class QueryWords
 {
-    /// <summary>The cost of finding the words in one byte of text and looking them up, in the units of <see cref="WorkBudget.Scan"/>.</summary>
+    /// <summary>Finding the words of a text and looking them up takes as long as this many scans of it.</summary>
     public const int ScanCost = 6;
 
     private const int UseBytes = 128;
 
-    private readonly Dictionary<byte[], List<(IndexField Field, int Part)>>.AlternateLookup<ReadOnlySpan<byte>> _uses;
+    private readonly Dictionary<byte[], List<(int Field, int Part)>>.AlternateLookup<ReadOnlySpan<byte>> _uses;
     private readonly bool[] _hasField;
 
     /// <param name="parts">Conditions that have been bound.</param>
     public QueryWords(IndexReader reader, IReadOnlyList<QueryNode> parts)
     {
-        (Budget, _uses, _hasField) = (reader.Budget, reader.Comparer.NewMap<List<(IndexField, int)>>(), new bool[reader.Definition.Fields.Count]);
+        (Budget, _hasField) = (reader.Budget, new bool[reader.Definition.Fields.Count]);
+        _uses = reader.Comparer.NewMap<List<(int, int)>>();
         for (var i = parts.Count - 1; i >= 0 && Budget.Allocate(_hasField.Length); i--) parts[i].AddWords(this, i);
     }
 
@@ -28,7 +29,7 @@ internal sealed class QueryWords
         if (!_uses.TryGetValue(term, out var uses)) _uses.Dictionary[term] = uses = [];
 
         // A union may have found a term more than once.
-        if (Budget.Visit(uses.Count) && !uses.Exists(use => use.Part == part && use.Field.Ordinal == field.Ordinal)) uses.Add((field, part));
+        if (Budget.Visit(uses.Count) && !uses.Contains((field.Ordinal, part))) uses.Add((field.Ordinal, part));
         _hasField[field.Ordinal] = true;
     }
 
@@ -41,6 +42,6 @@ internal sealed class QueryWords
         parts.Clear();
         if (!_uses.TryGetValue(term, out var uses) || !Budget.Visit(uses.Count)) return;
         foreach (var use in uses)
-            if (use.Field.Ordinal == field.Ordinal) parts.Add(use.Part);
+            if (use.Field == field.Ordinal) parts.Add(use.Part);
     }
 }

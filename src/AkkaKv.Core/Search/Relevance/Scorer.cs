@@ -15,7 +15,7 @@ internal enum ScorerKind
     DocScore,
 }
 
-/// <summary>The formulas by which a word adds to the score of a document. All counts of words are multiplied by their fields' weights.</summary>
+/// <summary>The formulas by which a word adds to a score. All counts of words are multiplied by their fields' weights.</summary>
 /// <param name="documents">The number of documents in the index.</param>
 /// <param name="averageLength">Their average number of words.</param>
 internal readonly struct Scorer(ScorerKind kind, long documents, double averageLength)
@@ -47,5 +47,7 @@ internal readonly struct Scorer(ScorerKind kind, long documents, double averageL
 
     /// <summary>Returns what a word of rarity 1 adds, if a document has it this often.</summary>
     public double Of(double frequency, double norm) =>
-        IsStandard ? frequency * (K1 + 1) / (frequency + norm) : kind == ScorerKind.Bm25 ? frequency / (frequency + norm) : frequency / norm;
+        IsStandard ? frequency * (K1 + 1) / (frequency + norm)
+        : kind == ScorerKind.Bm25 ? frequency / (frequency + norm)
+        : frequency / norm;
 }

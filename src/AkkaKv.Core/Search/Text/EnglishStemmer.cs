@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 
 namespace AkkaKv.Core.Search;
@@ -13,6 +14,8 @@ internal ref struct EnglishStemmer
 
     /// <summary>Stands for a <c>y</c> that is a consonant. Terms have no capital letters.</summary>
     private const byte ConsonantY = (byte)'Y';
+
+    private static readonly SearchValues<byte> Vowels = SearchValues.Create("aeiouy"u8);
 
     private static readonly Rule[] Irregular = RulesOf(
         "skis:ski skies:sky dying:die lying:lie tying:tie idly:idl gently:gentl ugly:ugli early:earli only:onli singly:singl sky:sky "
@@ -164,9 +167,9 @@ internal ref struct EnglishStemmer
     private readonly bool IsShortBefore(int end) => end >= 2 && !IsVowel(end - 1) && IsVowel(end - 2)
         && (end == 2 || (!IsVowel(end - 3) && _letters[end - 1] is not ((byte)'w' or (byte)'x' or ConsonantY)));
 
-    private readonly bool HasVowelBefore(int end) => _letters[..end].ContainsAny("aeiouy"u8);
+    private readonly bool HasVowelBefore(int end) => _letters[..end].ContainsAny(Vowels);
 
-    private readonly bool IsVowel(int at) => _letters[at] is (byte)'a' or (byte)'e' or (byte)'i' or (byte)'o' or (byte)'u' or (byte)'y';
+    private readonly bool IsVowel(int at) => Vowels.Contains(_letters[at]);
 
     private sealed record Rule(byte[] Ending, byte[] Replacement);
 }
