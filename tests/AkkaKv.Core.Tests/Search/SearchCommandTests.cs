@@ -78,9 +78,10 @@ public sealed class SearchCommandTests
             "[index_name, i, index_options, [NOHL], index_definition, [key_type, JSON, prefixes, [a, ], default_score, 0.5, "
             + "default_language, german, score_field, $.s], attributes, [[identifier, $.t, attribute, t, type, TEXT, WEIGHT, 2, SORTABLE, "
             + "UNF, NOSTEM], [identifier, $.g, attribute, g, type, TAG, SEPARATOR, |], [identifier, $.v, attribute, v, type, VECTOR, "
-            + "algorithm, HNSW, data_type, INT8, dim, 3, distance_metric, IP, M, 5, ef_construction, 200]], stopwords_list, [das, der], ",
+            + "algorithm, HNSW, data_type, INT8, dim, 3, distance_metric, IP, M, 5, ef_construction, 200]], num_docs, ",
             store.Read("FT.INFO i"),
             StringComparison.Ordinal);
+        Assert.Contains("stopwords_list, [das, der], ", store.Read("FT.INFO i"));
         var encoded = store.Log.State.Indexes.Catalog.All[0].Index.Encoded;
         for (var i = 0; i < encoded.Length; i++)
         {
@@ -149,6 +150,20 @@ public sealed class SearchCommandTests
         store.Do("HDEL k " + invalid.Split(' ')[0]);
         Assert.Equal("k", store.Keys("@t:{a}"));
         Assert.Contains("hash_indexing_failures, 0", store.Read("FT.INFO i"));
+    }
+
+    [Fact]
+    public void Info_has_the_order_that_node_redis_4_reads_by_position()
+    {
+        const string Names = "num_docs max_doc_id num_terms num_records inverted_sz_mb vector_index_sz_mb total_inverted_index_blocks "
+            + "offset_vectors_sz_mb doc_table_size_mb sortable_values_size_mb key_table_size_mb records_per_doc_avg bytes_per_record_avg "
+            + "offsets_per_term_avg offset_bits_per_record_avg hash_indexing_failures indexing percent_indexed gc_stats cursor_stats "
+            + "stopwords_list";
+        const string Script = "local info, names = redis.call('FT.INFO', 'i'), {} for i = 9, 49, 2 do names[#names + 1] = info[i] end "
+            + "return {table.concat(names, ' '), info[46], info[48]}";
+        var store = new SearchStore("FT.CREATE i STOPWORDS 1 der SCHEMA t TEXT");
+
+        Assert.Equal($"[{Names}, [], []]", store.Log.Do("EVAL", Script, "0"));
     }
 
     [Fact]

@@ -49,10 +49,12 @@ public sealed class LiveImportTests(ImportTarget target) : IDisposable
         var output = target.AssertImports(import => import.ImportLive(_source.Address()));
 
         Assert.Contains("Index 'shapes' was left out: GEOSHAPE is not supported.", output);
+        var info = target.Call("EVAL return(redis.call('FT.INFO','good')) 0");
+        Assert.Contains("stopwords_list, [der]", info);
         Assert.StartsWith(
             "[index_name, good, index_options, [NOHL], index_definition, [key_type, HASH, prefixes, [doc:], default_score, 0.5], "
-            + $"attributes, [[{string.Join("] [", fields).Replace(" ", ", ")}]], stopwords_list, [der]",
-            target.Call("EVAL return(redis.call('FT.INFO','good')) 0"));
+            + $"attributes, [[{string.Join("] [", fields).Replace(" ", ", ")}]], num_docs",
+            info);
     }
 
     [Theory]

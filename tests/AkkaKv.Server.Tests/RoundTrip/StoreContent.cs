@@ -50,7 +50,9 @@ internal static class StoreContent
     [
         .. from name in client.Require("FT._LIST").Items.Select(TextOf).Append(alias)
            let found = client.Require("FT.SEARCH", name, "*")
-           let definition = Pairs(client.Require("FT.INFO", name)).TakeWhile(static pair => pair.Name != "num_docs")
+           let info = Pairs(client.Require("FT.INFO", name))
+           let definition = info.TakeWhile(static pair => pair.Name != "num_docs")
+               .Concat(info.Where(static pair => pair.Name == "stopwords_list"))
            select $"index {name} {string.Join(' ', definition.Select(static pair => pair.Value))} {found}",
     ];
 

@@ -8,6 +8,7 @@ namespace AkkaKv.Core.Operations.Search;
 /// <summary>Writes the members of FT.INFO's reply that describe the definition. Object mappers compare them with their classes.</summary>
 internal static class DefinitionReply
 {
+    /// <summary>Counts the members of <see cref="Write"/> and <see cref="WriteStopWords"/>.</summary>
     public static int MembersOf(IndexDefinition definition) => definition.StopWords == StopWords.Default ? 4 : 5;
 
     public static void Write(ReplyWriter reply, ReadOnlySpan<byte> name, IndexDefinition definition, bool isResp3)
@@ -19,6 +20,10 @@ internal static class DefinitionReply
         reply.Bulk("attributes"u8);
         reply.Array(definition.Fields.Count);
         foreach (var field in definition.Fields) WriteField(reply, field, isResp3);
+    }
+
+    public static void WriteStopWords(ReplyWriter reply, IndexDefinition definition)
+    {
         if (definition.StopWords != StopWords.Default) WriteList(reply, "stopwords_list"u8, definition.StopWords.Words);
     }
 
