@@ -32,7 +32,7 @@ internal sealed class CursorTable(Func<long> bytesMax)
     {
         var (result, limit) = (cursor.Result, bytesMax());
         page = new CursorPage(result, ..result.EndOfPage(0, cursor.Options.Count, PageBytesMax), Id: 0);
-        if (page.Rows.End.Value == result.Count)
+        if (IsLast(page.Rows, result, cursor.Options.Count))
             return null;
         lock (_lock)
         {
@@ -64,7 +64,7 @@ internal sealed class CursorTable(Func<long> bytesMax)
                 return null;
             (entry.Count, entry.UsedAt) = (count ?? entry.Count, now);
             var rows = entry.Next..(entry.Next = result.EndOfPage(entry.Next, entry.Count, PageBytesMax));
-            return new CursorPage(result, rows, entry.Next == result.Count && Remove(id) ? 0 : id);
+            return new CursorPage(result, rows, IsLast(rows, result, entry.Count) && Remove(id) ? 0 : id);
         }
     }
 
@@ -87,6 +87,10 @@ internal sealed class CursorTable(Func<long> bytesMax)
             }
         }
     }
+
+    /// <summary>As in Redis, a full page is never the last, so a client that has got the rows it asked for can delete the cursor.</summary>
+    private static bool IsLast(Range rows, AggregateResult result, long count) =>
+        rows.End.Value == result.Count && rows.End.Value - rows.Start.Value < count;
 
     /// <summary>The user's permissions may have changed since the aggregation.</summary>
     private Entry? Find(long id, User user, long now) =>

@@ -39,7 +39,7 @@ public sealed class CursorTests : IDisposable
         Assert.InRange(id, 1, int.MaxValue);
         Assert.Equal($"[[5, [n, 3]], {id}]", $"{Do(other, $"FT.CURSOR READ i {id} COUNT 1")}");
         Assert.Contains("results, [[extra_attributes, [n, 4], values, []]]", $"{Do(other, "HELLO 3", $"FT.CURSOR READ i {id}")}");
-        Assert.Equal("[[5, [n, 5]], 0]", $"{Do($"FT.CURSOR READ i {id}")}");
+        Assert.Equal("[[5, [n, 5]], 0]", $"{Do($"FT.CURSOR READ i {id} COUNT 2")}");
         Assert.Equal($"-Cursor not found, id: {id}", $"{Do($"FT.CURSOR READ i {id}")}");
     }
 
@@ -48,6 +48,17 @@ public sealed class CursorTests : IDisposable
     {
         Assert.Equal("[[5, [n, 1]], 0]", $"{Do($"{Aggregate} LIMIT 0 1")}");
         Assert.Equal("[[0], 0]", $"{Do("FT.AGGREGATE i @n:[9,9] WITHCURSOR")}");
+        Assert.Equal(0, Cursors.Count);
+    }
+
+    [Fact]
+    public void Full_page_keeps_its_cursor_although_no_rows_are_left()
+    {
+        var (first, second) = (Do($"{Aggregate} COUNT 5").Items[1].Integer, Open());
+
+        Assert.Equal("[[5], 0]", $"{Do($"FT.CURSOR READ i {first}")}");
+        Assert.Equal(second, Do($"FT.CURSOR READ i {second} COUNT 4").Items[1].Integer);
+        Assert.Equal("OK", Do($"FT.CURSOR DEL i {second}").Text);
         Assert.Equal(0, Cursors.Count);
     }
 
