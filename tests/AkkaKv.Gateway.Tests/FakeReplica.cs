@@ -305,6 +305,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
             foreach (var index in indexes.Unannounced)
                 IndexState.Write(commands, index);
+            if (indexes.Debt is { Owed: > 0 } debt)
+                IndexSettled.Write(commands, debt);
             if (commands.Count > 0)
                 Apply(0, 0, commands.Count, commands.Take());
         }

@@ -2,6 +2,7 @@ using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -230,9 +231,7 @@ internal abstract class Operation : CommandSpec
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
-        if (!x.IsInLog || x.Log.Databases.Indexes is not { WriteCharge: > 0 } indexes) return;
-        x.Budget.ChargeElements(indexes.WriteCharge);
-        indexes.WriteCharge = 0;
+        if (x.IsInLog && x.Log.Databases.Indexes.Ledger.HasCharges) IndexDebt.AccountForWrites(ref x);
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>

@@ -168,7 +168,7 @@ public sealed partial class KeyValueState
     {
         isUpload = false;
         if (entry.Kind != EntryKind.Requests) return false;
-        var waitsForIndex = Indexes.HasBacklog || Indexes.IsCrowded || (Indexes.HasLongBuild && MaySearch(entry));
+        var waitsForIndex = Indexes.HoldsWrites || Indexes.IsCrowded || (Indexes.HasLongBuild && MaySearch(entry));
         if (entry.Index > _lastLarge) return waitsForIndex;
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {

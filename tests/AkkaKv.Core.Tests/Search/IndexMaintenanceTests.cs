@@ -194,17 +194,50 @@ public sealed class IndexMaintenanceTests
     }
 
     [Theory]
-    [InlineData(4, 1, false)]
-    [InlineData(100, 1, true)]
-    [InlineData(1, 1000, true)]
-    public void Script_pays_for_writes_that_many_indexes_or_fields_cover(int indexes, int fields, bool isTooLarge)
+    [InlineData(4, false)]
+    [InlineData(100, true)]
+    public void Script_pays_for_writes_that_many_indexes_cover(int indexes, bool isTooLarge)
     {
-        var schema = string.Join(' ', Enumerable.Range(0, fields).Select(static i => $"f{i} TAG"));
-        var store = new SearchStore([.. Enumerable.Range(0, indexes).Select(i => $"FT.CREATE i{i} SCHEMA {schema}")]);
+        var store = new SearchStore([.. Enumerable.Range(0, indexes).Select(static i => $"FT.CREATE i{i} SCHEMA t TAG")]);
 
-        var reply = store.Log.Do("EVAL", "for i = 1, 2000 do redis.call('HSET', 'k', 'f0', i) end", "1", "k");
+        var reply = store.Log.Do("EVAL", "for i = 1, 2000 do redis.call('HSET', 'k', 't', i) end", "1", "k");
 
         Assert.Equal(isTooLarge ? TestLog.TooLarge : "nil", reply);
+    }
+
+    [Fact]
+    public void Writes_do_not_wait_for_a_long_backlog_and_queries_in_the_log_pay_for_it_until_it_is_settled()
+    {
+        var store = new SearchStore(Create);
+        store.Log.Do("HSET", "k", "w", string.Join(' ', Enumerable.Range(0, 1_000).Select(static i => $"w{i}")), "x", new('x', 500_000));
+        store.Settle();
+        store.Log.State.Indexes.Pace = IndexPace.Default with { EntryWork = 1_000 };
+        store.Log.Do("EVAL", "for i = 1, 20 do redis.call('COPY', 'k', 'k' .. i) end", "0");
+        Assert.True(IsOffThread(store, "SET other 1"));
+
+        // This is how an entry on another thread ends.
+        store.Log.State.Indexes.BeginEntry(isOffThread: true);
+        store.Log.State.Indexes.EndEntry(mayBuild: true);
+        Assert.Equal((false, true), (IsOffThread(store, "SET other 1"), IsOffThread(store, "EVAL return 0")));
+        Assert.Equal((false, SearchStore.Behind), (store.Log.State.Indexes.HasSettled, store.Read(Count)));
+        var restarted = new SearchStore(store.Log.Copy());
+        Assert.All([store, restarted], one => Assert.Equal(TestLog.TooLarge, one.Log.Do("EVAL", "redis.call('FT.INFO', 'i')", "1", "k")));
+
+        store.Settle();
+        Assert.Equal("21", store.Log.Do("EVAL", "return redis.call('FT.SEARCH', 'i', 'w7', 'LIMIT', 0, 0)[1]", "1", "k"));
+        Assert.False(IsOffThread(store, "EVAL return 0"));
+    }
+
+    [Fact]
+    public void Indexes_that_one_entry_queries_must_fit_together()
+    {
+        const string Script = "local function ok(i) return redis.pcall('FT.SEARCH', i, '*').err and 0 or 1 end return {ok(ARGV[1]), ok('i')}";
+        var store = Filled(200, Create, Create.Replace(" i ", " j ", StringComparison.Ordinal));
+        var state = store.Log.State;
+        state.Indexes.Room = IndexRoom.Unlimited with { Ceiling = state.DataBytes - (state.Indexes.MemoryBytes / 4) };
+        store.Settle();
+
+        Assert.Equal(("[1, 0]", "[1, 1]"), (store.Log.Do("EVAL", Script, "1", "k", "j"), store.Log.Do("EVAL", Script, "1", "k", "i")));
     }
 
     [Fact]

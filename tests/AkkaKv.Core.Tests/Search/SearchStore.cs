@@ -82,6 +82,7 @@ internal sealed partial class SearchStore(TestLog log)
 
         foreach (var index in log.State.Indexes.Unannounced.ToList())
             log.RunInternal(writer => IndexState.Write(writer, index));
+        if (log.State.Indexes.Debt is { Owed: > 0 } debt) log.RunInternal(writer => IndexSettled.Write(writer, debt));
     }
 
     [GeneratedRegex("`[^`]*`|[^ ]+")]

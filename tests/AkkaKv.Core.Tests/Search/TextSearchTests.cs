@@ -36,6 +36,9 @@ public sealed class TextSearchTests
     [InlineData("long (light|rain) @tag:{sport}", "SLOP 1 INORDER", "a")]
     [InlineData("(light long)=>{$slop: -1; $inorder: false}", "SLOP 0 INORDER", "a c")]
     [InlineData("(runs keeps)=>{$slop: 1; $inorder: true}", "", "b")]
+    [InlineData("shoes \"long run\" rain", "SLOP 0 INORDER", "a")]
+    [InlineData("light \"long run\"", "SLOP 0 INORDER", "")]
+    [InlineData("(table | @tag:{wet}) keeps", "SLOP 9", "b")]
     [InlineData("%cafe%", "", "c")]
     [InlineData("%ligth%", "", "")]
     [InlineData("%%ligth%%", "", "a c")]
@@ -136,6 +139,14 @@ public sealed class TextSearchTests
         Assert.Equal("[1, k, [w, red <b>wine</b>... ]]", store.Read("FT.SEARCH i wine RETURN 1 w HIGHLIGHT SUMMARIZE"));
         Assert.Contains("title, Rain <b>coat</b>", _store.Read("FT.SEARCH i coat HIGHLIGHT"));
         Assert.Equal("-Property `x` is not in schema", _store.Read("FT.SEARCH i coat HIGHLIGHT FIELDS 1 x"));
+    }
+
+    [Fact]
+    public void Text_is_highlighted_for_each_field_that_indexes_it()
+    {
+        var store = new SearchStore("FT.CREATE i SCHEMA t AS exact TEXT NOSTEM t AS stemmed TEXT", "HSET k t `running dogs`");
+
+        Assert.Equal("[1, k, [t, <b>running</b> <b>dogs</b>]]", store.Read("FT.SEARCH i `@stemmed:run @exact:dogs` HIGHLIGHT"));
     }
 
     [Fact]

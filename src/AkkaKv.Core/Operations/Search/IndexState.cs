@@ -36,3 +36,23 @@ internal sealed class IndexState() : Operation(
         x.Reply.Ok();
     }
 }
+
+/// <summary>Records that the leader's server has worked off the <see cref="IndexDebt"/> up to a total.</summary>
+internal sealed class IndexSettled() : Operation(
+    660, "server", "INDEXSETTLED total", "Marks earlier writes as indexed.", CommandFlags.Internal, KeySpec.None)
+{
+    public override int Level => FeatureLevel.V6;
+
+    public static void Write(OperationWriter writer, IndexDebt debt)
+    {
+        writer.Begin(OperationTable.Get<IndexSettled>(), 1);
+        writer.Add(debt.Total);
+    }
+
+    internal override void Run(ref Execution x)
+    {
+        if (IndexDebt.Of(x.Log.Databases) is { Owed: > 0 } debt)
+            (debt with { Settled = Math.Max(debt.Settled, x.Integer(1)) }).Store(ref x);
+        x.Reply.Ok();
+    }
+}

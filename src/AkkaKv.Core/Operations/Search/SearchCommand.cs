@@ -33,9 +33,10 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var entry = new IndexEntry(cursor.Value);
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
         var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
-        var isAffordable = build <= Limits.CommandElementsMax / 2
-            && budget.Visit(build + (IndexReader.IndexingCost * Math.Max(0, indexes.UnpaidBytes))) && budget.Compare(cursor.Value.Length);
-        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(x.Log.Databases.Memory.At(x.Rules)));
+        var isAffordable = build <= Limits.CommandElementsMax / 2 && budget.Visit(build) && budget.Compare(cursor.Value.Length)
+            && TryPayForWrites(x, budget);
+        var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
+        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
     }
 
@@ -52,6 +53,17 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     /// <inheritdoc cref="Run(ref Execution, WorkBudget)"/>
     protected abstract string? Execute(ref Execution x, WorkBudget budget);
+
+    /// <summary>Charges a query for the time and the memory of indexing the writes before it.</summary>
+    private static bool TryPayForWrites(in Execution x, WorkBudget budget)
+    {
+        const int WeightPerByte = 4;
+        var (ledger, debt) = (x.Log.Databases.Indexes.Ledger, IndexDebt.Of(x.Log.Databases));
+        var weight = ledger.DueBeside(debt);
+        if (!budget.Visit(IndexReader.IndexingCost * weight) || !budget.Allocate(weight / WeightPerByte)) return false;
+        ledger.OnPaid(debt);
+        return true;
+    }
 }
 
 /// <summary>A read of the index that its first argument names.</summary>

@@ -131,14 +131,12 @@ internal sealed class SearchResults
     {
         var fields = _reader.Definition.Fields;
         if (_options.Highlights is not { } options || value is not { } text || !_reader.Budget.Visit(fields.Count)) return value;
+        var covered = new List<IndexField>();
         foreach (var field in fields)
-        {
-            if (!options.Covers(field) || !path.SequenceEqual(field.Path.Text)) continue;
-            _highlighter ??= new Highlighter(_reader, _filter);
-            return _highlighter.Format(field, text.Span, options.TagsOf(field), options.SummaryOf(field));
-        }
-
-        return value;
+            if (options.Covers(field) && path.SequenceEqual(field.Path.Text)) covered.Add(field);
+        if (covered is not [var first, ..]) return value;
+        _highlighter ??= new Highlighter(_reader, _filter);
+        return _highlighter.Format(covered, text.Span, options.TagsOf(first), options.SummaryOf(first));
     }
 
     /// <summary>Redis marks a number with <c>#</c> and a string with <c>$</c>. A number from a whole hash is a string to it.</summary>

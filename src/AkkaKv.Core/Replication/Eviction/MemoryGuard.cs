@@ -35,6 +35,9 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
     /// <summary>A full store exceeds its limit a little, and scripts must still be able to query its indexes.</summary>
     private const double IndexCeilingFactor = 1.25;
 
+    /// <summary>A script that builds an index leaves the room for data divided by this number to itself, and to the buffers.</summary>
+    private const int IndexReserveDivisor = 8;
+
     private readonly KeyEvictor _evictor = new(seed);
     private MemoryFigures _announced;
     private Instant _announcedUntil = new(long.MinValue);
@@ -140,7 +143,10 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         // The heaps of the other servers are unknown, but each has room for somewhat more than its limit.
         var (smallest, heap) = (ConfiguredAt(state, now).Max, settings.HeapRoom.DataBytesMax);
         var ceiling = smallest == 0 ? heap : (long)((IndexCeilingFactor * Math.Max(smallest, limit.Max)) + Limits.OrdinaryMemoryBytesMax);
-        return new IndexRoom(max == 0 ? long.MaxValue : max - others, heap - others) { Ceiling = Math.Min(ceiling, heap) };
+        return new IndexRoom(max == 0 ? long.MaxValue : max - others, heap - others)
+        {
+            Ceiling = heap == long.MaxValue ? ceiling : Math.Min(ceiling, heap - (heap / IndexReserveDivisor)),
+        };
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>

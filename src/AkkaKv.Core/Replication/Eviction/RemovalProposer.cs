@@ -36,6 +36,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         foreach (var index in state.Indexes.Unannounced.Take(AnnouncementsMax)) forwarder.Announce(index);
+        if (state.Indexes is { Catalog.All.Count: > 0, Debt: { Owed: > 0 } debt, HasSettled: true }) forwarder.Settle(debt);
         forwarder.Propose(epoch, ready, now);
     }
 }

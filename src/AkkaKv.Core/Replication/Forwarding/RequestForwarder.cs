@@ -162,6 +162,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// <summary>Adds to the next proposal that this server has built an index.</summary>
     public void Announce(ListedIndex index) => IndexState.Write(_commands, index);
 
+    /// <summary>Adds to the next proposal that this server has indexed the writes so far.</summary>
+    public void Settle(IndexDebt debt) => IndexSettled.Write(_commands, debt);
+
     /// <summary>Adds the expiry of an abandoned staging area to the next proposal.</summary>
     public void ExpireStaging() => _commands.Begin(OperationTable.Get<ExpireStaging>(), arguments: 0);
 

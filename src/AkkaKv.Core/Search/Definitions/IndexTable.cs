@@ -27,6 +27,7 @@ internal static class IndexTable
     {
         x.Budget.ChargeBytes(table.Elements.Bytes + (table.Count * Limits.ElementWriteBytes));
         x.SetScriptTable(Name, table);
+        if (table.IsEmpty && IndexDebt.Of(x.Log.Databases).Owed > 0) default(IndexDebt).Store(ref x);
     }
 
     /// <summary>Finds an index by its name or by an alias. The cursor has no element if there is none.</summary>

@@ -8,10 +8,10 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class IndexMaintainer
 {
-    /// <summary>An entry may write this many bytes of documents, old and new, before its queries pay for indexing them.</summary>
-    private const long FreeBytes = 2 * Limits.EntryBytesTarget;
+    /// <summary>Writes wait for a backlog of up to this many times the work of an entry, which takes a few seconds.</summary>
+    private const int AwaitedEntries = 64;
 
-    /// <summary>Off the replica's thread, backlogs are worked off at once when they have this many bytes together.</summary>
+    /// <summary>The queued documents may have this many bytes together, even if there is no <see cref="Room"/>.</summary>
     private const long BacklogBytesMax = 32 * 1024 * 1024;
 
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
@@ -36,12 +36,19 @@ internal sealed class IndexMaintainer
     private long _backlogBytes;
     private bool _isOffThread;
     private bool _mustRecount;
+
+    /// <summary>True from the end of an entry that could not wait for the whole backlog until that has been worked off.</summary>
+    private bool _isOverwhelmed;
     private volatile bool _lacksMemory;
 
     public IndexMaintainer(Databases databases, KeyHash hash) =>
         (_databases, Catalog) = (databases, new IndexCatalog(databases, new KeyComparer(hash), this));
 
     public IndexCatalog Catalog { get; }
+
+    public IndexLedger Ledger { get; } = new();
+
+    public IndexDebt Debt => IndexDebt.Of(_databases);
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
 
@@ -63,25 +70,22 @@ internal sealed class IndexMaintainer
     /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
     public bool LacksMemory => _lacksMemory;
 
-    /// <summary>
-    /// The <see cref="IndexingWeight"/> of the current entry's writes and small builds for which no query has paid. It is the same on all
-    /// replicas, however far their builds have come.
-    /// </summary>
-    public long UnpaidBytes { get; private set; }
-
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
+
+    /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
+    public bool HoldsWrites => HasBacklog && !_isOverwhelmed;
 
     /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
     public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
 
-    /// <summary>True if queries in the log may have to finish a long build first, or many short ones.</summary>
+    /// <summary>True if queries in the log may have to finish a long build or backlog first, or many short builds.</summary>
     public bool HasLongBuild
     {
         get
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
-            return _unbuilt.Count > 0 && _unbuilt.Sum(static listed => listed.Index.BuildBytes) > Pace.InlineTableBytes;
+            return _isOverwhelmed || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
         }
     }
 
@@ -90,8 +94,8 @@ internal sealed class IndexMaintainer
     /// </summary>
     public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Select(StateOf).OfType<ListedIndex>();
 
-    /// <summary>The charge for the writes of the running command, see <see cref="IndexingWeight.ChargeFor"/>.</summary>
-    public long WriteCharge { get; set; }
+    /// <summary>True if this server has worked off the <see cref="IndexDebt"/>, or has announced the indexes that it gave up.</summary>
+    public bool HasSettled => !HasBacklog && !Unannounced.Any(static listed => listed.Ceiling == 0);
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
@@ -99,14 +103,17 @@ internal sealed class IndexMaintainer
     public void BeginEntry(bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        (UnpaidBytes, WriteCharge, _isOffThread) = (-FreeBytes, 0, isOffThread);
+        Ledger.BeginEntry();
+        _isOffThread = isOffThread;
     }
 
     /// <param name="mayBuild">False while an old log is replayed, which is faster without indexes.</param>
     public void EndEntry(bool mayBuild)
     {
         Refresh();
-        Advance(_isOffThread ? long.MaxValue : Pace.EntryWork, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
+        var waits = _isOffThread && !_isOverwhelmed;
+        Advance((waits ? AwaitedEntries : 1) * Pace.EntryWork, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
+        _isOverwhelmed |= waits && HasBacklog;
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
@@ -117,16 +124,14 @@ internal sealed class IndexMaintainer
     }
 
     /// <summary>
-    /// Makes an index current for a query in the log, which has paid the <see cref="UnpaidBytes"/>. The query must get the same reply on
-    /// every replica, so it is the other indexes that give way if there is no room.
+    /// Makes an index current for a query in the log, which has paid for that. The query must get the same reply on every replica, so it is
+    /// the other indexes that give way if there is no room.
     /// </summary>
     /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
     /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
     public bool TryComplete(LiveIndex index, long bytesMax)
     {
-        var work = long.MaxValue;
-        foreach (var changed in _changed)
-            if (changed != index && changed.HasBacklog) WorkOff(changed, ref work);
+        if (Ledger.WasTooLarge(index)) return false;
         if (!Rules.UsesLoggedCeiling) bytesMax = Room.All;
         while (!index.IsCurrent && !(index.OnlyGrows && index.Content.MemoryBytes > bytesMax))
         {
@@ -138,8 +143,8 @@ internal sealed class IndexMaintainer
             if (!index.OnlyGrows && index.Content.MemoryBytes > Math.Max(bytesMax, Room.All)) Discard(index);
         }
 
-        UnpaidBytes = Math.Min(UnpaidBytes, 0);
-        return index.Content.MemoryBytes <= bytesMax;
+        Ledger.OnQueried(index, index.Content.MemoryBytes <= bytesMax ? index.Content.MemoryBytes : null);
+        return Ledger.IsQueried(index);
     }
 
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
@@ -153,27 +158,21 @@ internal sealed class IndexMaintainer
     }
 
     /// <summary>Notes a new index that counts as built, so that a query in the same entry pays for the build.</summary>
-    public void OnCreated(LiveIndex index) => UnpaidBytes += index.BuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost);
+    public void OnCreated(LiveIndex index) => Ledger.AddWork(
+        index.Weight.WorstOf(index.Table.Count, index.Table.ItemMemory.Bytes) + (KeyTable.PartitionCount / IndexReader.IndexingCost));
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public void OnChanging(LiveIndex index, Item? old, Item? item)
     {
         if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
         var document = (item ?? old)!;
-        if (!index.IsDropped) UnpaidBytes += index.Weight.Of(documents: 1, (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0));
-
-        // A queued key's item may be half changed.
-        var work = long.MaxValue;
-        if (_isOffThread && _backlogBytes > BacklogBytesMax && !index.IsQueued(document.Key)) WorkOff(index, ref work);
+        if (!index.IsDropped) Ledger.AddWork(index.Weight.WorstOf(documents: 1, (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0)));
         if (index.BacklogBytes > 0 && _backlogBytes > Math.Max(BacklogBytesMax, Room.All - _memoryBytes)) Discard(index);
         _backlogBytes -= index.BacklogBytes;
         index.OnChanging(document.Key, document.Hash, old);
         _backlogBytes += index.BacklogBytes;
         NoteBacklog(index);
     }
-
-    /// <summary>Charges the running command for a write, unless a rollback causes it.</summary>
-    public void Charge(long elements) => WriteCharge += _databases.UndoLog.IsRollingBack ? 0 : elements;
 
     private ListedIndex? StateOf(ListedIndex listed) =>
         listed.BuildingSince != LogIndex.Zero ? (listed.Index.IsBuilt ? listed with { Ceiling = _ceiling } : null)
@@ -213,6 +212,7 @@ internal sealed class IndexMaintainer
         }
 
         _changed.RemoveAll(static index => !index.IsScheduled);
+        _isOverwhelmed &= _changed.Count > 0;
 
         // Writes wait for backlogs only, however many small indexes are new.
         var (hasWorked, lacksMemory) = (work < workMax, false);
@@ -248,7 +248,7 @@ internal sealed class IndexMaintainer
 
     private void MakeRoomFor(LiveIndex index)
     {
-        foreach (var (_, other, _) in Catalog.All)
+        foreach (var other in Catalog.All.Select(static listed => listed.Index).OrderBy(Ledger.IsQueried))
             if (_memoryBytes > Room.All && other != index && other.Content.LastId > 0) Discard(other);
     }
 

@@ -4,7 +4,7 @@ namespace AkkaKv.Core.Search;
 /// How much indexing the replica's thread does at a time, in elements (see <see cref="Limits.ElementWorkBytes"/>). No reply depends on it,
 /// so servers may differ.
 /// </summary>
-/// <param name="EntryWork">The work at the end of an entry. If that is not enough, the next entry is applied on another thread.</param>
+/// <param name="EntryWork">The work at the end of an entry. If that is not enough, the next entry does more, on another thread.</param>
 /// <param name="StepWork">The work of one step between entries.</param>
 /// <param name="InlineTableBytes">The size of a database that is indexed at the end of an entry, instead of in steps.</param>
 internal sealed record IndexPace(long EntryWork, long StepWork, long InlineTableBytes)

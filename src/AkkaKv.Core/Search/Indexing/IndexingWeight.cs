@@ -9,11 +9,8 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal readonly struct IndexingWeight(IndexDefinition definition)
 {
-    /// <summary>Updating an index for one document takes as long as indexing this many bytes, apart from its fields.</summary>
-    public const int UpdateBytes = 256;
-
-    /// <summary>A write is not charged for this many indexes that have up to 32 different fields each.</summary>
-    private const int FreeIndexes = 4;
+    /// <summary>Text whose words are all different takes this many times as long, because each word is a write to a tree.</summary>
+    public const int TextFactor = 16;
 
     /// <summary>A filter can read a value this often in the time in which a field indexes it.</summary>
     private const int FilterReadsPerField = 2;
@@ -31,14 +28,13 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
         .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
         .Select(static part => part.Value).Append(1).Max() + ((definition.Filter?.Reads ?? 0) / FilterReadsPerField);
 
-    /// <summary>Returns the elements that a write is charged for its indexes, so that a short script cannot cause hours of work.</summary>
-    /// <param name="weight">The weight of the document in all its indexes, with <see cref="UpdateBytes"/> for each.</param>
-    /// <param name="bytes">The size of the document.</param>
-    public static long ChargeFor(long weight, long bytes) =>
-        IndexReader.IndexingCost * Math.Max(0, weight - (FreeIndexes * (UpdateBytes + (32 * FieldBytes) + bytes)));
+    private readonly int _factor = definition.Fields.Any(static field => field.HasTerms) ? TextFactor : 1;
 
     /// <param name="bytes">The size of all the documents together.</param>
     public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * _overlap);
+
+    /// <summary>Like <see cref="Of"/>, if all the bytes are different words.</summary>
+    public long WorstOf(long documents, long bytes) => Of(documents, _factor * bytes);
 
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;

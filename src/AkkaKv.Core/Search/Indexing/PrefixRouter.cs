@@ -49,7 +49,7 @@ internal sealed class PrefixRouter(KeyComparer comparer, IndexMaintainer maintai
     {
         if (old?.Type is not (ItemType.Hash or ItemType.Json) && item?.Type is not (ItemType.Hash or ItemType.Json)) return;
         var key = (item ?? old)!.Key;
-        var (bytes, weight) = (Math.Min(Math.Max(old?.MemoryBytes ?? 0, item?.MemoryBytes ?? 0), DocumentValues.BytesMax), 0L);
+        var count = 0;
         for (var i = 0; i < _lengths.Count && _lengths.GetKeyAtIndex(i) is var length && length <= key.Length; i++)
         {
             if (!_indexes.TryGetValue(key[..length], out var indexes)) continue;
@@ -59,10 +59,10 @@ internal sealed class PrefixRouter(KeyComparer comparer, IndexMaintainer maintai
                 var (before, after) = (old?.Type == type ? old : null, item?.Type == type ? item : null);
                 if ((after ?? before) is null) continue;
                 maintainer.OnChanging(index, before, after);
-                if (!index.IsDropped) weight += IndexingWeight.UpdateBytes + index.Weight.Of(documents: 1, bytes);
+                count += index.IsDropped ? 0 : 1;
             }
         }
 
-        maintainer.Charge(IndexingWeight.ChargeFor(weight, bytes));
+        maintainer.Ledger.AddWrite(count);
     }
 }

@@ -1,11 +1,11 @@
+using AkkaKv.Core.Operations;
+
 namespace AkkaKv.Core.Search;
 
 /// <summary>A condition that joins others.</summary>
 internal abstract class JunctionNode(List<QueryNode> parts) : QueryNode
 {
     private readonly bool _hasScoredPart = parts.Exists(static part => part.IsScored);
-
-    public sealed override bool HasWords { get; } = parts.Exists(static part => part.HasWords);
 
     public sealed override bool IsScored => _hasScoredPart || base.IsScored;
 
@@ -22,6 +22,8 @@ internal sealed class AndNode(List<QueryNode> parts) : JunctionNode(parts)
 {
     private ProximityFilter? _proximity;
 
+    public override bool HasWords { get; } = parts.Exists(static part => part.HasWords);
+
     /// <summary>How the words of the parts must stand to each other.</summary>
     public Proximity Proximity { get; set; }
 
@@ -29,7 +31,7 @@ internal sealed class AndNode(List<QueryNode> parts) : JunctionNode(parts)
     {
         foreach (var part in Parts) part.Bind(reader);
         Size = Parts.Min(static part => part.Size);
-        if (Proximity != default && Size > 0 && Parts.FindAll(static part => part.HasWords) is { Count: > 1 } worded)
+        if (Proximity != default && Size > 0 && AddWordedParts([], reader.Budget) is { Count: > 1 } worded)
             _proximity = new ProximityFilter(reader, worded, Proximity);
     }
 
@@ -45,11 +47,25 @@ internal sealed class AndNode(List<QueryNode> parts) : JunctionNode(parts)
     {
         foreach (var part in Parts) part.Score(scores, ids, weight);
     }
+
+    /// <summary>Each word of an inner clause, such as a phrase, takes a place of its own.</summary>
+    private List<QueryNode> AddWordedParts(List<QueryNode> worded, WorkBudget budget)
+    {
+        for (var i = 0; i < Parts.Count && budget.Allocate(4 * sizeof(long)); i++)
+        {
+            if (Parts[i] is AndNode inner) inner.AddWordedParts(worded, budget);
+            else if (Parts[i].HasWords) worded.Add(Parts[i]);
+        }
+
+        return worded;
+    }
 }
 
 /// <summary>Without parts, it matches nothing.</summary>
 internal sealed class OrNode(List<QueryNode> parts) : JunctionNode(parts)
 {
+    public override bool HasWords { get; } = parts.Count > 0 && parts.TrueForAll(static part => part.HasWords);
+
     public override void Bind(IndexReader reader)
     {
         foreach (var part in Parts) part.Bind(reader);

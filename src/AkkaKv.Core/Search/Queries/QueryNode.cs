@@ -12,7 +12,7 @@ internal abstract class QueryNode
     /// <summary>The value of <c>$weight</c>; null if the query gives none.</summary>
     public double? Weight { get; set; }
 
-    /// <summary>True if the condition looks for words that a matching document has.</summary>
+    /// <summary>True if every document that matches has one of the condition's words.</summary>
     public virtual bool HasWords => false;
 
     /// <summary>True if the condition adds to scores. One without words does so only if it has a weight or is optional.</summary>

@@ -23,11 +23,12 @@ internal sealed class Highlighter(IndexReader reader, QueryNode query)
     /// <summary>The first of the hits that has not been written or skipped.</summary>
     private int _nextHit;
 
+    /// <param name="fields">The fields that index the text.</param>
     /// <param name="tags">Null to mark nothing.</param>
     /// <param name="summary">Null to keep the whole text.</param>
-    public ReadOnlyMemory<byte> Format(IndexField field, ReadOnlySpan<byte> text, HighlightTags? tags, SummaryFormat? summary)
+    public ReadOnlyMemory<byte> Format(List<IndexField> fields, ReadOnlySpan<byte> text, HighlightTags? tags, SummaryFormat? summary)
     {
-        FindWords(field, text);
+        FindWords(fields, text);
         var tagBytes = (long)_hits.Count * (tags is null ? 0 : tags.Open.Length + (long)tags.Close.Length);
         var fragments = summary is null ? [] : ChooseFragments(summary);
         var separatorBytes = (long)fragments.Count * (summary?.Separator.Length ?? 0);
@@ -57,15 +58,16 @@ internal sealed class Highlighter(IndexReader reader, QueryNode query)
         output.Advance(length);
     }
 
-    private void FindWords(IndexField field, ReadOnlySpan<byte> text)
+    private void FindWords(List<IndexField> fields, ReadOnlySpan<byte> text)
     {
         _words.Clear();
         _hits.Clear();
         _nextHit = 0;
-        if (!reader.Budget.Scan(2L * QueryWords.ScanCost * text.Length)) return;
+        if (!reader.Budget.Scan(2L * QueryWords.ScanCost * fields.Count * text.Length)) return;
         for (var words = new Words(text); words.MoveNext() && reader.Budget.Allocate(WordBytes);)
         {
-            _query.FindParts(field, words.Current, _parts);
+            _parts.Clear();
+            for (var i = 0; i < fields.Count && _parts.Count == 0; i++) _query.FindParts(fields[i], words.Current, _parts);
             if (_parts.Count > 0) _hits.Add(_words.Count);
             _words.Add(words.Start..words.End);
         }

@@ -21,7 +21,6 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
     private const int None = -1;
 
     private readonly QueryWords _words = new(reader, parts);
-    private readonly DocumentValues _values = new();
     private readonly List<int> _found = [];
 
     /// <summary>The last position of each part. In order, it is the latest start of a sequence that has reached the part.</summary>
@@ -29,26 +28,26 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
 
     public List<long> Filter(List<long> ids)
     {
-        var (matches, documents) = (new List<long>(), new IdCursor(reader.Content.Documents));
+        var (matches, values, documents) = (new List<long>(), new DocumentValues(), new IdCursor(reader.Content.Documents));
         Predicate<IndexField> isSearched = _words.IsIn;
         for (var i = 0; i < ids.Count && reader.Budget.Visit(IndexReader.SeekCost + _positions.Length); i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
             if (reader.IsExpired(ids[i])) continue;
-            _values.Read(reader.Definition, reader.Load(new DocumentRecord(documents.Value.Span).Key), isSearched);
-            if (reader.Budget.Visit(_values.Work) && Matches()) matches.Add(ids[i]);
+            values.Read(reader.Definition, reader.Load(new DocumentRecord(documents.Value.Span).Key), isSearched);
+            if (reader.Budget.Visit(values.Work) && Matches(values)) matches.Add(ids[i]);
         }
 
         return matches;
     }
 
-    private bool Matches()
+    private bool Matches(DocumentValues document)
     {
         Array.Fill(_positions, None);
         var position = 0L;
         foreach (var field in reader.Definition.Fields)
         {
-            var values = _values.Of(field);
+            var values = document.Of(field);
             for (; Varint.TryReadBytes(ref values, out var text); position += values.IsEmpty ? 0 : ValueGap)
                 if (Matches(field, text, ref position)) return true;
 
