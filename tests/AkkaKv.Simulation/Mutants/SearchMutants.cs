@@ -20,6 +20,7 @@ internal static class SearchMutants
         Of("an index is published with a backlog", WrongResult, new() { PublishesOnlyCurrent = false }),
         Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
         Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
+        Of("a query in the log pays for its server's backlog", "R18|R25", new() { PaysLoggedDebt = false }),
     ];
 
     private static Mutant Of(string name, string violation, IndexRules rules, long smallHeapBytes = 0) => new(name, violation)

@@ -31,6 +31,9 @@ internal enum SearchEvent
     /// <summary>INDEXSTATE recorded that the leader's server had discarded an index.</summary>
     IndexLost,
 
+    /// <summary>INDEXSETTLED cleared the debt.</summary>
+    DebtSettled,
+
     /// <summary>A script or transaction wrote, queried and was rolled back for good.</summary>
     Rollback,
 

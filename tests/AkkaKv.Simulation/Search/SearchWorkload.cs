@@ -34,6 +34,7 @@ internal sealed class SearchWorkload
     private readonly (int Generation, KeyValueState? State, bool WasOffThread)[] _before;
 
     private IReadOnlyList<ListedIndex> _listed = [];
+    private IndexDebt _debt;
 
     public SearchWorkload(SimulatedCluster cluster, Prng random)
     {
@@ -65,6 +66,7 @@ internal sealed class SearchWorkload
         Keys = 0,
         Transfers = 0,
         SmallHeapBytes = random.Chance(0.2) || plan.SmallHeapBytes > 0 ? SmallHeapBytes : 0,
+        Budget = random.Chance(0.3) ? plan.Budget with { WorkBytes = Math.Min(plan.Budget.WorkBytes, 2_000) } : plan.Budget,
         Steps = 3 * plan.Steps,
         LogTailBytes = Math.Max(plan.LogTailBytes, 10 * Plan.LogTailBytesToCrash),
         MessageBytes = 20 * plan.MessageBytes,
@@ -99,6 +101,8 @@ internal sealed class SearchWorkload
         var building = _listed.Where(static listed => listed.BuildingSince.Value != 0).Select(static listed => listed.Index).ToList();
         var built = _listed.Where(static listed => listed.BuildingSince.Value == 0).Select(static listed => listed.Index).ToList();
         _listed = reference.Indexes.Catalog.All;
+        Count(SearchEvent.DebtSettled, _debt.Owed > 0 && reference.Indexes.Debt.Owed == 0 && _listed.Count > 0);
+        _debt = reference.Indexes.Debt;
         Count(SearchEvent.IndexLost, _listed.Any(listed => listed.BuildingSince.Value != 0 && built.Contains(listed.Index)));
         Count(SearchEvent.IndexBuilt, _listed.Any(listed => listed.BuildingSince.Value == 0 && building.Contains(listed.Index)));
     }

@@ -2,6 +2,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
 using AkkaKv.Simulation.World;
@@ -95,6 +96,8 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
 
         _check = reply =>
         {
+            // A small budget has a small allowance, so the debt can exceed the time of a command.
+            if (reply.IsError && reply.Text == LargeCommandBudget.TimeError && Cluster.Plan.Budget != EntryBudget.Default) return;
             if (reply.IsError != fails) throw new SafetyViolationException($"the request with {query} replied {reply}");
             if (!fails && creates && !reply.Items[queryAt - 1].IsError && SearchQuery.IsNoIndex(reply.Items[queryAt]))
                 throw new SafetyViolationException($"R34: {query} did not find the index that its request had created");

@@ -34,7 +34,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
         var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
         var isAffordable = build <= Limits.CommandElementsMax / 2 && budget.Visit(build) && budget.Compare(cursor.Value.Length)
-            && TryPayForWrites(x, budget);
+            && TryPayForWrites(indexes, budget);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
@@ -55,10 +55,10 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
     protected abstract string? Execute(ref Execution x, WorkBudget budget);
 
     /// <summary>Charges a query for the time and the memory of indexing the writes before it.</summary>
-    private static bool TryPayForWrites(in Execution x, WorkBudget budget)
+    private static bool TryPayForWrites(IndexMaintainer indexes, WorkBudget budget)
     {
         const int WeightPerByte = 4;
-        var (ledger, debt) = (x.Log.Databases.Indexes.Ledger, IndexDebt.Of(x.Log.Databases));
+        var (ledger, debt) = (indexes.Ledger, indexes.Rules.PaysLoggedDebt || indexes.HasBacklog ? indexes.Debt : default);
         var weight = ledger.DueBeside(debt);
         if (!budget.Visit(IndexReader.IndexingCost * weight) || !budget.Allocate(weight / WeightPerByte)) return false;
         ledger.OnPaid(debt);

@@ -1,3 +1,5 @@
+using AkkaKv.Core.State;
+
 namespace AkkaKv.Core.Search;
 
 /// <summary>
@@ -6,9 +8,6 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class IndexLedger
 {
-    /// <summary>The work of an entry that is free: that of replacing as much text as a batch of requests can hold.</summary>
-    private const long Allowance = 2L * Limits.EntryBytesTarget * IndexingWeight.TextFactor;
-
     /// <summary>A write is not charged for this many indexes. Queueing its key in each further one costs some elements.</summary>
     private const int FreeIndexes = 4;
     private const int QueueCost = 32;
@@ -16,6 +15,7 @@ internal sealed class IndexLedger
     /// <summary>The memory that each queried index had; null if it was too large.</summary>
     private readonly Dictionary<LiveIndex, long?> _queried = [];
     private long _queriedBytes;
+    private long _allowance;
 
     /// <summary>The work that is neither paid for nor part of the <see cref="IndexDebt"/>; negative within the allowance.</summary>
     private long _unpaid;
@@ -24,11 +24,13 @@ internal sealed class IndexLedger
     private long _paidDebt;
     private long _elements;
 
-    public bool HasCharges => _elements > 0 || _unpaid > Allowance;
+    public bool HasCharges => _elements > 0 || _unpaid > _allowance;
 
-    public void BeginEntry()
+    /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
+    public void BeginEntry(EntryBudget budget)
     {
-        (_unpaid, _paidDebt, _elements, _queriedBytes) = (-Allowance, 0, 0, 0);
+        _allowance = budget.WorkBytes / 2 * IndexingWeight.TextFactor;
+        (_unpaid, _paidDebt, _elements, _queriedBytes) = (-_allowance, 0, 0, 0);
         _queried.Clear();
     }
 
@@ -39,7 +41,7 @@ internal sealed class IndexLedger
     /// <summary>Returns the charge for the running command, and the work that must be added to the debt.</summary>
     public (long Elements, long Weight) TakeCharges()
     {
-        var charges = (_elements, Weight: _unpaid > Allowance ? _unpaid : 0);
+        var charges = (_elements, Weight: _unpaid > _allowance ? _unpaid : 0);
         (_elements, _unpaid) = (0, _unpaid - charges.Weight);
         return charges;
     }

@@ -103,7 +103,7 @@ internal sealed class IndexMaintainer
     public void BeginEntry(bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        Ledger.BeginEntry();
+        Ledger.BeginEntry(_databases.Budget);
         _isOffThread = isOffThread;
     }
 

@@ -17,6 +17,9 @@ internal sealed record IndexRules
     /// <summary>A query in the log goes by the ceiling in the log, and not by the room of the server that applies it.</summary>
     public bool UsesLoggedCeiling { get; init; } = true;
 
+    /// <summary>A query in the log pays the <see cref="IndexDebt"/> also on a server that has no backlog.</summary>
+    public bool PaysLoggedDebt { get; init; } = true;
+
     /// <summary>A query outside the log leaves out the keys and fields that have expired.</summary>
     public bool HidesExpired { get; init; } = true;
 
