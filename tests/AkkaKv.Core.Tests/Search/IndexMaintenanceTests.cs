@@ -231,7 +231,8 @@ public sealed class IndexMaintenanceTests
     [Fact]
     public void Indexes_that_one_entry_queries_must_fit_together()
     {
-        const string Script = "local function ok(i) return redis.pcall('FT.SEARCH', i, '*').err and 0 or 1 end return {ok(ARGV[1]), ok('i')}";
+        const string Script =
+            "local function ok(i) return redis.pcall('FT.SEARCH', i, '*').err and 0 or 1 end return {ok(ARGV[1]), ok('i')}";
         var store = Filled(200, Create, Create.Replace(" i ", " j ", StringComparison.Ordinal));
         var state = store.Log.State;
         state.Indexes.Room = IndexRoom.Unlimited with { Ceiling = state.DataBytes - (state.Indexes.MemoryBytes / 4) };

@@ -22,6 +22,9 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>The work so far, up to the limit.</summary>
     public long Elements => Math.Min(_work, _workMax) / Limits.ElementBytes;
 
+    /// <summary>The memory so far.</summary>
+    public long MemoryBytes => _memoryBytes;
+
     public bool IsExhausted { get; private set; }
 
     public static WorkBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);

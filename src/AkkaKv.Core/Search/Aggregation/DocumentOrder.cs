@@ -26,6 +26,7 @@ internal static class DocumentOrder
         {
             Invariant.Holds(documents.TryFind(ids[i]));
             (records[i], numbers[i], order[i]) = (documents.Value, (ulong)new DocumentRecord(documents.Value.Span).Version, i);
+            if (!reader.Budget.Compare(Ranking.BytesToSort(new Hit(ids[i], records[i], null), ids.Count))) return [];
         }
 
         Comparison<int> byKey = (left, right) => KeyIn(records[left]).SequenceCompareTo(KeyIn(records[right]));

@@ -69,7 +69,7 @@ internal sealed class IndexContent(IndexDefinition definition)
             var bytes = PostingLists.BytesOf(TermCount, TermBytes, PostingCount);
             for (var i = 0; i < (int)IndexTree.Missing; i++) bytes += _trees[i].Bytes;
             for (var i = 0; i < definition.Fields.Count; i++) bytes += definition.Fields[i].HasTerms ? 0 : _trees[FirstField + i].Bytes;
-            return HeapSize.OfTree(bytes);
+            return HeapSize.OfTree(bytes) + definition.ParsedBytes;
         }
     }
 

@@ -65,8 +65,9 @@ internal ref struct DefinitionCodec
             Fields = codec.TakeFields(keyType),
         };
         if (codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0) return null;
-        var error = DocumentFilter.Parse(definition, WorkBudget.Unlimited(), out var filter);
-        return error is null ? definition with { Filter = filter } : null;
+        return DocumentFilter.Parse(definition, codec._budget, out var filter) is not null || codec._budget.IsExhausted
+            ? null
+            : definition with { Filter = filter, ParsedBytes = codec._budget.MemoryBytes };
     }
 
     private static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<byte[]> strings)

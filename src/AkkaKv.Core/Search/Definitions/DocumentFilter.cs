@@ -13,16 +13,19 @@ internal sealed class DocumentFilter : IExpressionScope
     /// <summary>Every write of a document evaluates the filter.</summary>
     public const int BytesMax = 4096;
 
+    /// <summary>The work that an evaluation may do for each byte of the document, in elements.</summary>
+    public const int WorkPerByte = 8;
+
     private readonly IndexDefinition _definition;
 
-    /// <summary>The path of each property in the expression; null for the key.</summary>
-    private readonly List<DocumentPath?> _properties = [];
+    /// <summary>Each property in the expression. The key has no path.</summary>
+    private readonly List<(DocumentPath? Path, bool IsNumeric)> _properties = [];
     private Expression _condition = null!;
 
     private DocumentFilter(IndexDefinition definition) => _definition = definition;
 
-    /// <summary>How often the expression names a property.</summary>
-    public int Reads => _properties.Count;
+    /// <summary>The work that an evaluation may do apart from <see cref="WorkPerByte"/>.</summary>
+    public int Work => 256 + (16 * _definition.FilterText!.Length);
 
     /// <summary>Parses the <see cref="IndexDefinition.FilterText"/>. Returns the error reply, or null.</summary>
     public static string? Parse(IndexDefinition definition, WorkBudget budget, out DocumentFilter? filter)
@@ -34,32 +37,39 @@ internal sealed class DocumentFilter : IExpressionScope
         return ExpressionParser.Parse(text, filter, budget, out filter._condition);
     }
 
-    /// <summary>Returns false also if the expression fails, as it does when it calculates with a word.</summary>
-    public bool Accepts(CollectionItem document, WorkBudget budget)
+    /// <summary>Returns false also if the expression fails, as when it calculates with a word; null if it is too much work.</summary>
+    public bool? Accepts(CollectionItem document, WorkBudget outer)
     {
-        var (evaluation, row) = (new Evaluation(budget), new Value[_properties.Count]);
+        var work = Math.Min(Limits.CommandElementsMax, Work + (WorkPerByte * (document.Key.Length + document.Elements.Bytes)));
+        var (evaluation, row) = (new Evaluation(new WorkBudget(work, Limits.OrdinaryMemoryBytesMax)), new Value[_properties.Count]);
         for (var i = 0; i < row.Length && !evaluation.IsStopped; i++)
         {
-            row[i] = _properties[i] is { } path
+            row[i] = _properties[i].Path is { } path
                 ? DocumentProperties.ValueOf(document, path, listsMatches: false, evaluation)
                 : evaluation.NewText(document.Key);
+            if (_properties[i].IsNumeric && evaluation.NumberOf(row[i]) is { } number) row[i] = Value.Of(number);
         }
 
-        return _condition.Evaluate(row, evaluation).IsTrue && !evaluation.IsStopped;
+        var isTrue = _condition.Evaluate(row, evaluation).IsTrue && !evaluation.IsStopped;
+        outer.Visit(evaluation.Budget.Elements);
+        return evaluation.Budget.IsExhausted ? null : isTrue;
     }
 
     int? IExpressionScope.FindProperty(ReadOnlySpan<byte> name)
     {
-        var path = _definition.FindField(name)?.Path;
+        var field = _definition.FindField(name);
+        var path = field?.Path;
         if (path is null && !name.SequenceEqual(DocumentProperties.KeyName))
         {
             if (_definition.KeyType == ItemType.Json) return null;
             path = new DocumentPath(name.ToArray(), Json: null);
         }
 
-        _properties.Add(path);
+        _properties.Add((path, field?.Kind == FieldKind.Numeric));
         return _properties.Count - 1;
     }
+
+    string IExpressionScope.PropertyAdvice => "add it to the schema";
 
     byte[]? IExpressionScope.FindParameter(ReadOnlySpan<byte> name) => null;
 }

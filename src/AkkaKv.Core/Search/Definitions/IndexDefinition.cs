@@ -35,6 +35,9 @@ internal sealed record IndexDefinition
     /// <summary>The parsed <see cref="FilterText"/>, which only <see cref="DefinitionCodec.Decode"/> sets.</summary>
     public DocumentFilter? Filter { get; init; }
 
+    /// <summary>The memory of the parsed paths and filter, which can be a hundred times that of their text.</summary>
+    public long ParsedBytes { get; init; }
+
     public IndexOptions Options { get; init; }
 
     /// <summary>The language of the text, in lower case.</summary>

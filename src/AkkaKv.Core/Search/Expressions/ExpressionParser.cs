@@ -6,6 +6,9 @@ namespace AkkaKv.Core.Search.Expressions;
 /// <summary>Gives the names in an expression their meaning.</summary>
 internal interface IExpressionScope
 {
+    /// <summary>What an error advises for an unknown property.</summary>
+    string PropertyAdvice => "name it in LOAD, or in the GROUPBY before";
+
     /// <summary>Returns the position of a property in the rows; null if there is no such property.</summary>
     int? FindProperty(ReadOnlySpan<byte> name);
 
@@ -112,7 +115,7 @@ internal ref struct ExpressionParser
 
         return _scope.FindProperty(name) is { } column
             ? new Property(column)
-            : Fail(start, $"Property `{Errors.Quote(name)}` not loaded nor in pipeline", "name it in LOAD, or in the GROUPBY before");
+            : Fail(start, $"Property `{Errors.Quote(name)}` not loaded nor in pipeline", _scope.PropertyAdvice);
     }
 
     private Constant ReadString(int start)

@@ -34,8 +34,10 @@ internal static class Operators
         var isComparison = operation < Operator.Add;
         if (left.IsNull || right.IsNull)
         {
-            var isEquality = operation == (left.IsNull == right.IsNull ? Operator.Equal : Operator.NotEqual);
-            return isComparison ? Value.Of(isEquality) : Value.Null;
+            // An absent property equals NULL, and fails every comparison with a value.
+            var isAbsent = left.Kind == ValueKind.Missing || right.Kind == ValueKind.Missing;
+            var holds = left.IsNull == right.IsNull ? operation == Operator.Equal : operation == Operator.NotEqual && !isAbsent;
+            return isComparison ? Value.Of(holds) : Value.Null;
         }
 
         if (isComparison && left.Kind == right.Kind && left.Kind != ValueKind.Number)

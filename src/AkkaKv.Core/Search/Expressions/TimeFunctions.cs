@@ -38,7 +38,7 @@ internal static class TimeFunctions
         if (evaluation.NumberOf(arguments[0]) is not { } seconds || UnixTime.Of(seconds) is not { } time) return Value.Null;
         using var text = new JsonBuffer(evaluation.Budget);
         TimeFormat.Write(time, FormatIn(arguments, evaluation), text);
-        return text.Written.IsEmpty ? Value.Null : evaluation.NewText(text.Written);
+        return text.Written.IsEmpty || !evaluation.Budget.Visit(text.Written.Length) ? Value.Null : evaluation.NewText(text.Written);
     }
 
     private static Value Parse(ReadOnlySpan<Value> arguments, Evaluation evaluation) =>

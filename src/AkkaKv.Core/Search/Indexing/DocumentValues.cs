@@ -59,8 +59,9 @@ internal sealed class DocumentValues
     {
         Clear();
         var budget = new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
-        IsFilteredOut = isWanted is null && definition.Filter?.Accepts(document, budget) == false;
-        var problem = budget.IsExhausted ? "the FILTER needs too much work" : null;
+        var isAccepted = isWanted is null && definition.Filter is { } filter ? filter.Accepts(document, budget) : true;
+        IsFilteredOut = isAccepted == false;
+        var problem = isAccepted is null ? "the FILTER needs too much work" : null;
         for (var i = 0; i < definition.Fields.Count && problem is null && !IsFilteredOut; i++)
         {
             var field = definition.Fields[i];

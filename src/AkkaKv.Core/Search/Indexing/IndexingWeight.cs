@@ -12,29 +12,28 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     /// <summary>Text whose words are all different takes this many times as long, because each word is a write to a tree.</summary>
     public const int TextFactor = 16;
 
-    /// <summary>A filter can read a value this often in the time in which a field indexes it.</summary>
-    private const int FilterReadsPerField = 2;
-
     /// <summary>A path with <c>..</c> or repeated selectors counts as reading a value at most this often.</summary>
     private const int ReadsMax = 1024;
 
     /// <summary>Looking for a field in a document takes as long as indexing this many bytes.</summary>
     private const int FieldBytes = 8;
 
-    private readonly long _documentBytes = (FieldBytes * definition.Fields.Count) + (4 * (definition.FilterText?.Length ?? 0));
+    private readonly long _documentBytes =
+        (FieldBytes * definition.Fields.Count) + ((definition.Filter?.Work ?? 0) / IndexReader.IndexingCost);
 
     /// <summary>How often the fields read the part of a document that they read most.</summary>
     private readonly int _overlap = definition.Fields
         .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
-        .Select(static part => part.Value).Append(1).Max() + ((definition.Filter?.Reads ?? 0) / FilterReadsPerField);
+        .Select(static part => part.Value).Append(1).Max();
 
+    private readonly int _filterReads = definition.Filter is null ? 0 : DocumentFilter.WorkPerByte / IndexReader.IndexingCost;
     private readonly int _factor = definition.Fields.Any(static field => field.HasTerms) ? TextFactor : 1;
 
     /// <param name="bytes">The size of all the documents together.</param>
-    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * _overlap);
+    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * (_overlap + _filterReads));
 
     /// <summary>Like <see cref="Of"/>, if all the bytes are different words.</summary>
-    public long WorstOf(long documents, long bytes) => Of(documents, _factor * bytes);
+    public long WorstOf(long documents, long bytes) => Of(documents, bytes) + (bytes * _overlap * (_factor - 1));
 
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;

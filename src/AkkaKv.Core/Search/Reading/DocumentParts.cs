@@ -10,6 +10,9 @@ internal static class DocumentParts
 {
     private const int FieldCost = 8;
 
+    /// <summary>The memory of a <see cref="NamedValue"/>, and of its framing in a reply.</summary>
+    private const int FieldBytes = 64;
+
     /// <summary>Returns false if the document has nothing at a path. The value is null for JSON's null.</summary>
     /// <param name="listsMatches">True for a JSON array of all matches, as from dialect 3 on, instead of the first.</param>
     public static bool TryGet(
@@ -55,7 +58,9 @@ internal static class DocumentParts
             return;
         }
 
-        if (!budget.Visit(FieldCost * document.Elements.Count) || !budget.Allocate(document.Elements.Bytes)) return;
+        var count = document.Elements.Count;
+        if (!budget.Visit(FieldCost * count) || !budget.Allocate(document.Elements.Bytes + (FieldBytes * count))) return;
+        into.EnsureCapacity(into.Count + (int)count);
         for (var fields = document.ValueAt<HashValue>(timestamp: 0).EnumerateFields(); fields.IsFound; fields.MoveNext())
             into.Add(new NamedValue(fields.Field.KeyMemory[NameTree.HashBytes..], fields.Field.ValueMemory));
     }

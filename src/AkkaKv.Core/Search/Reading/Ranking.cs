@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace AkkaKv.Core.Search;
 
 /// <summary>A document that a query has found, with the value by which it is sorted.</summary>
@@ -44,6 +46,7 @@ internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
         {
             Invariant.Holds(documents.TryFind(ids[i]));
             var hit = new Hit(ids[i], documents.Value, key?.ValueOf(reader, ids[i], new DocumentRecord(documents.Value.Span)));
+            reader.Budget.Compare(BytesToSort(hit, kept));
             if (best.Count < kept) best.Enqueue(true, hit);
             else best.EnqueueDequeue(true, hit);
         }
@@ -53,6 +56,10 @@ internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
         hits.Reverse();
         return reader.Budget.IsExhausted ? [] : hits;
     }
+
+    /// <summary>Returns the most bytes that are compared to sort a document in among others. Keys and values may be long.</summary>
+    public static long BytesToSort(Hit hit, int others) =>
+        ((long)hit.Key.Length + (hit.Value?.Text?.Length ?? 0)) * (1 + BitOperations.Log2((uint)others));
 
     public int Compare(Hit left, Hit right)
     {
