@@ -81,6 +81,12 @@ public sealed class AggregationTests
     public void Error_names_the_cause(string steps, string expected) =>
         Assert.StartsWith($"-{expected}", _store.Do($"FT.AGGREGATE i * {steps}"), StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("FILTER @t=='red' LOAD 1 t")]
+    [InlineData("SORTBY 1 @t LOAD *")]
+    public void Later_LOAD_shows_the_stored_text_and_leaves_earlier_steps_alone(string steps) => Assert.Equal(
+        "[1, [t, Red]]", new SearchStore("FT.CREATE i SCHEMA t TAG SORTABLE", "HSET k t Red").Read($"FT.AGGREGATE i * {steps}"));
+
     [Fact]
     public void Sort_keeps_ten_rows_only_if_nothing_asks_for_more()
     {

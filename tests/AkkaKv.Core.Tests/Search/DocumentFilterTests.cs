@@ -24,6 +24,24 @@ public sealed class DocumentFilterTests
         Assert.Equal(("0", "2"), (store.Do("DEL b e"), store.Do("DEL c d")));
     }
 
+    [Theory]
+    [InlineData("@t != ''", "a")]
+    [InlineData("!exists(@t)", "b")]
+    [InlineData("@n > @m", "a")]
+    [InlineData("@m", "a")]
+    public void Absent_fields_fail_comparisons_and_numeric_fields_are_numbers(string filter, string keys) => Assert.Equal(
+        keys, new SearchStore($"FT.CREATE i FILTER `{filter}` SCHEMA n NUMERIC m NUMERIC", "HSET a t x n 10 m 9", "HSET b m 0").Keys("*"));
+
+    [Fact]
+    public void Filter_counts_as_memory_and_may_work_only_in_proportion_to_its_text_and_the_document()
+    {
+        var filter = $"{string.Concat(Enumerable.Repeat("upper(", 70))}timefmt(0, '{string.Concat(Enumerable.Repeat("%c", 500))}')";
+        var store = new SearchStore($"FT.CREATE i FILTER `{filter}{new string(')', 70)}` SCHEMA n NUMERIC", "HSET a n 1");
+
+        Assert.Contains("the FILTER needs too much work", store.Read("FT.INFO i"));
+        Assert.InRange(store.Log.State.Indexes.MemoryBytes, 70 * 100, 100_000);
+    }
+
     [Fact]
     public void Filter_of_JSON_documents_names_fields_of_the_schema()
     {

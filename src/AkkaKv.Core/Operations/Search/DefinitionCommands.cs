@@ -18,9 +18,11 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
     {
         encoded = budget.IsExhausted ? [] : DefinitionCodec.Encode(definition);
         if (encoded.Length > SchemaParser.BytesMax) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
-        return budget.Visit(CodingCost * encoded.Length) && DefinitionCodec.Decode(encoded) is null
-            ? "ERR the regular expressions in the paths of the index are too large; use smaller counts of repetitions"
-            : null;
+        if (!budget.Visit(CodingCost * encoded.Length)) return null;
+        if (DefinitionCodec.Decode(encoded) is not { } decoded)
+            return "ERR the regular expressions in the paths of the index are too large; use smaller counts of repetitions";
+        budget.Allocate(decoded.ParsedBytes);
+        return null;
     }
 
     /// <summary>Finds an index by its name or an alias, and checks the user's permissions for it. Returns the error, or null.</summary>
@@ -31,7 +33,8 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
         var cursor = x.GetIndexes().Resolve(name);
         own = cursor.IsFound ? NameTree.At(cursor).ToArray() : null;
         definition = cursor.IsFound ? DefinitionCodec.Decode(new IndexEntry(cursor.Value).Content)! : new IndexDefinition();
-        return cursor.IsFound && budget.Visit(CodingCost * cursor.Value.Length) ? Authorize(x, definition, budget) : null;
+        var isCharged = cursor.IsFound && budget.Visit(CodingCost * cursor.Value.Length) && budget.Compare(definition.ParsedBytes);
+        return isCharged ? Authorize(x, definition, budget) : null;
     }
 
     /// <summary>Stores a definition, and replies. Returns the error, or null.</summary>

@@ -11,6 +11,7 @@ internal sealed class Columns(PipelineRun run)
     /// <summary>The name is null for the column of <c>LOAD *</c>, which holds a map of all fields.</summary>
     private readonly List<byte[]?> _names = [];
     private readonly Dictionary<byte[], int>.AlternateLookup<ReadOnlySpan<byte>> _positions = run.Comparer.NewMap<int>();
+    private readonly HashSet<int> _hidden = [];
     private readonly List<Value> _pairs = [];
 
     public int Count => _names.Count;
@@ -26,6 +27,12 @@ internal sealed class Columns(PipelineRun run)
         return Count - 1;
     }
 
+    /// <summary>Frees a name for another column. The steps that already use this one keep it, but replies do not show it.</summary>
+    public void Hide(byte[] name)
+    {
+        if (_positions.Dictionary.Remove(name, out var column)) _hidden.Add(column);
+    }
+
     /// <summary>Returns the names and values that a row has, alternating. They are valid until the next call.</summary>
     /// <param name="selected">The columns to take; null for all.</param>
     public ReadOnlySpan<Value> PairsOf(Value[] row, int[]? selected = null)
@@ -35,7 +42,7 @@ internal sealed class Columns(PipelineRun run)
         for (var i = 0; i < count; i++)
         {
             var column = selected?[i] ?? i;
-            if (row[column].Kind == ValueKind.Missing) continue;
+            if (row[column].Kind == ValueKind.Missing || (selected is null && _hidden.Contains(column))) continue;
             if (_names[column] is { } name) _pairs.AddRange(Value.Of(name), row[column]);
             else if (run.Budget.Scan(row[column].Size)) AddFields(row[column].Items);
         }

@@ -17,6 +17,9 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     /// <summary>The columns that the query computes.</summary>
     private readonly SortedDictionary<int, Func<Hit, Value>> _computed = [];
 
+    /// <summary>The columns that may have the index's lower-case form of a field of a hash.</summary>
+    private readonly List<byte[]> _folded = [];
+
     private CollectionItem? _document;
     private bool _hasAllFields;
     private int _fieldsMax;
@@ -40,6 +43,8 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     public void Load(byte[] identifier, byte[] name)
     {
         var source = Columns.Find(identifier) is { } column ? _computed.GetValueOrDefault(column) : null;
+        if (source is not null && identifier.AsSpan().SequenceEqual(name)) return;
+        Columns.Hide(name);
         source ??= FindField(identifier) is { } field ? SourceOf(field, isLoaded: true) : SourceOf(identifier);
         _sources[Columns.Add(name)] = source;
     }
@@ -47,7 +52,9 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     public void LoadAll()
     {
         if (IsJson) Load("$"u8.ToArray(), "$"u8.ToArray());
-        else if (!_hasAllFields) (_sources[Columns.Add(null)], _hasAllFields) = (AllFieldsOf, true);
+        if (IsJson || _hasAllFields) return;
+        foreach (var name in _folded) Columns.Hide(name);
+        (_sources[Columns.Add(null)], _hasAllFields) = (AllFieldsOf, true);
     }
 
     /// <summary>Adds the column of a property that a step uses without LOAD. Returns null if the documents have no such property.</summary>
@@ -56,6 +63,7 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     {
         var field = FindField(name);
         if (!_hasAllFields && !IsKey(name) && (field is null || !(mayLoad || field.Is(FieldOptions.Sortable)))) return null;
+        if (field is { HasTerms: true } && field.Path.Text.AsSpan().SequenceEqual(name)) _folded.Add(name);
         var column = Columns.Add(name);
         _sources[column] = field is null ? SourceOf(name) : SourceOf(field, isLoaded: _hasAllFields);
         return column;
