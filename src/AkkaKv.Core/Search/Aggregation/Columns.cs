@@ -11,7 +11,7 @@ internal sealed class Columns(PipelineRun run)
     /// <summary>The name is null for the column of <c>LOAD *</c>, which holds a map of all fields.</summary>
     private readonly List<byte[]?> _names = [];
     private readonly Dictionary<byte[], int>.AlternateLookup<ReadOnlySpan<byte>> _positions = run.Comparer.NewMap<int>();
-    private readonly HashSet<int> _hidden = [];
+    private readonly SortedSet<int> _hidden = [];
     private readonly List<Value> _pairs = [];
 
     public int Count => _names.Count;
