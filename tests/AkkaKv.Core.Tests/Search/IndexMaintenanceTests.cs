@@ -215,9 +215,13 @@ public sealed class IndexMaintenanceTests
         store.Log.Do("EVAL", "for i = 1, 20 do redis.call('COPY', 'k', 'k' .. i) end", "0");
         Assert.True(IsOffThread(store, "SET other 1"));
 
-        // This is how an entry on another thread ends.
-        store.Log.State.Indexes.BeginEntry(isOffThread: true);
-        store.Log.State.Indexes.EndEntry(mayBuild: true);
+        EndOffThread();
+        Assert.False(IsOffThread(store, "SET other 1"));
+
+        // A write that adds to the backlog is waited for again.
+        store.Do("HSET k1 n 1");
+        Assert.True(IsOffThread(store, "SET other 1"));
+        EndOffThread();
         Assert.Equal((false, true), (IsOffThread(store, "SET other 1"), IsOffThread(store, "EVAL return 0")));
         Assert.Equal((false, SearchStore.Behind), (store.Log.State.Indexes.HasSettled, store.Read(Count)));
         var restarted = new SearchStore(store.Log.Copy());
@@ -226,6 +230,12 @@ public sealed class IndexMaintenanceTests
         store.Settle();
         Assert.Equal("21", store.Log.Do("EVAL", "return redis.call('FT.SEARCH', 'i', 'w7', 'LIMIT', 0, 0)[1]", "1", "k"));
         Assert.False(IsOffThread(store, "EVAL return 0"));
+
+        void EndOffThread()
+        {
+            store.Log.State.Indexes.BeginEntry(isOffThread: true);
+            store.Log.State.Indexes.EndEntry(mayBuild: true);
+        }
     }
 
     [Fact]

@@ -24,6 +24,9 @@ internal sealed class IndexLedger
     private long _paidDebt;
     private long _elements;
 
+    /// <summary>The part of the entry's work that its allowance has covered.</summary>
+    public long FreeWork => _allowance + Math.Min(0, _unpaid);
+
     public bool HasCharges => _elements > 0 || _unpaid > _allowance;
 
     /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>

@@ -39,6 +39,9 @@ internal sealed class IndexMaintainer
 
     /// <summary>True from the end of an entry that could not wait for the whole backlog until that has been worked off.</summary>
     private bool _isOverwhelmed;
+
+    /// <summary>What later entries have added to such a backlog for free, in elements. They wait for as much, so that it ends.</summary>
+    private long _addedWork;
     private volatile bool _lacksMemory;
 
     public IndexMaintainer(Databases databases, KeyHash hash) =>
@@ -74,7 +77,7 @@ internal sealed class IndexMaintainer
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
     /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
-    public bool HoldsWrites => HasBacklog && !_isOverwhelmed;
+    public bool HoldsWrites => HasBacklog && (!_isOverwhelmed || _addedWork > 0);
 
     /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
     public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
@@ -111,9 +114,12 @@ internal sealed class IndexMaintainer
     public void EndEntry(bool mayBuild)
     {
         Refresh();
-        var waits = _isOffThread && !_isOverwhelmed;
-        Advance((waits ? AwaitedEntries : 1) * Pace.EntryWork, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
-        _isOverwhelmed |= waits && HasBacklog;
+        if (_isOverwhelmed) _addedWork += IndexReader.IndexingCost * Ledger.FreeWork;
+        var awaited = Math.Clamp(_isOverwhelmed ? _addedWork : long.MaxValue, Pace.EntryWork, AwaitedEntries * Pace.EntryWork);
+        var work = _isOffThread ? awaited : Pace.EntryWork;
+        Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
+        _isOverwhelmed |= _isOffThread && HasBacklog;
+        _addedWork = _isOverwhelmed && !_isOffThread ? Math.Max(0, _addedWork - work) : 0;
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
