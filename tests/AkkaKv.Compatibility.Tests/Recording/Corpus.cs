@@ -63,7 +63,16 @@ internal static partial class Corpus
         }
 
         var searches = Parse(Read("search.txt"));
-        if (RecordingWorkload.FillIndexes(client, "corpus")) RunSearches(client, searches, probe);
+        if (RecordingWorkload.FillIndexes(client, "corpus"))
+        {
+            RunSearches(client, searches, probe);
+
+            // Many writes of a large document leave a debt of indexing, which the leader then settles.
+            const string Script =
+                "for i = 1, 40 do redis.call('HSET', KEYS[1], 'x', ('x'):rep(1e5 + i)) end return redis.call('DEL', KEYS[1])";
+            client.Require("EVAL", Script, "1", "corpus:doc:large");
+        }
+
         RequireEveryCommand(client, [.. commands, .. searches]);
     }
 

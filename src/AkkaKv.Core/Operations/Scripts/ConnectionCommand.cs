@@ -32,6 +32,9 @@ internal sealed class ConnectionCommand : CommandSpec
     /// <summary>Below feature level 4, scripts do not know this command.</summary>
     private static readonly ConnectionCommand Member = new("server", "member", CommandFlags.NoScript, ThrowNotAllowed);
 
+    /// <summary>Below feature level 6, scripts do not know this command.</summary>
+    private static readonly ConnectionCommand Cursor = new("search", "ft.cursor", CommandFlags.NoScript, ThrowNotAllowed);
+
     private readonly Handler _run;
 
     private ConnectionCommand(string group, string line, CommandFlags flags, Handler run)
@@ -44,6 +47,7 @@ internal sealed class ConnectionCommand : CommandSpec
     {
         foreach (var command in All)
             if (Ascii.EqualsIgnoreCase(arguments[0], command.Name)) return command;
+        if (rules.Level >= FeatureLevel.V6 && arguments.Is(0, "FT.CURSOR"u8)) return Cursor;
         return rules.HasRosters && arguments.Is(0, "MEMBER"u8) ? Member : null;
     }
 
