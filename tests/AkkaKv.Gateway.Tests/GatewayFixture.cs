@@ -46,6 +46,9 @@ internal sealed class GatewayFixture : IDisposable
         };
         settings = change?.Invoke(settings) ?? settings;
         var keyValue = _system.ActorOf(Replica.Props(), "key-value");
+
+        // The replica raises its feature level as it starts. A command before that would be told to try again.
+        keyValue.Ask<ActorIdentity>(new Identify(null), RawClient.Timeout).GetAwaiter().GetResult();
         Gateway = _system.ActorOf(TcpGatewayActor.Props(settings, Replica, keyValue), "gateway");
         var bound = Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Timeout).GetAwaiter().GetResult();
         Endpoint = Assert.IsType<GatewayMessage.Bound>(bound).Endpoint;

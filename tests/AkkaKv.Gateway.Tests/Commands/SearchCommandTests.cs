@@ -10,7 +10,8 @@ public sealed class SearchCommandTests : IDisposable
     public SearchCommandTests()
     {
         _client = new ProcessorClient(_fixture.Context);
-        Do(_client, "FT.CREATE own PREFIX 1 own: SCHEMA n NUMERIC", "FT.CREATE all SCHEMA n NUMERIC", "FT.ALIASADD alias all");
+        foreach (var line in new[] { "CREATE own PREFIX 1 own: SCHEMA n NUMERIC", "CREATE all SCHEMA n NUMERIC", "ALIASADD alias all" })
+            Assert.Equal("OK", Do(_client, $"FT.{line}"));
     }
 
     public void Dispose()
