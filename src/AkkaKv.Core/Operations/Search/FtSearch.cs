@@ -19,8 +19,7 @@ internal sealed class FtSearch() : IndexQuery(
         var results = new SearchResults(reader, query, options);
         if (results.Error is not null) return results.Error;
 
-        var ids = reader.Find(options.Filters.Count == 0 ? query.Filter : new AndNode([query.Filter, .. options.Filters]));
-        if (query.Nearest is { } nearest) ids = nearest.Among(reader, ids);
+        var ids = query.Find(reader, options.Filters);
         var first = (int)Math.Min(options.Offset, ids.Count);
         var count = Math.Min(options.Count, ids.Count - first);
         var isRanked = results.SortKey is null && Scores.MayDiffer(reader.Definition, query.Filter);

@@ -32,4 +32,13 @@ internal sealed class QueryOptions
 /// <summary>A parsed query.</summary>
 /// <param name="Nearest">The KNN clause; null if there is none.</param>
 /// <param name="Distances">The distances that replies show.</param>
-internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<VectorDistances> Distances);
+internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<VectorDistances> Distances)
+{
+    /// <summary>Returns the ids of the documents that match, in ascending order.</summary>
+    /// <param name="conditions">What the documents must meet apart from the text of the query.</param>
+    public List<long> Find(IndexReader reader, params IReadOnlyList<QueryNode> conditions)
+    {
+        var filter = conditions.Count == 0 ? Filter : new AndNode([Filter, .. conditions]);
+        return Nearest is null ? reader.Find(filter) : Nearest.Among(reader, reader.Find(filter));
+    }
+}

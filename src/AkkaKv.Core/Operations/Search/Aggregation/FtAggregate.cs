@@ -19,8 +19,7 @@ internal sealed class FtAggregate() : IndexQuery(
         if (options.Cursor is not null && handover is null) return "ERR WITHCURSOR is not allowed in a script or transaction; use LIMIT";
         if (QueryParser.Parse(x[2], reader.Definition, options.Query, reader.Budget, out var query) is { } badQuery) return badQuery;
 
-        var ids = reader.Find(query.Filter);
-        if (query.Nearest is { } nearest) ids = nearest.Among(reader, ids);
+        var ids = query.Find(reader);
         var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed) { Total = ids.Count };
         var documents = new DocumentRows(reader, run, listsMatches: options.Query.Dialect >= 3);
         foreach (var distances in query.Distances) documents.Add(distances.Name!, distances);
