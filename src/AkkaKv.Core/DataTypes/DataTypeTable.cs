@@ -22,6 +22,7 @@ internal static class DataTypeTable
         new Operations.Sketches.CountMinSketchType(),
         new Operations.Sketches.TopKType(),
         new Operations.Sketches.TDigestType(),
+        new Operations.VectorSets.VectorSetType(),
     ];
 
     private static readonly DataType?[] ByCode = IndexByCode();

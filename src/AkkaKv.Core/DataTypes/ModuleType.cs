@@ -28,7 +28,7 @@ internal abstract class ModuleType(ItemType code, string name, int version, stri
     public sealed override ushort Dump(ref Execution x, Item item, DumpWriter writer)
     {
         var fields = BeginDump(writer);
-        Write(ref x, ((CollectionItem)item).Elements, fields);
+        Write(ref x, (CollectionItem)item, fields);
         fields.End();
         return RdbVersion.BinaryScores;
     }
@@ -40,7 +40,7 @@ internal abstract class ModuleType(ItemType code, string name, int version, stri
         var elements = Read(ref fields, new ModuleId(id).Version);
         fields.ReadEnd();
         if (fields.Error is not null) return new(fields.Error, fields.Work);
-        return TryRestoreIndex(elements, auxiliary: default, buildsIndex: true, out var index)
+        return TryRestoreIndex(elements, fields.Auxiliary, buildsIndex: true, out var index)
             ? new(null, fields.Work, elements, index)
             : new(DumpedElements.BadFormat, fields.Work);
     }
@@ -54,7 +54,7 @@ internal abstract class ModuleType(ItemType code, string name, int version, stri
     }
 
     /// <summary>Writes the fields of a value. It may stop early once the reply exceeds the budget.</summary>
-    protected abstract void Write(ref Execution x, Tree elements, ModuleWriter fields);
+    protected abstract void Write(ref Execution x, CollectionItem item, ModuleWriter fields);
 
     /// <summary>Reads the fields of a value. It reports invalid ones, or an unknown version, to <see cref="ModuleReader.Fail"/>.</summary>
     protected abstract Tree Read(ref ModuleReader fields, int version);

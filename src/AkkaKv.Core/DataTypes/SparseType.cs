@@ -54,9 +54,9 @@ internal abstract class SparseType(ItemType code, string name, int version, stri
     }
 
     /// <summary>The payload also holds the zeroes that are not stored, so its size is checked before it is built.</summary>
-    protected sealed override void Write(ref Execution x, Tree elements, ModuleWriter fields)
+    protected sealed override void Write(ref Execution x, CollectionItem item, ModuleWriter fields)
     {
-        var value = new SparseValue(elements);
+        var value = new SparseValue(item.Elements);
         var (bytes, work) = CostOfDump(value);
 
         // The reply is a second copy of the payload.

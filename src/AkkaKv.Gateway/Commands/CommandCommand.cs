@@ -60,17 +60,12 @@ internal static class CommandCommand
             return;
         }
 
-        var category = filter switch
-        {
-            "MODULE" => Modules.CategoriesOf(ArgumentText.Decode(arguments[4])),
-            "ACLCAT" => AccessCommands.CategoryNames.GetValueOrDefault(ArgumentText.Decode(arguments[4])),
-            _ => Categories.All,
-        };
-
+        var operand = isFiltered ? ArgumentText.Decode(arguments[4]) : "";
+        var category = filter == "ACLCAT" ? AccessCommands.CategoryNames.GetValueOrDefault(operand) : Categories.All;
         var names = new List<string>();
         foreach (var entry in CommandCatalog.All)
         {
-            if ((entry.Categories & category) != 0
+            if ((entry.Categories & category) != 0 && (filter != "MODULE" || Modules.Has(operand, entry))
                 && (filter != "PATTERN" || Glob.IsMatch(arguments[4], Encoding.ASCII.GetBytes(entry.Name))))
             {
                 names.Add(entry.Name);

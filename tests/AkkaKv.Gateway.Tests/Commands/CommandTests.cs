@@ -206,7 +206,7 @@ public sealed class CommandTests : ClientTestBase
         Assert.Equal(
             "[server, redis, version, 8.4.0, proto, 3, id, 1, mode, standalone, role, master, modules, "
             + "[[name, ReJSON, ver, 80400, path, , args, []], [name, bf, ver, 80400, path, , args, []], "
-            + "[name, search, ver, 80400, path, , args, []]]]",
+            + "[name, search, ver, 80400, path, , args, []], [name, vectorset, ver, 1, path, , args, []]]]",
             hello.ToString());
         Assert.Equal("me", Client.Do("CLIENT", "GETNAME"));
         Client.Send("GET none\r\n");

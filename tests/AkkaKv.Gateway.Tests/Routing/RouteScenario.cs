@@ -134,6 +134,8 @@ internal sealed partial record RouteScenario(string Name, List<RouteStep> Steps)
                 return ["CMS.INCRBY", key, .. elements.SelectMany(static item => new[] { item, "1" })];
             case "TopK-TYPE":
                 return ["TOPK.ADD", key, string.Concat(elements)]; // Many items would collide, with random results.
+            case "vectorset":
+                return ["VADD", key, "VALUES", "2", "-1", "-1", "x", "SETATTR", string.Concat(elements)];
             case "TDIS-TYPE":
                 return ["TDIGEST.ADD", key, .. Enumerable.Range(0, 5000).Select(static i => $"{i}")];
         }

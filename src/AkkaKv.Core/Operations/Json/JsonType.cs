@@ -36,9 +36,9 @@ internal sealed class JsonType() : ModuleType(ItemType.Json, ModuleName, TextVer
         commands.Add("JSON.SET"u8).Add(item.Key).Add("$"u8).Add(text.Written);
     }
 
-    protected override void Write(ref Execution x, Tree elements, ModuleWriter fields)
+    protected override void Write(ref Execution x, CollectionItem item, ModuleWriter fields)
     {
-        var document = new JsonTree(elements, WorkBudget.Of(x.Budget));
+        var document = new JsonTree(item.Elements, WorkBudget.Of(x.Budget));
         using var text = new JsonBuffer(document.Budget);
         new JsonFormatter(document, text).Write(document.Root);
         if (document.Budget.TrySettle(ref x.Budget)) fields.WriteString(text.Written);

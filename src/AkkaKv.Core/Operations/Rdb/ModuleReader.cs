@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Operations.Rdb;
 
@@ -18,6 +19,9 @@ internal ref struct ModuleReader(ReadOnlySpan<byte> fields, DumpLimits limits)
 
     /// <summary>The work so far, in the units of <see cref="DumpLimits.WorkMax"/>.</summary>
     public long Work { get; private set; }
+
+    /// <summary>The auxiliary elements that the decoder has found, if its type has any.</summary>
+    public Tree Auxiliary { get; set; }
 
     public readonly DumpLimits Limits => limits;
 

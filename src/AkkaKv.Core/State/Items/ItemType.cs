@@ -15,4 +15,5 @@ public enum ItemType : byte
     CountMinSketch,
     TopK,
     TDigest,
+    VectorSet,
 }

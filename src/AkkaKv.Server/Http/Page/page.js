@@ -379,6 +379,7 @@ const readers = {
   hash: key => [['HLEN', key], ['HSCAN', key, '0', 'COUNT', '100'], ([, items]) => pairs(items), 'fields'],
   stream: key => [['XLEN', key], ['XREVRANGE', key, '+', '-', 'COUNT', '100'],
     items => items.map(([id, fields]) => [id, pairs(fields).map(pair => pair.join(' ')).join('\n')]), 'entries, newest first'],
+  vectorset: key => [['VCARD', key], ['VRANGE', key, '-', '+', '100'], items => items.map(item => [item]), 'elements, by name'],
 };
 
 // The longest list of a top-k sketch that is shown. TOPK.LIST always returns the whole list.

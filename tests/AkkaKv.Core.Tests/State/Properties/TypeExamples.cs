@@ -30,6 +30,18 @@ internal static class TypeExamples
         (ItemType.TDigest, true) =>
             ["TDIGEST.CREATE key0 COMPRESSION 44000",
             .. Enumerable.Range(0, 65).Select(static i => $"TDIGEST.ADD key0 {Numbers(4000, i)}")],
+
+        // An export normalizes and quantizes each vector again, which leaves these as they are.
+        (ItemType.VectorSet, false) =>
+        [
+            "VADD key0 VALUES 2 0 -4 a SETATTR {}", "VADD key0 VALUES 2 0 0 b", "VADD key1 VALUES 4 1 -1 1 1 a BIN M 4",
+            "VADD key2 REDUCE 2 VALUES 4 1 1 3 3 a NOQUANT",
+        ],
+        (ItemType.VectorSet, true) =>
+        [
+            .. Enumerable.Range(1, 2100).Select(static i => $"VADD key0 VALUES 2 0 {i} e{i} SETATTR {{\"n\":{i}}}"),
+            $"VADD key1 VALUES 1 1 a SETATTR {new string('x', 300_000)}",
+        ],
         _ => [],
     };
 
