@@ -8,6 +8,7 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.Search;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
@@ -35,7 +36,7 @@ internal sealed class GatewayContext
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
 
-    public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
+    public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue, IGraphFiles? graphFiles = null)
     {
         (View, KeyValue, Time) = (view, keyValue, settings.Time);
         Clients = new ClientRegistry(Time);
@@ -47,6 +48,7 @@ internal sealed class GatewayContext
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
         Cursors = new CursorTable(() => LargeReadBytesMax / 4);
+        Graphs = new GraphCache(GraphRules.Default, graphFiles);
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);
@@ -79,6 +81,8 @@ internal sealed class GatewayContext
     public BackupService Backups { get; }
 
     public CursorTable Cursors { get; }
+
+    public GraphCache Graphs { get; }
 
     /// <summary>The current memory limit of one large read. A full heap lowers it, but not below that of an ordinary read.</summary>
     public long LargeReadBytesMax

@@ -154,6 +154,9 @@ internal sealed record GatewaySettings
     /// <summary>The file that ACL LOAD reads and ACL SAVE writes; null if there is none.</summary>
     public string? UsersFile { get; init; }
 
+    /// <summary>The directory in which vector graphs are saved; null to save none.</summary>
+    public string? GraphDirectory { get; init; }
+
     /// <summary>Uses the portable socket polling on Linux too, so that tests can cover it there.</summary>
     internal bool IsPortable { get; init; }
 

@@ -7,6 +7,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Connections;
+using AkkaKv.Gateway.Graphs;
 using AkkaKv.Gateway.InProcess;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sentinel;
@@ -43,6 +44,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly List<Socket> _listeners = [];
     private readonly InProcessClients _inProcess;
     private readonly PrimaryAnnouncer _primaries;
+    private readonly GraphBuilder _graphBuilder;
     private ClientLoopGroup? _loops;
     private UserList? _users;
     private bool _hasCaughtUp;
@@ -56,7 +58,9 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     /// </summary>
     public TcpGatewayActor(GatewaySettings settings, IReplicaView view, IActorRef keyValue)
     {
-        _gateway = new GatewayContext(settings, view, keyValue);
+        var graphFiles = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => _log.Warning("{0}", problem)) : null;
+        _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
+        _graphBuilder = new GraphBuilder(_gateway, _log);
         _admission = new AdmissionControl(_gateway.Clients, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
         var self = Self;
@@ -133,6 +137,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _inProcess.AbortAll();
         _gateway.Definitions.Dispose();
         _loops?.Stop();
+        _graphBuilder.Dispose();
     }
 
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>
@@ -313,6 +318,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _handshakes.EndExpired();
         _inProcess.Sweep(now);
         _gateway.Cursors.Expire(now);
+        _graphBuilder.Check();
         var summary = default(ClientSummary);
         foreach (var connection in _connections.Values)
         {

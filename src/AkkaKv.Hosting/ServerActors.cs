@@ -124,6 +124,7 @@ internal sealed class ServerActors
             IdleTimeout = options.ClientIdleTimeout,
             Users = store.Users,
             UsersFile = options.UsersFile.Length == 0 ? null : options.UsersFile,
+            GraphDirectory = Path.Combine(options.DataDirectory, "graphs"),
             Certificate = options.Tls.Clients ? store.Certificate : null,
             RequiresClientCertificates = options.Tls.ClientCertificates,
             NotifiedEvents = options.NotifyKeyspaceEvents,

@@ -187,6 +187,8 @@ internal static class InfoCommand
         Field(text, "search_number_of_indexes", indexes.Catalog.All.Count);
         Field(text, "search_used_memory_indexes", indexes.MemoryBytes);
         Field(text, "search_global_total_user", gateway.Cursors.Count); // Redis's name for the open cursors.
+        Field(text, "search_vector_graphs", gateway.Graphs.Count);
+        Field(text, "search_vectors_not_in_graphs", gateway.Graphs.Lag);
     }
 
     private static void Keyspace(GatewayContext gateway, StringBuilder text)

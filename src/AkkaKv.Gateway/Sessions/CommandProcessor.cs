@@ -251,6 +251,12 @@ internal sealed class CommandProcessor : IDisposable
             return Reject(error);
         if (shard is ({ IsMoving: true } or { IsSuspended: true }) && HoldBack(shard, command, arguments) is { } step)
             return step;
+        if (_gateway.Graphs.HoldsWrites && !Waits.IsDraining
+            && _current.Vectors.Check(_gateway.Graphs, command, arguments, Client.Database, _context.Now) is { } until)
+        {
+            return _writes.IsEmpty ? Waits.WaitFor(WaitReason.Index, until) : Waits.Submit();
+        }
+
         return command is LocalCommand { Compose: { } compose } && compose(_context, arguments) is { } composed
             ? Dispatch(composed.Operation, composed.Arguments)
             : Dispatch(command, arguments);

@@ -4,6 +4,7 @@ using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Cursors;
+using AkkaKv.Gateway.Graphs;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Statistics;
@@ -28,6 +29,8 @@ internal sealed class CurrentCommand(
     public SlotGate Slots { get; } = new();
 
     public IndexWait Index { get; } = new();
+
+    public VectorThrottle Vectors { get; } = new();
 
     public Route ChooseRoute(CommandSpec command, RequestArguments arguments) =>
         CommandRouter.Choose(command, arguments, GetRoutingFlags(command, arguments));
@@ -84,6 +87,7 @@ internal sealed class CurrentCommand(
         context.Condition.End();
         Slots.EndCommand();
         Index.End();
+        Vectors.EndCommand();
         reads.EndCommand();
         writes.ReleaseBuffer();
         Progress = RoutingFlags.None;

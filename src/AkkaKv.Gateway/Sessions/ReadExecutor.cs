@@ -113,6 +113,7 @@ internal sealed class ReadExecutor : IDisposable
         new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
         {
             Reads = _gateway.View.State.Reads,
+            Graphs = _gateway.Graphs,
             Database = _context.Client.Database,
         };
 

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
@@ -21,6 +22,9 @@ internal sealed partial class SearchStore(TestLog log)
     }
 
     public TestLog Log => log;
+
+    /// <summary>The graphs that reads outside the log use; null to scan.</summary>
+    public GraphCache? Graphs { get; set; }
 
     /// <summary>Splits a line. An argument of the form <c>floats:1,2</c> becomes a vector.</summary>
     public static string[] Split(string line) =>
@@ -66,7 +70,8 @@ internal sealed partial class SearchStore(TestLog log)
             {
                 if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index)) return Behind;
                 using var reply = new ReplyWriter { IsResp3 = isResp3 };
-                operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, new ReadEnvironment(int.MaxValue));
+                var environment = new ReadEnvironment(int.MaxValue) { Graphs = Graphs };
+                operation.TryReadPinned(RandomCommands.ArgumentsOf(request), readSet, reply, environment);
                 new ReplyReader().Read(reply.Written.Span, out var value, out _);
                 return value!.ToString();
             }

@@ -28,6 +28,8 @@ internal sealed record Mutant(string Name, string? Violation = null)
     /// <summary>The rules of the replicas' search indexes.</summary>
     public IndexRules IndexRules { get; init; } = IndexRules.Default;
 
+    public GraphRules GraphRules { get; init; } = GraphRules.Default;
+
     /// <summary>Wraps the disk that the storage layer uses.</summary>
     public Func<SimulatedFileSystem, IFileSystem> Disk { get; init; } = static disk => disk;
 

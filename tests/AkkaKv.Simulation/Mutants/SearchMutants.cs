@@ -4,7 +4,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>Mutants of search indexes (rule R34). The reference state has none of them.</summary>
+/// <summary>Mutants of search indexes and vector graphs (rules R34 and R36). The reference state has none of them.</summary>
 internal static class SearchMutants
 {
     private const string WrongResult = "R34: wrong (count|keys|distance)";
@@ -21,7 +21,12 @@ internal static class SearchMutants
         Of("a running query reads current documents", "R34: wrong content", new() { ReadsSuperseded = false }),
         Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
         Of("a query in the log pays for its server's backlog", "R18|R25", new() { PaysLoggedDebt = false }),
+        Of("a query misses the vectors written since its graph's version", new() { ScansNewer = false }),
+        Of("a query misses the vectors that its graph has not reached", new() { ScansPending = false }),
+        Of("a query believes its graph", new() { VerifiesCandidates = false }),
     ];
+
+    private static Mutant Of(string name, GraphRules rules) => Of(name, WrongResult, IndexRules.Default) with { GraphRules = rules };
 
     private static Mutant Of(string name, string violation, IndexRules rules, long smallHeapBytes = 0) => new(name, violation)
     {

@@ -18,6 +18,9 @@ internal enum SearchEvent
     /// <summary>A query had to wait for its index.</summary>
     QueryWaited,
 
+    /// <summary>A KNN query ran while the graph had another version of the vectors.</summary>
+    QueryOfOtherGraph,
+
     QueryInScript,
 
     QueryInTransaction,

@@ -78,7 +78,11 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     private void Finish(ReadSet opened, KeyValueState state, LogIndex index)
     {
         using var reply = new ReplyWriter();
-        using (opened) Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, new ReadEnvironment(int.MaxValue));
+        var environment = new ReadEnvironment(int.MaxValue) { Graphs = workload.Graphs.Of(Server) };
+        var field = _query.IsNearest ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
+        var graph = field is null ? null : environment.Graphs.Find(field)?.Version;
+        workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
+        using (opened) Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
         var hasDocuments = History.Check(_query, Parse(reply), index) > 0;
         workload.Count(SearchEvent.QueryOutsideLog, hasDocuments);
         workload.Count(SearchEvent.QueryOvertaken, hasDocuments && History.ChangesBetween(index, state.AppliedIndex));

@@ -20,7 +20,7 @@ internal sealed record SearchSchema(string Name, bool IsJson)
 
     public string[] Alter => ["FT.ALTER", Name, "SCHEMA", "ADD", .. Vector];
 
-    private string[] Vector => Field("vector", "VECTOR FLAT 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2");
+    private string[] Vector => Field("vector", "VECTOR HNSW 6 TYPE FLOAT32 DIM 2 DISTANCE_METRIC L2");
 
     public string[] Create(bool hasVector) =>
     [

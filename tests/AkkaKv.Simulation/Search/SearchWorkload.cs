@@ -42,11 +42,14 @@ internal sealed class SearchWorkload
         _before = new (int, KeyValueState?, bool)[cluster.Servers.Length];
         _writers = [.. Enumerable.Range(0, 3).Select(_ => new SearchWriter(cluster, this, random.Fork()))];
         _readers = [.. Enumerable.Range(0, 4).Select(_ => new SearchReader(cluster, this, random.Fork()))];
+        Graphs = new SimulatedGraphs(cluster);
         cluster.ReplicaStepped += CountIndexWork;
     }
 
     /// <summary>How often each <see cref="SearchEvent"/> has occurred.</summary>
     public int[] Events { get; } = new int[Enum.GetValues<SearchEvent>().Length];
+
+    public SimulatedGraphs Graphs { get; }
 
     public bool IsIdle => _writers.All(static writer => writer.IsIdle) && _readers.All(static reader => reader.IsIdle);
 
@@ -88,6 +91,7 @@ internal sealed class SearchWorkload
         var (replica, pace) = (server.Replica!, Paces[(_firstPace + server.Id.Ordinal) % Paces.Length]);
         var indexes = replica.State.Indexes;
         (indexes.Pace, indexes.Rules) = (_random.Chance(0.1) ? pace with { StepWork = 10_000 } : pace, _cluster.Mutant.IndexRules);
+        Graphs.BeforeReplicaStep(server);
         ref var before = ref _before[server.Id.Ordinal];
         var isReplaced = before.Generation == server.Generation && before.State != replica.State && !replica.State.IsMetadataOnly;
         Count(SearchEvent.SnapshotInstalled, isReplaced && _listed.Count > 0);

@@ -33,11 +33,11 @@ internal readonly struct ReadContext
     public bool CountsAsAccess { get; init; }
 
     /// <summary>Returns the context of the commands that a read-only script calls. The script's own budget limits them.</summary>
-    public ReadContext ForScriptCalls() =>
-        new(new ReadEnvironment(int.MaxValue, Inputs.Now, Inputs.RandomSeed, Inputs.UsageClock) { Reads = Inputs.Reads }, State)
-        {
-            CountsAsAccess = CountsAsAccess,
-        };
+    public ReadContext ForScriptCalls()
+    {
+        var inputs = new ReadEnvironment(int.MaxValue, Inputs.Now, Inputs.RandomSeed, Inputs.UsageClock);
+        return new(inputs with { Reads = Inputs.Reads, Graphs = Inputs.Graphs }, State) { CountsAsAccess = CountsAsAccess };
+    }
 
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     /// <param name="inner">The current command of a script or transaction; otherwise null.</param>

@@ -40,6 +40,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>Takes the result of an aggregation with a cursor. Null in scripts and transactions, and for other commands.</summary>
     public Search.CursorHandover? Cursor { get; init; }
 
+    /// <summary>This server's vector graphs; null to scan all vectors.</summary>
+    public Core.Search.GraphCache? Graphs { get; init; }
+
     /// <summary>The same environment with the small budgets of an inline read, see <see cref="ReadSet.FitsInlineBudget"/>.</summary>
     public ReadEnvironment Inline => this with { ReplyBytesMax = ReadSet.InlineBytesMax, WorkBytesMax = ReadSet.InlineWorkMax };
 }

@@ -107,7 +107,9 @@ internal abstract class IndexRead(int code, string line, string summary)
 internal abstract class IndexQuery(int code, string line, string summary) : IndexRead(code, line, summary)
 {
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
-        index.IsTooLarge ? MemoryError(x[1]) : index.IsBehind ? BuildingError(x[1]) : Read(ref x, new IndexReader(index, budget));
+        index.IsTooLarge ? MemoryError(x[1])
+        : index.IsBehind ? BuildingError(x[1])
+        : Read(ref x, new IndexReader(index, budget) { Graphs = x.Read.Inputs.Graphs });
 
     protected abstract string? Read(ref Execution x, IndexReader reader);
 }

@@ -61,15 +61,22 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>The number of pairs of a term and a document.</summary>
     public long PostingCount { get; private set; }
 
-    /// <summary>The memory of the trees. It follows from the documents alone, so all servers that have built them agree.</summary>
+    /// <summary>The memory of the trees and graphs. It follows from the documents alone, so all servers with the index agree.</summary>
     public long MemoryBytes
     {
         get
         {
-            var bytes = PostingLists.BytesOf(TermCount, TermBytes, PostingCount);
+            var (bytes, graphBytes) = (PostingLists.BytesOf(TermCount, TermBytes, PostingCount), 0L);
             for (var i = 0; i < (int)IndexTree.Missing; i++) bytes += _trees[i].Bytes;
-            for (var i = 0; i < definition.Fields.Count; i++) bytes += definition.Fields[i].HasTerms ? 0 : _trees[FirstField + i].Bytes;
-            return HeapSize.OfTree(bytes) + definition.ParsedBytes;
+            for (var i = 0; i < definition.Fields.Count; i++)
+            {
+                var (indexed, tree) = (definition.Fields[i], _trees[FirstField + i]);
+                bytes += indexed.HasTerms ? 0 : tree.Bytes;
+                if (indexed.Vector is { Algorithm: VectorAlgorithm.Hnsw } format)
+                    graphBytes += HnswGraph.BytesOf(format, VectorsIn(tree, format));
+            }
+
+            return HeapSize.OfTree(bytes) + graphBytes + definition.ParsedBytes;
         }
     }
 
@@ -134,4 +141,8 @@ internal sealed class IndexContent(IndexDefinition definition)
         BinaryPrimitives.WriteUInt32BigEndian(key, (uint)hash);
         return DocumentId.Append(key, id);
     }
+
+    /// <summary>Estimates the number of vectors in a field's tree. A document may have several.</summary>
+    private static long VectorsIn(Tree tree, VectorFormat format) =>
+        Math.Max(tree.Count, (tree.Bytes - (tree.Count * (DocumentId.Bytes + sizeof(int)))) / format.StoredBytes);
 }

@@ -22,13 +22,13 @@ internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : I
 
     public long Put(IndexTree tree, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        content[tree] = content[tree].Put(key, value, writer);
+        content[tree] = content[tree].Put(key, value, WriterOf(tree));
         return WriteCost;
     }
 
     public long Remove(IndexTree tree, ReadOnlySpan<byte> key)
     {
-        content[tree] = content[tree].Remove(key, writer);
+        content[tree] = content[tree].Remove(key, WriterOf(tree));
         return WriteCost;
     }
 
@@ -39,4 +39,7 @@ internal sealed class DirectWriter(IndexContent content, TreeWriter? writer) : I
         if (Math.Sign(before) == Math.Sign(after) || Stems.KeyOf(content, tree, term) is not { } form) return WriteCost;
         return WriteCost + (after == 0 ? Remove(IndexTree.Stems, form) : Put(IndexTree.Stems, form, []));
     }
+
+    /// <summary>A graph refers to the pages of its field for as long as it likes, so they never change.</summary>
+    private TreeWriter? WriterOf(IndexTree tree) => content.FieldOf(tree)?.Vector?.Algorithm == VectorAlgorithm.Hnsw ? null : writer;
 }

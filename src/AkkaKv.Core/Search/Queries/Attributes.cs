@@ -11,7 +11,7 @@ internal static class Attributes
     public static readonly string[] OfText = ["weight", "slop", "inorder", "phonetic"];
     public static readonly string[] OfRange = [DistanceName, "epsilon", "weight"];
 
-    /// <summary>Those that tune an approximate search do not affect an exact one.</summary>
+    /// <summary>The last three have no effect.</summary>
     public static readonly string[] OfNearest = [DistanceName, "ef_runtime", "hybrid_policy", "batch_size", "shard_k_ratio", "weight"];
 
     /// <summary>Returns true if attributes are next. The reader is a copy, so nothing is taken.</summary>
@@ -55,6 +55,26 @@ internal static class Attributes
             if (node is not AndNode clause) continue;
             if (name == "slop") clause.Proximity = clause.Proximity with { Slop = number < 0 ? null : (int)number };
             if (name == "inorder") clause.Proximity = clause.Proximity with { IsInOrder = isTrue };
+        }
+
+        return null;
+    }
+
+    /// <summary>Gives a vector clause the options of its search in a graph. Returns the problem, or null.</summary>
+    public static string? Tune(VectorDistances? distances, SortedList<string, byte[]> attributes)
+    {
+        foreach (var (name, value) in attributes)
+        {
+            var number = FloatText.TryParse(value, out var parsed) && double.IsFinite(parsed) ? parsed : double.NaN;
+            var isExact = Ascii.EqualsIgnoreCase(value, "ADHOC_BF"u8);
+            if (name == "ef_runtime" && !(number >= 1 && double.IsInteger(number))) return "EF_RUNTIME must be an integer of at least 1";
+            if (name == "epsilon" && !(number >= 0)) return "$epsilon must be a number of at least 0";
+            if (name == "hybrid_policy" && !isExact && !Ascii.EqualsIgnoreCase(value, "BATCHES"u8))
+                return "HYBRID_POLICY must be BATCHES or ADHOC_BF";
+
+            if (name == "ef_runtime") distances?.Breadth = (int)number;
+            if (name == "epsilon") distances?.Epsilon = number;
+            if (name == "hybrid_policy") distances?.IsExact = isExact;
         }
 
         return null;

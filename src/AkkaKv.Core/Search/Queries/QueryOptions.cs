@@ -39,6 +39,6 @@ internal sealed record Query(QueryNode Filter, Nearest? Nearest, IReadOnlyList<V
     public List<long> Find(IndexReader reader, params IReadOnlyList<QueryNode> conditions)
     {
         var filter = conditions.Count == 0 ? Filter : new AndNode([Filter, .. conditions]);
-        return Nearest is null ? reader.Find(filter) : Nearest.Among(reader, reader.Find(filter));
+        return Nearest is null ? reader.Find(filter) : Nearest.Find(reader, filter);
     }
 }

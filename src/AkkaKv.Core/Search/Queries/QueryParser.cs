@@ -119,7 +119,8 @@ internal ref struct QueryParser
     {
         var start = _reader.At;
         var attributes = Attributes.Read(ref _reader, node is VectorRangeNode ? Attributes.OfRange : Attributes.OfText);
-        if (Attributes.ApplyTo(node, attributes) is { } problem) _reader.FailAt(start, "Syntax error", problem);
+        var problem = Attributes.ApplyTo(node, attributes) ?? Attributes.Tune((node as VectorRangeNode)?.Distances, attributes);
+        if (problem is not null) _reader.FailAt(start, "Syntax error", problem);
         if (node is not VectorRangeNode { Distances: { Name: null } distances }) return;
         if (!attributes.TryGetValue(Attributes.DistanceName, out var name)) return;
         distances.Name = name;

@@ -17,6 +17,15 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
     /// <summary>A document that is further away has no distance.</summary>
     public double Radius { get; init; } = double.PositiveInfinity;
 
+    /// <summary>See <see cref="NeighbourQuery.Breadth"/>; null for that of the field.</summary>
+    public int? Breadth { get; set; }
+
+    /// <summary>See <see cref="NeighbourQuery.Epsilon"/>; null for that of the field.</summary>
+    public double? Epsilon { get; set; }
+
+    /// <summary>True if the query asks for a scan, even if the field has a graph.</summary>
+    public bool IsExact { get; set; }
+
     /// <summary>The cost of the distance of one vector, in elements.</summary>
     public long Cost => IndexReader.StepCost + (vector.Length / BytesPerElement);
 
@@ -34,6 +43,24 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
             nearest = Math.Min(nearest, indexed.Vector!.Distance(vector, vectors[..vector.Length]));
         return nearest <= Radius ? nearest : null;
     }
+
+    /// <summary>Returns the ids that the field's graph finds, in ascending order; null if the caller must scan.</summary>
+    /// <param name="count">The number of neighbours; null for all within the radius.</param>
+    /// <param name="among">The ids that may be found, in ascending order; null for all.</param>
+    public List<long>? Search(IndexReader reader, long? count, List<long>? among)
+    {
+        if (IsExact || reader.Graphs?.Find(indexed) is not { } graph) return null;
+        var format = indexed.Vector!;
+        var query = new NeighbourQuery(format, vector, count ?? long.MaxValue, Breadth ?? format.EfRuntime)
+        {
+            Radius = count is null ? Radius : null,
+            Epsilon = Epsilon ?? format.Epsilon,
+            Passing = among is null ? null : Math.Min(among.Count, reader.Content[indexed].Count),
+            Filter = (key, _) => among is null ? !reader.IsExpired(DocumentId.In(key)) : among.BinarySearch(DocumentId.In(key)) >= 0,
+        };
+        var found = NeighbourSearch.Run(graph, reader.Content[indexed], query, reader.Budget);
+        return found is null ? null : IdLists.Normalize(found.ConvertAll(static neighbour => DocumentId.In(neighbour.Key.Span)));
+    }
 }
 
 /// <summary>Matches the documents that have a vector within a radius.</summary>
@@ -41,27 +68,40 @@ internal sealed class VectorRangeNode(VectorDistances distances) : QueryNode
 {
     private long _vectorsPerDocument;
 
+    /// <summary>The documents that the graph has found; null if the vectors are scanned.</summary>
+    private List<long>? _found;
+
     public VectorDistances Distances => distances;
 
     public override void Bind(IndexReader reader)
     {
         var vectors = reader.Content[distances.Field];
         var bytesWithOneEach = vectors.Count * (distances.Field.Vector!.StoredBytes + DocumentId.Bytes);
-        (Size, _vectorsPerDocument) = (reader.Content.Documents.Count, Math.Max(1, vectors.Bytes / Math.Max(1, bytesWithOneEach)));
+        _vectorsPerDocument = Math.Max(1, vectors.Bytes / Math.Max(1, bytesWithOneEach));
+        _found = distances.Search(reader, count: null, among: null);
+        Size = _found?.Count ?? reader.Content.Documents.Count;
     }
 
     public override long CostFor(long candidates) =>
-        IndexReader.CostOfVisiting(candidates, Size) + (candidates * _vectorsPerDocument * distances.Cost);
+        _found?.Count ?? (IndexReader.CostOfVisiting(candidates, Size) + (candidates * _vectorsPerDocument * distances.Cost));
 
-    public override List<long> Filter(IndexReader reader, List<long>? candidates) =>
-        (candidates ?? reader.AllIds()).FindAll(id => distances.Of(reader, id, isCharged: false) is not null);
+    public override List<long> Filter(IndexReader reader, List<long>? candidates) => _found is not null
+        ? IdLists.Intersect(_found, candidates)
+        : (candidates ?? reader.AllIds()).FindAll(id => distances.Of(reader, id, isCharged: false) is not null);
 }
 
 /// <summary>A KNN clause: of the documents that match the rest of the query, only this many nearest ones count.</summary>
 internal sealed record Nearest(VectorDistances Distances, long Count)
 {
     /// <summary>Returns the ids in ascending order.</summary>
-    public List<long> Among(IndexReader reader, List<long> ids)
+    public List<long> Find(IndexReader reader, QueryNode filter)
+    {
+        // Listing all documents would take longer than a search of the graph.
+        var ids = filter is AllNode { IsScored: false } ? null : reader.Find(filter);
+        return Distances.Search(reader, Count, ids) ?? Scan(reader, ids ?? reader.Find(filter));
+    }
+
+    private List<long> Scan(IndexReader reader, List<long> ids)
     {
         var hits = new Ranking(Distances, isDescending: false).Top(reader, ids, Count);
         return IdLists.Normalize([.. hits.Where(static hit => hit.Value is not null).Select(static hit => hit.Id)]);

@@ -19,19 +19,19 @@ internal static class VectorSyntax
         var start = reader.At;
         var field = new FieldSyntax(FieldSyntax.ReadName(ref reader, definition, isLenient: false), start, IsLenient: false);
         var distances = ReadVector(ref reader, field, double.PositiveInfinity);
-        byte[]? name = null;
+        var attributes = new SortedList<string, byte[]>(StringComparer.Ordinal);
         while (reader.PeekValue() is not (']' or -1))
         {
-            var isName = reader.TryTakeKeyword("AS"u8) || Attributes.ReadName(ref reader, Attributes.OfNearest) == Attributes.DistanceName;
-            var value = reader.TakeValue();
-            if (value.IsEmpty) reader.Fail("expected a value");
-            if (isName) name = value.ToArray();
+            var name = reader.TryTakeKeyword("AS"u8) ? Attributes.DistanceName : Attributes.ReadName(ref reader, Attributes.OfNearest);
+            attributes[name] = reader.TakeValue().ToArray();
+            if (attributes[name].Length == 0) reader.Fail("expected a value");
         }
 
         reader.Expect("]"u8);
         if (Attributes.Follow(reader))
-            name = Attributes.Read(ref reader, Attributes.OfNearest).GetValueOrDefault(Attributes.DistanceName) ?? name;
-        distances?.Name = name ?? [.. "__"u8, .. distances.Field.Name, .. "_score"u8];
+            foreach (var (name, value) in Attributes.Read(ref reader, Attributes.OfNearest)) attributes[name] = value;
+        if (Attributes.Tune(distances, attributes) is { } problem) reader.FailAt(start, "Syntax error", problem);
+        distances?.Name = attributes.GetValueOrDefault(Attributes.DistanceName) ?? [.. "__"u8, .. distances.Field.Name, .. "_score"u8];
         return distances is null ? null : new Nearest(distances, (long)count);
     }
 

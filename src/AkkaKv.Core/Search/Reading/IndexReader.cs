@@ -50,6 +50,9 @@ internal sealed class IndexReader
 
     public WorkBudget Budget { get; }
 
+    /// <summary>Null in the log, where all servers must find the same neighbours.</summary>
+    public GraphCache? Graphs { get; init; }
+
     public KeyComparer Comparer => _snapshot.Listed!.Index.Comparer;
 
     /// <summary>The number of documents, without the expired ones.</summary>

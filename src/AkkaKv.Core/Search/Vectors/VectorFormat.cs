@@ -35,7 +35,7 @@ internal enum DistanceMetric : byte
 /// The vectors of a field. The index holds their components as doubles for <see cref="ComponentType.Float64"/>, and as floats for all other
 /// types. For the cosine distance it holds them with the length 1.
 /// </summary>
-internal sealed record VectorFormat(VectorAlgorithm Algorithm, ComponentType Type, int Dimensions, DistanceMetric Metric)
+internal sealed record VectorFormat(VectorAlgorithm Algorithm, ComponentType Type, int Dimensions, DistanceMetric Metric) : IVectorSpace
 {
     public const int DimensionsMax = 32 * 1024;
     public const int LinksMax = 4096;
@@ -61,7 +61,11 @@ internal sealed record VectorFormat(VectorAlgorithm Algorithm, ComponentType Typ
     /// <summary>The length of a vector in the index.</summary>
     public int StoredBytes => Dimensions * (IsWide ? sizeof(double) : sizeof(float));
 
+    int IVectorSpace.VectorBytes => StoredBytes;
+
     private bool IsWide => Type == ComponentType.Float64;
+
+    ReadOnlySpan<byte> IVectorSpace.VectorsIn(ReadOnlySpan<byte> value) => value;
 
     /// <summary>Converts a vector of <see cref="BlobBytes"/> bytes. Returns false if a component is not finite.</summary>
     public bool TryConvert(ReadOnlySpan<byte> blob, Span<byte> stored)

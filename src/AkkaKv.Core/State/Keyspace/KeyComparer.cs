@@ -6,6 +6,9 @@ internal sealed class KeyComparer(KeyHash hash) : IEqualityComparer<byte[]>, IAl
     /// <summary>Sorts byte strings in ascending order.</summary>
     public static Comparison<byte[]> Order { get; } = static (left, right) => left.AsSpan().SequenceCompareTo(right);
 
+    /// <inheritdoc cref="Order"/>
+    public static IComparer<byte[]> Sorter { get; } = Comparer<byte[]>.Create(Order);
+
     public KeyHash Hash => hash;
 
     /// <summary>Creates an empty dictionary.</summary>

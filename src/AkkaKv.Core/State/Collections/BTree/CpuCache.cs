@@ -28,6 +28,13 @@ internal static class CpuCache
     public static void PrefetchRecord(byte[] slab, int offset, int bytes) =>
         Prefetch(slab, Math.Min(bytes + LineBytes, 4 * LineBytes), ArrayHeaderBytes + offset);
 
+    /// <summary>Prefetches the length of a page, and the start of a vector in it. The CPU follows a longer one by itself.</summary>
+    public static void PrefetchVector(byte[] page, int offset, int bytes)
+    {
+        Prefetch(page, LineBytes);
+        Prefetch(page, Math.Min(bytes + LineBytes, 8 * LineBytes), ArrayHeaderBytes + offset);
+    }
+
     /// <summary>Prefetches the first cache line of an object or array.</summary>
     public static void PrefetchLine(object? start) => Prefetch(start, LineBytes);
 

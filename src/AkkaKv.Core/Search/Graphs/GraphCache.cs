@@ -1,0 +1,103 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// The graphs of one server (rule R36). They are no part of the state: a query is right with any graph or none, and only its speed and
+/// its recall depend on them. One thread of the host calls <see cref="Refresh"/> and <see cref="Step"/>; the rest is for any thread.
+/// </summary>
+/// <param name="files">Null to save no graphs.</param>
+internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
+{
+    private readonly GraphLibrary? _library = files is null ? null : new GraphLibrary(files);
+
+    /// <summary>The graphs by the identities of their sources. Replaced, never modified, like the following collections.</summary>
+    private volatile Dictionary<object, TreeGraph> _graphs = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>The graphs of collections, by <see cref="NameOf"/>; null before the first refresh.</summary>
+    private volatile Dictionary<byte[], TreeGraph>? _collections;
+    private volatile GraphSource[] _holding = [];
+    private List<TreeGraph> _all = [];
+    private int _next;
+    private long _lag;
+
+    public int Count => _graphs.Count;
+
+    /// <summary>The sum of all <see cref="TreeGraph.Lag"/>.</summary>
+    public long Lag => Volatile.Read(ref _lag);
+
+    /// <summary>True if any graph <see cref="TreeGraph.HoldsWrites"/>.</summary>
+    public bool HoldsWrites => _holding.Length > 0;
+
+    /// <summary>True if the host's thread has nothing to look after, until <see cref="HasWorkIn"/> says otherwise.</summary>
+    public bool IsEmpty => _all.Count == 0 && _library?.IsEmpty != false;
+
+    /// <summary>Returns true if a state may have a tree that needs a graph.</summary>
+    public bool HasWorkIn(KeyValueState state) => GraphSource.AllOf(state).Any(source => !(source.Tree?.Count <= rules.ScannedMax));
+
+    public TreeGraph? Find(IndexField field) => _graphs.GetValueOrDefault(field);
+
+    public TreeGraph? Find(int database, ReadOnlySpan<byte> key) => _collections?.GetValueOrDefault(NameOf(database, key));
+
+    /// <summary>Returns true if a write that may add vectors under a key should wait.</summary>
+    public bool HoldsWritesTo(int database, ReadOnlySpan<byte> key)
+    {
+        foreach (var source in _holding)
+            if (source.Covers(database, key)) return true;
+        return false;
+    }
+
+    /// <summary>Gives each source of a state a graph and its latest tree, and frees the other graphs.</summary>
+    /// <param name="now">The time in milliseconds.</param>
+    public void Refresh(KeyValueState state, long now)
+    {
+        var (graphs, all) = (new Dictionary<object, TreeGraph>(ReferenceEqualityComparer.Instance), new List<TreeGraph>());
+        var collections = new Dictionary<byte[], TreeGraph>(new KeyComparer(new KeyHash(state.Cluster)));
+        var holding = new List<GraphSource>();
+        foreach (var source in GraphSource.AllOf(state))
+        {
+            if (Follow(source, state) is not { } graph || !graphs.TryAdd(source.Identity, graph)) continue;
+            all.Add(graph);
+            if (source.Key is { } key) collections[NameOf(source.Database, key)] = graph;
+            if (graph.HoldsWrites) holding.Add(source with { Tree = null });
+        }
+
+        Publish(all, graphs, collections, [.. holding]);
+        var isLoading = state.IsMetadataOnly || state.IsReplaying || state.AppliedIndex == LogIndex.Zero;
+        _library?.Expire(now, mayBeNeeded: isLoading || state.Indexes.Catalog.All.Any(static listed => !listed.Index.IsBuilt));
+    }
+
+    /// <summary>Does about this much <see cref="GraphWork"/> on the next graph that has any. Returns false if none has.</summary>
+    public bool Step(int work = GraphWork.Insertion)
+    {
+        for (var left = _all.Count; left > 0; left--)
+        {
+            _next = (_next + 1) % _all.Count;
+            if (_all[_next].Step(work)) return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Frees all graphs. The next refresh begins with their files.</summary>
+    public void Clear() => Publish([], new(ReferenceEqualityComparer.Instance), collections: null, []);
+
+    private static byte[] NameOf(int database, ReadOnlySpan<byte> key) => [(byte)(database >> 8), (byte)database, .. key];
+
+    private TreeGraph? Follow(GraphSource source, KeyValueState state)
+    {
+        var known = _graphs.GetValueOrDefault(source.Identity);
+        if (source.Tree is not { } tree) return known;
+        if (tree.Count <= rules.ScannedMax) return null;
+        if (known is not null && known.Space.Equals(source.Space) && known.TryFollow(tree)) return known;
+        return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _library);
+    }
+
+    private void Publish(
+        List<TreeGraph> all, Dictionary<object, TreeGraph> graphs, Dictionary<byte[], TreeGraph>? collections, GraphSource[] holding)
+    {
+        foreach (var unused in _all.Except(all)) _library?.Release(unused);
+        (_all, _graphs, _collections, _holding) = (all, graphs, collections, holding);
+        Volatile.Write(ref _lag, all.Sum(static graph => graph.Lag));
+    }
+}

@@ -1,0 +1,137 @@
+using System.Globalization;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>The files in which a server saves its graphs. Nothing depends on them, so a failure does not throw.</summary>
+internal interface IGraphFiles
+{
+    IEnumerable<string> List();
+
+    /// <summary>Returns what the callback returns; null if the file cannot be read.</summary>
+    T? Read<T>(string name, Func<Stream, T?> read)
+        where T : class;
+
+    /// <summary>Creates a file of about this length. Returns false, and leaves no file, if that fails or the disk is nearly full.</summary>
+    bool TryWrite(string name, long bytes, Action<Stream> write);
+
+    void Delete(string name);
+}
+
+/// <summary>
+/// The saved graphs of a server. A tree finds its graph by its vectors, and not by its name, so a graph survives not only a restart, but
+/// also RENAME, COPY, FT.ALTER and the installation of a snapshot. Used by the thread that changes graphs.
+/// </summary>
+internal sealed class GraphLibrary(IGraphFiles files)
+{
+    /// <summary>A file is deleted when no graph has owned it for this many milliseconds.</summary>
+    public const long UnusedMillisecondsMax = 10 * 60 * 1000;
+
+    private long _lastNumber;
+
+    public bool IsEmpty => Saved.Count == 0;
+
+    private List<SavedGraph> Saved => field ??= ReadSummaries();
+
+    /// <summary>Prepares the search for a tree's graph; null if no file has the options of this empty one.</summary>
+    public GraphMatch? NewMatch(HnswGraph empty, Tree tree)
+    {
+        var options = GraphFile.OptionsOf(empty);
+        var samples = Saved.Where(saved => saved.Summary.Options == options).SelectMany(static saved => saved.Summary.Samples).ToList();
+        return samples.Count == 0 ? null : new GraphMatch(empty, tree, samples);
+    }
+
+    /// <summary>Reads the graph that fits best, as <see cref="GraphFile.TryRead"/> does; null if none fits or it is damaged.</summary>
+    public HnswGraph? Load(GraphMatch match, TreeGraph owner)
+    {
+        var best = Saved.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
+            .OrderBy(saved => match.ShareOf(saved.Summary)).ThenBy(static saved => saved.Owner is null).LastOrDefault();
+        if (best is null) return null;
+        var graph = match.Empty.NewEmpty();
+        if (files.Read(best.Name, input => GraphFile.TryRead(input, graph) ? graph : null) is null)
+        {
+            Delete(best);
+            return null;
+        }
+
+        best.Owner ??= owner;
+        return graph;
+    }
+
+    /// <summary>Writes a new file, and then deletes the one that the graph has owned.</summary>
+    public void Save(HnswGraph graph, TreeGraph owner)
+    {
+        var previous = Saved.Find(saved => saved.Owner == owner);
+        var next = new SavedGraph((++_lastNumber).ToString(CultureInfo.InvariantCulture), GraphFile.SummaryOf(graph)) { Owner = owner };
+        if (!files.TryWrite(next.Name, GraphFile.BytesOf(graph), output => GraphFile.Write(graph, next.Summary, output))) return;
+        Saved.Add(next);
+        if (previous is not null) Delete(previous);
+    }
+
+    /// <summary>Notes that a graph is no longer in use. Its file stays for a while.</summary>
+    public void Release(TreeGraph owner) => Saved.Find(saved => saved.Owner == owner)?.Owner = null;
+
+    /// <summary>Deletes the files that have long been unused.</summary>
+    /// <param name="now">The time in milliseconds.</param>
+    /// <param name="mayBeNeeded">True while trees may still appear that have existed before, as during the build of an index.</param>
+    public void Expire(long now, bool mayBeNeeded)
+    {
+        foreach (var saved in Saved) saved.UnusedSince = saved.Owner is null && !mayBeNeeded ? saved.UnusedSince ?? now : null;
+        foreach (var saved in Saved.FindAll(saved => now - saved.UnusedSince >= UnusedMillisecondsMax)) Delete(saved);
+    }
+
+    private void Delete(SavedGraph saved)
+    {
+        files.Delete(saved.Name);
+        Saved.Remove(saved);
+    }
+
+    /// <summary>Returns the files from the oldest to the newest, and deletes those that it cannot use.</summary>
+    private List<SavedGraph> ReadSummaries()
+    {
+        var found = new SortedList<long, SavedGraph>();
+        foreach (var name in files.List())
+        {
+            var isNumber = long.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
+            if (isNumber && files.Read(name, GraphFile.ReadSummary) is { } summary) found[number] = new SavedGraph(name, summary);
+            else files.Delete(name);
+            _lastNumber = Math.Max(_lastNumber, number);
+        }
+
+        return [.. found.Values];
+    }
+
+    private sealed class SavedGraph(string name, GraphSummary summary)
+    {
+        public string Name => name;
+
+        public GraphSummary Summary => summary;
+
+        public TreeGraph? Owner { get; set; }
+
+        public long? UnusedSince { get; set; }
+    }
+}
+
+/// <summary>Finds out which of the sampled vectors of the saved graphs a tree has.</summary>
+internal sealed class GraphMatch(HnswGraph empty, Tree tree, List<ulong> samples)
+{
+    private readonly Dictionary<ulong, bool> _isPresent = samples.Distinct().ToDictionary(static hash => hash, static _ => false);
+
+    public HnswGraph Empty => empty;
+
+    /// <summary>Hashes all vectors of the tree, and yields the <see cref="GraphWork"/> of each.</summary>
+    public IEnumerable<int> Compare()
+    {
+        foreach (var vector in new ElementRange(0, tree.Count).In(tree).SelectMany(element => StoredVector.AllOf(element, empty.Space)))
+        {
+            var hash = empty.HashOf(vector.In(empty.Space));
+            if (_isPresent.ContainsKey(hash)) _isPresent[hash] = true;
+            yield return GraphWork.Lookup;
+        }
+    }
+
+    /// <summary>Estimates the share of a saved graph's vectors that the tree has; 0 if the options differ.</summary>
+    public double ShareOf(GraphSummary saved) =>
+        saved.Options == GraphFile.OptionsOf(empty) ? (double)saved.Samples.Count(_isPresent.GetValueOrDefault) / saved.Samples.Length : 0;
+}

@@ -1,0 +1,89 @@
+using System.Diagnostics;
+using Akka.Event;
+using AkkaKv.Core;
+using AkkaKv.Core.Search;
+
+namespace AkkaKv.Gateway.Graphs;
+
+/// <summary>
+/// Runs the thread that keeps a server's vector graphs up to date (rule R36). The thread exists only while there are graphs or their files.
+/// The gateway's actor calls the methods.
+/// </summary>
+internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log) : IDisposable
+{
+    /// <summary>The time between two looks at the state while there is work. Writers learn no sooner that they may continue.</summary>
+    private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>With thousands of graphs the slice is longer, so that looking at them takes a small share of it.</summary>
+    private static readonly TimeSpan SlicePerGraph = TimeSpan.FromMicroseconds(50);
+
+    private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan FailurePause = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest wait for a step to end. A save that takes longer may finish after the server has stopped.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource _stop = new();
+    private Thread? _thread;
+    private bool _hasLookedForFiles;
+
+    /// <summary>The last entry that the thread has seen.</summary>
+    private LogIndex _applied;
+
+    private GraphCache Graphs => gateway.Graphs;
+
+    /// <summary>Starts the thread if it is needed.</summary>
+    public void Check()
+    {
+        var mayHaveFiles = !_hasLookedForFiles && gateway.Settings.GraphDirectory is not null;
+        if (_thread?.IsAlive == true || !(mayHaveFiles || Graphs.HasWorkIn(gateway.View.State)))
+            return;
+        _hasLookedForFiles = true;
+        _thread = new Thread(Run) { Name = "akkakv-graphs", IsBackground = true, Priority = ThreadPriority.BelowNormal };
+        _thread.Start();
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        if (_thread?.Join(StopTimeout) != false)
+            _stop.Dispose();
+    }
+
+    private void Run()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                var pause = Work();
+                if (Graphs.IsEmpty)
+                    return;
+                _stop.Token.WaitHandle.WaitOne(pause);
+            }
+            catch (Exception failure)
+            {
+                // Even an exhausted heap must not stop the server for the sake of a cache.
+                Graphs.Clear();
+                log.Error(failure, "The vector graphs were discarded; queries scan their vectors until the graphs are built again");
+                _stop.Token.WaitHandle.WaitOne(FailurePause);
+            }
+        }
+    }
+
+    /// <summary>Looks at the state, works for a slice, and returns how long to pause.</summary>
+    private TimeSpan Work()
+    {
+        var (start, state, appliedBefore) = (Stopwatch.GetTimestamp(), gateway.View.State, _applied);
+        _applied = state.AppliedIndex;
+        Graphs.Refresh(state, gateway.Now);
+        var slice = Slice + TimeSpan.FromTicks(Graphs.Count * SlicePerGraph.Ticks);
+        while (Graphs.Step())
+        {
+            if (Stopwatch.GetElapsedTime(start) >= slice || _stop.IsCancellationRequested)
+                return TimeSpan.Zero;
+        }
+
+        return _applied == appliedBefore ? slice + IdlePause : slice;
+    }
+}
