@@ -18,7 +18,7 @@ internal enum Quantization : byte
 
 /// <summary>The parameters of a vector set, which its first VADD fixes. Vectors are stored with the length 1, and quantized.</summary>
 /// <param name="Links">The number of neighbours of a node in the graph, which VADD calls M.</param>
-internal sealed record SetFormat(int Dimensions, Quantization Quantization, int Links, int EfConstruction)
+internal sealed record SetFormat(int Dimensions, Quantization Quantization, int Links, int EfConstruction) : IVectorSpace
 {
     public const int DimensionsMax = 64 * 1024;
     public const int LinksMin = 4;
@@ -46,7 +46,7 @@ internal sealed record SetFormat(int Dimensions, Quantization Quantization, int 
         Quantization == Quantization.None ? "f32"u8 : Quantization == Quantization.Int8 ? "int8"u8 : "bin"u8;
 
     /// <summary>Returns the score that replies show for a distance: 1 for the same direction, and 0 for the opposite one.</summary>
-    public static double ScoreOf(float distance) => 1 - ((double)distance / DistanceMax);
+    public static double ScoreOf(double distance) => 1 - (distance / DistanceMax);
 
     /// <summary>Returns the cosine distance of two stored vectors. It is from 0 to 2 for any bytes, and the same on every CPU.</summary>
     /// <param name="one">At least <see cref="VectorBytes"/> bytes.</param>
@@ -63,6 +63,11 @@ internal sealed record SetFormat(int Dimensions, Quantization Quantization, int 
         };
         return distance < 0 ? 0 : distance < DistanceMax ? distance : DistanceMax;
     }
+
+    double IVectorSpace.Distance(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other) => Distance(one, other);
+
+    /// <summary>A value from a backup may be too short, see <see cref="Member"/>. Only a scan finds that.</summary>
+    public ReadOnlySpan<byte> VectorsIn(ReadOnlySpan<byte> value) => value.Length < VectorBytes ? [] : value[..VectorBytes];
 
     /// <summary>Returns the largest magnitude of a component in a stored vector of bytes.</summary>
     public float RangeOf(ReadOnlySpan<byte> stored) => MemoryMarshal.Read<float>(stored[Dimensions..]);

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -7,16 +8,10 @@ namespace AkkaKv.Core.Operations.VectorSets;
 /// What a vector set stores beside its members. The first auxiliary element has the format, the input dimensions and the number of members
 /// with attributes. Any others are rows of the <see cref="VectorSets.Projection"/>.
 /// </summary>
-internal sealed record SetHeader : ICollectionIndex
+internal sealed record SetHeader : ICollectionIndex, IVectorCollection
 {
-    /// <summary>A set with more members than this is searched through a graph, whose memory it is charged for.</summary>
-    public const int UnindexedMembersMax = 1000;
-
     private const int EncodedBytes = (4 * sizeof(int)) + 1 + sizeof(long);
     private const int ObjectBytes = 120;
-    private const int GraphLinksMax = 64;
-    private const int GraphLinkBytes = 8;
-    private const int GraphNodeBytes = 100;
 
     /// <summary>The header of a page and its entry in the parent node. No element needs more than one page.</summary>
     private const int PageOverheadBytes = 72;
@@ -40,6 +35,8 @@ internal sealed record SetHeader : ICollectionIndex
 
     /// <summary>The projection of a set whose <see cref="InputDimensions"/> are not 0.</summary>
     public Projection Projection => new(InputDimensions, Format.Dimensions, AuxiliaryElements);
+
+    IVectorSpace IVectorCollection.Space => Format;
 
     private static ReadOnlySpan<byte> Key => [0, 0, 0, 0];
 
@@ -66,7 +63,7 @@ internal sealed record SetHeader : ICollectionIndex
     {
         if (AuxiliaryElements.IsEmpty) return null;
         var count = elements.Count;
-        var graph = count > UnindexedMembersMax ? count * ((GraphLinkBytes * Math.Min(Format.Links, GraphLinksMax)) + GraphNodeBytes) : 0;
+        var graph = HnswGraph.BytesOf(Format, count);
 
         // The estimate of a tree assumes elements that are shorter than a page.
         var surplus = Math.Max(0, HeapSize.OfTree(elements.Bytes) - elements.Bytes - (count * PageOverheadBytes));

@@ -1,4 +1,6 @@
 using AkkaKv.Core.Operations.VectorSets.Filtering;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.VectorSets;
@@ -37,7 +39,7 @@ internal sealed class VSim() : VectorSetRead(
             else if (!arguments.Is(at, "NOTHREAD"u8) && ReadOption(arguments.From(at++), query, budget) is { } error) return error;
         }
 
-        Write(ref x, set.Format, query.Scan(set, budget), hasScores, hasAttributes);
+        Write(ref x, set.Format, query.Find(set, x.Read.Inputs.Graphs?.Find(x.Database, x[1]), budget), hasScores, hasAttributes);
         return null;
     }
 
@@ -88,11 +90,11 @@ internal sealed class VSim() : VectorSetRead(
 
         if (option.Is(0, "EF"u8))
         {
-            query.Ef = number;
+            query.Ef = (int)Math.Min(number, SetFormat.EfMax);
             return isValid && number <= SetFormat.EfMax ? null : "ERR invalid EF";
         }
 
-        query.FilterEf = number;
+        // Redis gives up on a filter after this effort, and returns fewer results. Here the search ends with a scan instead.
         return !option.Is(0, "FILTER-EF"u8) ? SyntaxError : isValid ? null : "ERR invalid FILTER-EF";
     }
 
@@ -107,7 +109,7 @@ internal sealed class VSim() : VectorSetRead(
             else x.Reply.Array(matches.Length);
             for (var i = 0; i < matches.Length && !x.Budget.IsExceeded; i++)
             {
-                x.Reply.Bulk(matches[i].Name.Span);
+                x.Reply.Bulk(matches[i].Key.Span[NameTree.HashBytes..]);
                 if (hasBoth && isResp3) x.Reply.Array(2);
                 if (hasScores) x.Reply.Double(SetFormat.ScoreOf(matches[i].Distance));
                 if (hasAttributes) WriteAttributes(x.Reply, new Member(format, matches[i].Value.Span).Attributes);
@@ -132,15 +134,15 @@ internal sealed class VLinks() : VectorSetRead(
             return null;
         }
 
-        var (name, count, hasScores) = (x[2].ToArray(), 2 * set.Format.Links, x.Count == 4);
+        var (key, count, hasScores) = (cursor.KeyMemory, 2 * set.Format.Links, x.Count == 4);
         var query = new SimilarityQuery(set.MemberAt(cursor).Vector.ToArray()) { Count = count + 1 };
-        var links = query.Scan(set, budget).Where(match => !match.Name.Span.SequenceEqual(name)).Take(count).ToList();
+        var links = query.Scan(set, budget).Where(match => !match.Key.Span.SequenceEqual(key.Span)).Take(count).ToList();
         x.Reply.Array(1);
         if (hasScores) x.Reply.Map(links.Count);
         else x.Reply.Array(links.Count);
         for (var i = 0; i < links.Count && !x.Budget.IsExceeded; i++)
         {
-            x.Reply.Bulk(links[i].Name.Span);
+            x.Reply.Bulk(links[i].Key.Span[NameTree.HashBytes..]);
             if (hasScores) x.Reply.Double(SetFormat.ScoreOf(links[i].Distance));
         }
 

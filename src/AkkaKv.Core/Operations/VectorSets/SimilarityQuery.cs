@@ -1,5 +1,5 @@
 using AkkaKv.Core.Operations.VectorSets.Filtering;
-using AkkaKv.Core.State.Collections;
+using AkkaKv.Core.Search;
 
 namespace AkkaKv.Core.Operations.VectorSets;
 
@@ -18,16 +18,25 @@ internal sealed record SimilarityQuery(byte[] Vector)
     /// <summary>The largest distance of a match: twice EPSILON.</summary>
     public double DistanceMax { get; set; } = SetFormat.DistanceMax;
 
-    /// <summary>The number of candidates that a search of the graph keeps; 0 for the default.</summary>
-    public long Ef { get; set; }
-
-    /// <summary>The most members that a search of the graph tests against the filter; 0 for the default.</summary>
-    public long FilterEf { get; set; }
+    /// <summary>See <see cref="Beam.Breadth"/>.</summary>
+    public int Ef { get; set; } = 100;
 
     /// <summary>True if the result must not be approximate: TRUTH.</summary>
     public bool IsExact { get; set; }
 
     public AttributeFilter? Filter { get; set; }
+
+    /// <summary>Like <see cref="Scan"/>, but searches the set's graph instead if that is possible and faster.</summary>
+    public Neighbour[] Find(VectorSetValue set, TreeGraph? graph, WorkBudget budget)
+    {
+        var (format, filter) = (set.Format, Filter);
+        var query = new NeighbourQuery(format, Vector, Count, Ef)
+        {
+            Filter = filter is null ? null : (_, value) => filter.Accepts(new Member(format, value).Attributes),
+        };
+        var found = IsExact ? null : NeighbourSearch.Run(graph, set.Elements, query, budget);
+        return found is null ? Scan(set, budget) : [.. found.TakeWhile(match => match.Distance <= DistanceMax)];
+    }
 
     /// <summary>Compares the vector with every member. Returns the matches from the nearest, and those at one distance by name.</summary>
     public Neighbour[] Scan(VectorSetValue set, WorkBudget budget)
@@ -37,15 +46,15 @@ internal sealed record SimilarityQuery(byte[] Vector)
         if (!budget.Visit(members * (1 + (format.VectorBytes / Limits.ElementBytes))) || !budget.Allocate(count * MatchBytes)) return [];
 
         // Members are in the order of their names, so a later one must be nearer to take the place of the farthest.
-        var heap = new PriorityQueue<Neighbour, (float Nearness, long Earliness)>((int)count);
-        var (farthest, position) = (float.PositiveInfinity, 0L);
+        var heap = new PriorityQueue<Neighbour, (double Nearness, long Earliness)>((int)count);
+        var (farthest, position) = (double.PositiveInfinity, 0L);
         for (var cursor = set.Elements.First; cursor.IsFound && !budget.IsExhausted; cursor.MoveNext(), position++)
         {
             var member = set.MemberAt(cursor);
             var distance = format.Distance(Vector, member.Value);
             if (distance >= farthest || distance > DistanceMax || Filter?.Accepts(member.Attributes) == false) continue;
             budget.Visit(MatchWork);
-            var match = new Neighbour(distance, cursor.KeyMemory[NameTree.HashBytes..], cursor.ValueMemory);
+            var match = new Neighbour(cursor.KeyMemory, cursor.ValueMemory, distance);
             if (heap.Count < count) heap.Enqueue(match, (-distance, -position));
             else heap.DequeueEnqueue(match, (-distance, -position));
             if (heap.Count == count) farthest = heap.Peek().Distance;
@@ -56,7 +65,3 @@ internal sealed record SimilarityQuery(byte[] Vector)
         return matches;
     }
 }
-
-/// <summary>A member that a <see cref="SimilarityQuery"/> has found.</summary>
-/// <param name="Value">The value of its element, see <see cref="Member"/>.</param>
-internal readonly record struct Neighbour(float Distance, ReadOnlyMemory<byte> Name, ReadOnlyMemory<byte> Value);
