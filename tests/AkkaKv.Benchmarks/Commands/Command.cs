@@ -25,6 +25,7 @@ internal sealed record Command(string Name, string Help, Func<Flags, Output, Tas
         new("scale", ScaleCommand.Help, ScaleCommand.RunAsync),
         new("json", JsonCommand.Help, JsonCommand.RunAsync),
         new("search", SearchCommand.Help, SearchCommand.RunAsync),
+        new("vectors", VectorCommand.Help, VectorCommand.RunAsync),
         new("shards", ShardsCommand.Help, ShardsCommand.RunAsync),
         new("latency", LatencyCommand.Help, LatencyCommand.RunAsync),
         new("failover", FailoverCommand.Help, FailoverCommand.RunAsync),
