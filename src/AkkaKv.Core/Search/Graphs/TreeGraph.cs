@@ -92,7 +92,9 @@ internal sealed class TreeGraph
         var index = 0L;
         foreach (var element in new ElementRange(0, tree.Count).In(tree))
         {
-            if (StoredVector.AllOf(element, _graph.Space).Count(vector => !_graph.TryAttach(vector)) > 0)
+            var isMissing = false;
+            foreach (var vector in StoredVector.AllOf(element, _graph.Space)) isMissing |= !_graph.TryAttach(vector);
+            if (isMissing)
             {
                 if (missing is [.., var last] && last.End == index) missing[^1] = last with { Count = last.Count + 1 };
                 else missing.Add(new ElementRange(index, 1));
