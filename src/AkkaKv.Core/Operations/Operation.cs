@@ -2,7 +2,6 @@ using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations.Keys;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Streams;
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 using AkkaKv.Resp;
@@ -47,6 +46,9 @@ internal abstract class Operation : CommandSpec
 
     /// <summary>True if the command checks permissions while it runs, so that the log must name a restricted user with it.</summary>
     public virtual bool NeedsCaller => false;
+
+    /// <summary>True if the command, or one that it calls, may have to bring a search index up to date (rule R34).</summary>
+    internal virtual bool MayQueryIndex => Is(CommandFlags.Script);
 
     public bool IsInternal => Is(CommandFlags.Internal);
 
@@ -231,7 +233,7 @@ internal abstract class Operation : CommandSpec
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
-        if (x.IsInLog && x.Log.Databases.Indexes.Ledger.HasCharges) IndexDebt.AccountForWrites(ref x);
+        if (x.IsInLog && x.Log.Databases.Indexes.Ledger is { HasCharges: true } ledger) x.Budget.ChargeElements(ledger.TakeCharges());
     }
 
     /// <summary>The servers' own commands are never refused: their senders limit them, and cannot resubmit them as large ones.</summary>

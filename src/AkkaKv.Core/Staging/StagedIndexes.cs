@@ -27,7 +27,9 @@ internal static class StagedIndexes
         staged.Budget.ChargeElements(body.Length);
 
         // The position of a build belongs to the backup's log.
-        var own = entry.IsAlias ? IndexEntry.OfAlias(entry.Content) : IndexEntry.OfIndex(entry.Content, LogIndex.Zero, ceiling: 0);
+        var own = entry.IsAlias
+            ? IndexEntry.OfAlias(entry.Content)
+            : IndexEntry.OfIndex(entry.Content, LogIndex.Zero, IndexEntry.NoCeiling);
         var table = staged.GetIndexes().Put(name, own);
         if (table.Count > IndexTable.EntriesMax) return $"a store can have {IndexTable.EntriesMax} indexes and aliases";
         staged.SetScriptTable(IndexTable.Name, table);

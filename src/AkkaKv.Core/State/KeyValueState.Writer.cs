@@ -197,6 +197,7 @@ public sealed partial class KeyValueState
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);
         else _executor.Execute(entry, sink);
+        Indexes.RecordDebt(entry);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
         Indexes.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
@@ -432,9 +433,9 @@ public sealed partial class KeyValueState
         {
             for (var commands = request.Commands; _reader.TryRead(ref commands, out var command);)
             {
-                if (command.Operation.NeedsCaller) return true;
+                if (command.Operation.MayQueryIndex) return true;
                 foreach (var inner in command.Operation.InnerCommandsOf(command.Arguments, _queuedReader))
-                    if (inner.Operation.NeedsCaller || inner.Operation.Is(CommandFlags.Script)) return true;
+                    if (inner.Operation.MayQueryIndex) return true;
             }
         }
 

@@ -67,10 +67,11 @@ internal static partial class Corpus
         {
             RunSearches(client, searches, probe);
 
-            // Many writes of a large document leave a debt of indexing, which the leader then settles.
-            const string Script =
-                "for i = 1, 40 do redis.call('HSET', KEYS[1], 'x', ('x'):rep(1e5 + i)) end return redis.call('DEL', KEYS[1])";
-            client.Require("EVAL", Script, "1", "corpus:doc:large");
+            // Much new text in one entry leaves a debt of indexing, which the leader then settles.
+            string[] keys = [.. Enumerable.Range(0, 50).Select(static i => $"corpus:doc:large{i}")];
+            const string Script = "for i = 1, #KEYS do redis.call('HSET', KEYS[i], 'title', ('x '):rep(5e4)) end";
+            client.Require(["EVAL", Script, $"{keys.Length}", .. keys]);
+            client.Require(["DEL", .. keys]);
         }
 
         RequireEveryCommand(client, [.. commands, .. searches]);

@@ -42,7 +42,7 @@ public sealed class IndexMaintenanceTests
         store.Do(Create);
         var first = store.Log.State.Indexes.Catalog.All[0];
         store.Do("FT.ALTER i SCHEMA ADD u TAG");
-        store.Log.RunInternal(writer => IndexState.Write(writer, first with { Ceiling = long.MaxValue }));
+        store.Log.RunInternal(writer => IndexState.Write(writer, new(first.Name, first.BuildingSince, long.MaxValue)));
 
         Assert.StartsWith("-ERR the index 'i' is being built", store.Do(Count));
     }
@@ -95,8 +95,9 @@ public sealed class IndexMaintenanceTests
     [Fact]
     public void Script_pays_for_the_documents_that_its_queries_have_to_index()
     {
-        const string Script = "for i = 1, 99 do redis.call('HSET', 'k', 'n', i) if ARGV[1] then redis.call('FT.INFO', 'i') end end";
-        var store = new SearchStore(Create, $"HSET k w {new string('x', 100_000)}");
+        const string Script =
+            "for i = 1, 99 do redis.call('HSET', 'k', 'w', ('x'):rep(2e4 + i)) if ARGV[1] then redis.call('FT.INFO', 'i') end end";
+        var store = new SearchStore(Create);
 
         Assert.Equal("nil", store.Log.Do("EVAL", Script, "1", "k"));
         Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "1", "k", "queries"));
@@ -209,7 +210,7 @@ public sealed class IndexMaintenanceTests
     public void Writes_do_not_wait_for_a_long_backlog_and_queries_in_the_log_pay_for_it_until_it_is_settled()
     {
         var store = new SearchStore(Create);
-        store.Log.Do("HSET", "k", "w", string.Join(' ', Enumerable.Range(0, 1_000).Select(static i => $"w{i}")), "x", new('x', 500_000));
+        store.Log.Do("HSET", "k", "w", string.Join(' ', Enumerable.Range(0, 1_000).Select(static i => $"w{i}")).PadRight(500_000));
         store.Settle();
         store.Log.State.Indexes.Pace = IndexPace.Default with { EntryWork = 1_000 };
         store.Log.Do("EVAL", "for i = 1, 20 do redis.call('COPY', 'k', 'k' .. i) end", "0");

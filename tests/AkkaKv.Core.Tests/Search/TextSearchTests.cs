@@ -31,6 +31,8 @@ public sealed class TextSearchTests
     [InlineData("@title:\"light shoes\"", "", "")]
     [InlineData("long -\"long run\"", "", "c")]
     [InlineData("light long", "SLOP 0", "")]
+    [InlineData("(wood wood)=>{$slop: 0}", "", "")]
+    [InlineData("rain rain", "SLOP 9", "b")]
     [InlineData("light long", "SLOP 1", "a c")]
     [InlineData("light long", "INORDER", "a")]
     [InlineData("long (light|rain) @tag:{sport}", "SLOP 1 INORDER", "a")]
@@ -64,6 +66,21 @@ public sealed class TextSearchTests
             edits < 0 || one.Length == 0 || other.Length == 0 ? one.Length + other.Length <= edits
             : one[0] == other[0] ? IsWithin(one[1..], other[1..], edits)
             : IsWithin(one[1..], other, edits - 1) || IsWithin(one, other[1..], edits - 1) || IsWithin(one[1..], other[1..], edits - 1);
+    }
+
+    [Theory]
+    [InlineData("very very", "b")]
+    [InlineData("very ver*", "b c d")]
+    [InlineData("ver* very", "b c d")]
+    [InlineData("(very|good) (very|verse) very", "a d")]
+    [InlineData("(very|good) (very|verse) (good|verse)", "a d")]
+    public void Each_part_of_an_unordered_clause_needs_a_word_of_its_own(string query, string expected)
+    {
+        var store = new SearchStore(
+            "FT.CREATE i SCHEMA w TEXT", "HSET a w `very good very`", "HSET b w `very very`", "HSET c w `very verse`",
+            "HSET d w `good verse very`");
+
+        Assert.Equal(expected, store.Keys(query, $"SLOP 0 {Unranked}"));
     }
 
     [Fact]

@@ -84,7 +84,7 @@ internal static class OneOfEach
         "JSON.STRAPPEND key \"a\"", "JSON.TOGGLE key $.a", "JSON.NUMINCRBY key $.a 1", "JSON.NUMMULTBY key $.a 2",
         "JSON.NUMPOWBY key $.a 2",
         "FT.CREATE index ON HASH PREFIX 1 k SCHEMA field TAG SORTABLE", "FT.ALTER index SCHEMA ADD value NUMERIC",
-        "FT.ALIASADD alias index", "FT.ALIASUPDATE alias index", "INDEXSTATE index 5 9", "INDEXSETTLED 9",
+        "FT.ALIASADD alias index", "FT.ALIASUPDATE alias index", "INDEXSTATE index 5 9", "INDEXSETTLED 5 9",
         "FT.ALIASDEL alias", "FT.DROPINDEX index DD",
         "EVAL return(redis.call('set',KEYS[1],ARGV[1])) 1 key value", "EVAL_RO return(redis.call('get',KEYS[1])) 1 key",
         "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 key value", "EVALSHA_RO e0e1f9fabfc9d4800c877a703b823ac0578ff8db 0",

@@ -30,9 +30,15 @@ internal static class ScriptTables
     public static void SetScriptTable(this scoped ref Execution x, scoped ReadOnlySpan<byte> name, HashValue content)
     {
         x.Budget.ChargeBytes(Limits.ElementWriteBytes);
-        var keyspace = x.Log.Databases.Open(Databases.ScriptDatabase);
-        var target = keyspace.LookupForWrite(name, x.Now);
-        if (!content.IsEmpty) keyspace.Write(target, ItemType.Hash, content.Elements, null, x.Index, Item.NoExpiry, isChange: false);
+        x.Log.Databases.StoreScriptTable(name, content, x.Index, x.Now);
+    }
+
+    /// <summary>Replaces one of the hashes without a charge, for an entry with this index and timestamp.</summary>
+    public static void StoreScriptTable(this Databases databases, ReadOnlySpan<byte> name, HashValue content, LogIndex index, long now)
+    {
+        var keyspace = databases.Open(Databases.ScriptDatabase);
+        var target = keyspace.LookupForWrite(name, now);
+        if (!content.IsEmpty) keyspace.Write(target, ItemType.Hash, content.Elements, null, index, Item.NoExpiry, isChange: false);
         else if (target.Item is not null) keyspace.Remove(target.Item);
     }
 

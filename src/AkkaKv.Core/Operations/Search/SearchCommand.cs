@@ -16,6 +16,8 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     public sealed override bool NeedsCaller => true;
 
+    internal sealed override bool MayQueryIndex => true;
+
     /// <summary>Returns the error if the command's user lacks permissions for the documents of an index; otherwise null.</summary>
     protected static string? Authorize(in Execution x, IndexDefinition definition, WorkBudget budget, KeyRights rights = KeyRights.Read)
     {
@@ -34,7 +36,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
         var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
         var isAffordable = build <= Limits.CommandElementsMax / 2 && budget.Visit(build) && budget.Compare(cursor.Value.Length)
-            && TryPayForWrites(indexes, budget);
+            && indexes.Ledger.TryPay(budget, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
@@ -53,17 +55,6 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     /// <inheritdoc cref="Run(ref Execution, WorkBudget)"/>
     protected abstract string? Execute(ref Execution x, WorkBudget budget);
-
-    /// <summary>Charges a query for the time and the memory of indexing the writes before it.</summary>
-    private static bool TryPayForWrites(IndexMaintainer indexes, WorkBudget budget)
-    {
-        const int WeightPerByte = 4;
-        var (ledger, debt) = (indexes.Ledger, indexes.Rules.PaysLoggedDebt || indexes.HasBacklog ? indexes.Debt : default);
-        var weight = ledger.DueBeside(debt);
-        if (!budget.Visit(IndexReader.IndexingCost * weight) || !budget.Allocate(weight / WeightPerByte)) return false;
-        ledger.OnPaid(debt);
-        return true;
-    }
 }
 
 /// <summary>A read of the index that its first argument names.</summary>

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -35,8 +36,13 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
         foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
-        foreach (var index in state.Indexes.Unannounced.Take(AnnouncementsMax)) forwarder.Announce(index);
-        if (state.Indexes is { Catalog.All.Count: > 0, Debt: { Owed: > 0 } debt, HasSettled: true }) forwarder.Settle(debt);
+        if (state.Indexes.Catalog.All.Count > 0) Announce(state.Indexes);
         forwarder.Propose(epoch, ready, now);
+    }
+
+    private void Announce(IndexMaintainer indexes)
+    {
+        foreach (var index in indexes.Unannounced.Take(AnnouncementsMax)) forwarder.Announce(index);
+        if (indexes is { Debt: { Owed: > 0 } debt, HasSettled: true }) forwarder.Settle(debt);
     }
 }

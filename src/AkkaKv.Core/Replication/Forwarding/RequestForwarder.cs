@@ -159,8 +159,8 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         if (_commands.Length < Limits.EntryBytesTarget) RemovalIfUnchanged.Write<T>(_commands, item, database);
     }
 
-    /// <summary>Adds to the next proposal that this server has built an index.</summary>
-    public void Announce(ListedIndex index) => IndexState.Write(_commands, index);
+    /// <summary>Adds to the next proposal that this server has built or lost an index.</summary>
+    public void Announce(IndexAnnouncement index) => IndexState.Write(_commands, index);
 
     /// <summary>Adds to the next proposal that this server has indexed the writes so far.</summary>
     public void Settle(IndexDebt debt) => IndexSettled.Write(_commands, debt);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -10,38 +9,40 @@ namespace AkkaKv.Core.Search;
 /// The indexing that heavy writes may have left behind, as an <see cref="IndexingWeight"/> (rule R34). Writes do not wait for it, but a
 /// query in the log must, and so pays for it. It is one of the <see cref="ScriptTables"/>, which exists only while any is owed.
 /// </summary>
-/// <param name="Total">The sum of all that has been recorded.</param>
+/// <param name="Since">The entry that began the debt. It tells one debt from the next, whose total starts at 0 again.</param>
+/// <param name="Total">The sum of all that has been added since.</param>
 /// <param name="Settled">The part of it that the leader's server has worked off.</param>
-internal readonly record struct IndexDebt(long Total, long Settled)
+internal readonly record struct IndexDebt(LogIndex Since, long Total, long Settled)
 {
     /// <summary>More than any budget, and small enough that sums do not overflow.</summary>
     public const long Max = 1L << 60;
 
-    private const int Bytes = 2 * sizeof(long);
+    private const int Bytes = 3 * sizeof(long);
+
+    public static ReadOnlySpan<byte> Name => "index-debt"u8;
 
     public long Owed => Total - Settled;
 
-    private static ReadOnlySpan<byte> Name => "index-debt"u8;
-
-    public static IndexDebt Of(Databases databases) =>
-        databases.Find(Databases.ScriptDatabase)?.Table is { } table
-        && table.Find(Name, table.Hash(Name), ItemAccess.Copy) is CollectionItem { Elements.First.Value: { Length: Bytes } value }
-            ? new(BinaryPrimitives.ReadInt64LittleEndian(value), BinaryPrimitives.ReadInt64LittleEndian(value[sizeof(long)..]))
-            : default;
-
-    /// <summary>Charges a command for the indexes that it has written to, and records the work beyond its entry's allowance.</summary>
-    public static void AccountForWrites(ref Execution x)
+    /// <summary>The contents of the table.</summary>
+    public HashValue Table
     {
-        var (elements, weight) = x.Log.Databases.Indexes.Ledger.TakeCharges();
-        x.Budget.ChargeElements(elements);
-        if (weight > 0 && Of(x.Log.Databases) is var debt) (debt with { Total = Math.Min(Max, debt.Total + weight) }).Store(ref x);
+        get
+        {
+            Span<byte> value = stackalloc byte[Bytes];
+            BinaryPrimitives.WriteInt64LittleEndian(value, Since.Value);
+            BinaryPrimitives.WriteInt64LittleEndian(value[sizeof(long)..], Total);
+            BinaryPrimitives.WriteInt64LittleEndian(value[(2 * sizeof(long))..], Settled);
+            return Owed > 0 ? default(HashValue).Put([], value) : default;
+        }
     }
 
-    public void Store(ref Execution x)
-    {
-        Span<byte> value = stackalloc byte[Bytes];
-        BinaryPrimitives.WriteInt64LittleEndian(value, Total);
-        BinaryPrimitives.WriteInt64LittleEndian(value[sizeof(long)..], Settled);
-        x.SetScriptTable(Name, Owed > 0 ? default(HashValue).Put([], value) : default);
-    }
+    public static IndexDebt Of(CollectionItem? table) => table is { Elements.First.Value: { Length: Bytes } value }
+        ? new(new LogIndex(NumberAt(value, 0)), NumberAt(value, 1), NumberAt(value, 2))
+        : default;
+
+    /// <summary>Returns the debt with the work that an entry has left.</summary>
+    public IndexDebt Add(long weight, LogIndex entry) => new(Owed > 0 ? Since : entry, Math.Min(Max, Total + weight), Settled);
+
+    private static long NumberAt(ReadOnlySpan<byte> value, int index) =>
+        BinaryPrimitives.ReadInt64LittleEndian(value[(index * sizeof(long))..]);
 }

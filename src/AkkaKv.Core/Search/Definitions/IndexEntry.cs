@@ -9,6 +9,10 @@ namespace AkkaKv.Core.Search;
 internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
 {
     public const byte Index = 0;
+
+    /// <summary>The <see cref="Ceiling"/> until the first announcement.</summary>
+    public const long NoCeiling = 0;
+
     private const byte Alias = 1;
     private const int CeilingAt = 1 + sizeof(long);
     private const int HeaderBytes = CeilingAt + sizeof(long);
@@ -22,7 +26,7 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
 
     public bool IsBuilding => BuildingSince != LogIndex.Zero;
 
-    /// <summary>The last <see cref="IndexRoom.Ceiling"/> that the leader's server has announced; 0 before the first.</summary>
+    /// <summary>The last <see cref="IndexRoom.Ceiling"/> that the leader's server has announced, or <see cref="NoCeiling"/>.</summary>
     public long Ceiling => BinaryPrimitives.ReadInt64LittleEndian(_bytes[CeilingAt..]);
 
     public ReadOnlySpan<byte> Content => _bytes[HeaderBytes..];
@@ -40,5 +44,5 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>Returns the most memory of the index with which a query in the log may use it.</summary>
-    public long BytesMaxBeside(long dataBytes) => Ceiling <= 0 ? Limits.OrdinaryMemoryBytesMax : Ceiling - dataBytes;
+    public long BytesMaxBeside(long dataBytes) => Ceiling <= NoCeiling ? Limits.OrdinaryMemoryBytesMax : Ceiling - dataBytes;
 }

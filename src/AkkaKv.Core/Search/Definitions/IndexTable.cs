@@ -27,7 +27,7 @@ internal static class IndexTable
     {
         x.Budget.ChargeBytes(table.Elements.Bytes + (table.Count * Limits.ElementWriteBytes));
         x.SetScriptTable(Name, table);
-        if (table.IsEmpty && IndexDebt.Of(x.Log.Databases).Owed > 0) default(IndexDebt).Store(ref x);
+        if (table.IsEmpty && x.Log.Databases.Indexes.Debt.Owed > 0) x.SetScriptTable(IndexDebt.Name, default);
     }
 
     /// <summary>Finds an index by its name or by an alias. The cursor has no element if there is none.</summary>
@@ -60,5 +60,5 @@ internal static class IndexTable
     /// <param name="definition">The result of <see cref="DefinitionCodec.Encode"/>.</param>
     public static byte[] NewIndexEntry(this scoped in Execution x, ReadOnlySpan<byte> definition) =>
         IndexEntry.OfIndex(
-            definition, x.State!.TableOf(0)!.ItemMemory.Bytes <= InstantBuildBytesMax ? LogIndex.Zero : x.Index, ceiling: 0);
+            definition, x.State!.TableOf(0)!.ItemMemory.Bytes <= InstantBuildBytesMax ? LogIndex.Zero : x.Index, IndexEntry.NoCeiling);
 }

@@ -24,7 +24,7 @@ internal sealed class DocumentValues
 
     private ArrayBufferWriter<byte> _values = new();
 
-    /// <summary>The work of the last <see cref="Read"/>, in elements.</summary>
+    /// <summary>The work of the last read, in elements.</summary>
     public long Work { get; private set; }
 
     /// <summary>True if the index's FILTER has left the last document out. That is no failure, but no field has values.</summary>
@@ -54,31 +54,50 @@ internal sealed class DocumentValues
     }
 
     /// <summary>Reads a document. Returns null, or the reason why it cannot be indexed; no field has values then.</summary>
-    /// <param name="isWanted">Selects the fields to read; null for all.</param>
-    public string? Read(IndexDefinition definition, CollectionItem document, Predicate<IndexField>? isWanted = null)
+    public string? Read(IndexDefinition definition, CollectionItem document)
+    {
+        var budget = Begin();
+        var isAccepted = definition.Filter is { } filter ? filter.Accepts(document, budget) : true;
+        IsFilteredOut = isAccepted == false;
+        var problem = isAccepted is null ? "the FILTER needs too much work"
+            : IsFilteredOut ? null
+            : AddFields(definition, document, static field => !field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable), budget);
+        Score = ScoreOf(definition, document, budget);
+        return End(problem, budget);
+    }
+
+    /// <summary>Reads some fields of an indexed document, without evaluating the filter and the score.</summary>
+    public void ReadFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted)
+    {
+        var budget = Begin();
+        End(AddFields(definition, document, isWanted, budget), budget);
+    }
+
+    private WorkBudget Begin()
     {
         Clear();
-        var budget = new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
-        var isAccepted = isWanted is null && definition.Filter is { } filter ? filter.Accepts(document, budget) : true;
-        IsFilteredOut = isAccepted == false;
-        var problem = isAccepted is null ? "the FILTER needs too much work" : null;
-        for (var i = 0; i < definition.Fields.Count && problem is null && !IsFilteredOut; i++)
-        {
-            var field = definition.Fields[i];
-            var isPresent = false;
-            if (isWanted?.Invoke(field) ?? (!field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable)))
-            {
-                problem = field.Path.Json is { } path
-                    ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
-                    : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), out isPresent);
-            }
+        (IsFilteredOut, Score) = (false, 0);
+        return new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
+    }
 
+    private string? AddFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted, WorkBudget budget)
+    {
+        for (var i = 0; i < definition.Fields.Count; i++)
+        {
+            var (field, isPresent) = (definition.Fields[i], false);
+            var problem = !isWanted(field) ? null
+                : field.Path.Json is { } path ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
+                : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), out isPresent);
             if (budget.IsExhausted) problem = "its path visits too many values";
-            if (problem is not null) problem = $"field '{Errors.Quote(field.Name)}': {problem}";
             _fields.Add((_values.WrittenCount, isPresent));
+            if (problem is not null) return $"field '{Errors.Quote(field.Name)}': {problem}";
         }
 
-        Score = isWanted is null ? ScoreOf(definition, document, budget) : 0;
+        return null;
+    }
+
+    private string? End(string? problem, WorkBudget budget)
+    {
         var work = budget.Elements + (_values.WrittenCount / 8) + (16L * _fields.Count);
         if (problem is not null) Clear();
         Work = work;

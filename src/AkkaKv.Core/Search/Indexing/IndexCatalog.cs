@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -18,6 +19,7 @@ internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex Buildi
 internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, IndexMaintainer maintainer)
 {
     private readonly PagePool _pages = new();
+    private readonly ScriptTableReference _definitions = new(databases, IndexTable.Name);
 
     /// <summary>The indexes of each name. Within an entry there may be several, so that a rollback needs no new build.</summary>
     private readonly Dictionary<byte[], List<LiveIndex>>.AlternateLookup<ReadOnlySpan<byte>> _live = comparer.NewMap<List<LiveIndex>>();
@@ -38,6 +40,9 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
     /// <summary>False in a state that has just been loaded. For any thread.</summary>
     public bool IsPublished => _published is not null;
 
+    /// <summary>True if the table lists an index now, which may be in the middle of an entry.</summary>
+    public bool HasDefinitions => _definitions.Find() is not null;
+
     /// <summary>Finds an index by its name or an alias, as of the last <see cref="Refresh"/>. For any thread.</summary>
     public ListedIndex? Find(ReadOnlySpan<byte> name) =>
         _published?.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(name, out var index) == true ? index : null;
@@ -51,7 +56,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
             if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
 
         var index = new LiveIndex(entry.Content.ToArray(), table, comparer, _pages);
-        ((PrefixRouter)(table.Observer ??= new PrefixRouter(comparer, maintainer))).Add(index);
+        ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, comparer, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);
         _source = default;
@@ -63,8 +68,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
     public bool Refresh()
     {
         if (_dropped.Count > 0) _dropped.RemoveAll(TryDetach);
-        var scripts = databases.Find(Databases.ScriptDatabase)?.Table;
-        var definitions = scripts?.Find(IndexTable.Name, scripts.Hash(IndexTable.Name), ItemAccess.Copy) as CollectionItem;
+        var definitions = _definitions.Find();
         if (_source == (definitions, databases.First.Table)) return false;
 
         var (table, published) = (HashValue.Of(definitions?.Elements ?? default, null, timestamp: 0), comparer.NewMap<ListedIndex>());

@@ -1,3 +1,5 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -6,53 +8,100 @@ namespace AkkaKv.Core.Search;
 /// What the current entry has done to the indexes, and what its queries have paid for (rule R34). All figures are the same on all replicas,
 /// however far their builds have come. Work is an <see cref="IndexingWeight"/>.
 /// </summary>
-internal sealed class IndexLedger
+internal sealed class IndexLedger(Databases databases)
 {
     /// <summary>A write is not charged for this many indexes. Queueing its key in each further one costs some elements.</summary>
     private const int FreeIndexes = 4;
     private const int QueueCost = 32;
 
+    private readonly ScriptTableReference _debt = new(databases, IndexDebt.Name);
+
     /// <summary>The memory that each queried index had; null if it was too large.</summary>
     private readonly Dictionary<LiveIndex, long?> _queried = [];
+
+    /// <summary>The hashes of the keys that the entry has written more than once, and since its last query.</summary>
+    private readonly SortedSet<ulong> _rewritten = [];
     private long _queriedBytes;
     private long _allowance;
 
-    /// <summary>The work that is neither paid for nor part of the <see cref="IndexDebt"/>; negative within the allowance.</summary>
+    /// <summary>The work that no query has paid for, apart from <see cref="LargeWrites"/>; negative within the allowance.</summary>
     private long _unpaid;
-
-    /// <summary>The <see cref="IndexDebt.Total"/> for which a query has paid.</summary>
-    private long _paidDebt;
+    private bool _hasPaidDebt;
     private long _elements;
+
+    public IndexDebt Debt => IndexDebt.Of(_debt.Find());
+
+    /// <summary>The writes of large documents since the entry's last query.</summary>
+    public LargeDocumentWrites LargeWrites { get; } = new();
 
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
-    public bool HasCharges => _elements > 0 || _unpaid > _allowance;
+    public bool HasCharges => _elements > 0;
 
     /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
-    public void BeginEntry(EntryBudget budget)
+    public void BeginEntry()
     {
-        _allowance = budget.WorkBytes / 2 * IndexingWeight.TextFactor;
-        (_unpaid, _paidDebt, _elements, _queriedBytes) = (-_allowance, 0, 0, 0);
+        _allowance = databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
+        (_unpaid, _hasPaidDebt, _elements, _queriedBytes) = (-_allowance, false, 0, 0);
         _queried.Clear();
+        ForgetWrites();
+    }
+
+    /// <summary>Returns the work that must be added to the <see cref="Debt"/>: none, unless it exceeds a second allowance.</summary>
+    public long EndEntry()
+    {
+        AddWork(_unpaid + LargeWrites.WorstWeight > _allowance ? LargeWrites.Measure() : LargeWrites.WorstWeight);
+        ForgetWrites();
+        return _unpaid > _allowance ? _unpaid : 0;
     }
 
     public void AddWork(long weight) => _unpaid = Math.Min(IndexDebt.Max, _unpaid + weight);
 
-    public void AddWrite(int indexes) => _elements += QueueCost * (long)Math.Max(0, indexes - FreeIndexes);
-
-    /// <summary>Returns the charge for the running command, and the work that must be added to the debt.</summary>
-    public (long Elements, long Weight) TakeCharges()
+    /// <summary>Notes that a key is about to change. An item is null if the key is absent.</summary>
+    /// <param name="indexes">The indexes with a prefix of the key. Replicas differ in the dropped ones among them.</param>
+    public void AddWrite(KeyTable table, List<LiveIndex> indexes, Item? old, Item? item)
     {
-        var charges = (_elements, Weight: _unpaid > _allowance ? _unpaid : 0);
-        (_elements, _unpaid) = (0, _unpaid - charges.Weight);
-        return charges;
+        var (count, before, after) = (0, 0L, 0L);
+        foreach (var index in indexes)
+        {
+            var type = index.Definition.KeyType;
+            if (index.IsDropped || (old?.Type != type && item?.Type != type)) continue;
+            count++;
+            if (old?.Type == type) before += index.Weight.WorstOfDocument(old.MemoryBytes);
+            if (item?.Type == type) after += index.Weight.WorstOfDocument(item.MemoryBytes);
+        }
+
+        if (count == 0) return;
+        _elements += QueueCost * (long)Math.Max(0, count - FreeIndexes);
+
+        // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
+        var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
+        var weight = isRepeated ? Math.Max(0, after - before) : before + after;
+        if (!LargeWrites.TryAdd(table, old, item, weight)) AddWork(weight);
     }
 
-    /// <summary>Returns the work for which a query must pay before it may bring an index up to date.</summary>
-    public long DueBeside(IndexDebt debt) => Math.Max(0, _unpaid) + Math.Max(0, debt.Total - Math.Max(debt.Settled, _paidDebt));
+    /// <summary>Returns what the running command must be charged for queueing its keys, in elements.</summary>
+    public long TakeCharges()
+    {
+        var elements = _elements;
+        _elements = 0;
+        return elements;
+    }
 
-    public void OnPaid(IndexDebt debt) => (_unpaid, _paidDebt) = (Math.Min(_unpaid, 0), debt.Total);
+    /// <summary>Charges a query for the time and memory of indexing the writes before it. Returns false if it cannot afford that.</summary>
+    public bool TryPay(WorkBudget budget, bool paysDebt)
+    {
+        const int WeightPerByte = 4;
+
+        // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
+        var unpaid = _unpaid + LargeWrites.Measure();
+        var due = Math.Max(0, unpaid) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
+        if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;
+        (_unpaid, _hasPaidDebt) = (Math.Min(unpaid, 0), true);
+        ForgetWrites();
+        return true;
+    }
 
     /// <summary>Returns the memory of the other indexes that the entry has queried. Its queries must not displace each other's.</summary>
     public long BytesBeside(LiveIndex index) => _queriedBytes - (_queried.GetValueOrDefault(index) ?? 0);
@@ -63,4 +112,10 @@ internal sealed class IndexLedger
 
     /// <param name="bytes">The memory of the current index; null if it is too large.</param>
     public void OnQueried(LiveIndex index, long? bytes) => (_queriedBytes, _queried[index]) = (BytesBeside(index) + (bytes ?? 0), bytes);
+
+    private void ForgetWrites()
+    {
+        LargeWrites.Clear();
+        _rewritten.Clear();
+    }
 }

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -8,19 +9,15 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class IndexMaintainer
 {
-    /// <summary>Writes wait for a backlog of up to this many times the work of an entry, which takes a few seconds.</summary>
-    private const int AwaitedEntries = 64;
-
     /// <summary>The queued documents may have this many bytes together, even if there is no <see cref="Room"/>.</summary>
     private const long BacklogBytesMax = 32 * 1024 * 1024;
 
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
     private const int ReserveDivisor = 16;
 
-    /// <summary>The ceiling is announced again when it has changed by itself divided by this number.</summary>
-    private const int CeilingToleranceDivisor = 16;
-
     private readonly Databases _databases;
+    private readonly BacklogPacer _pacer = new();
+    private readonly IndexAnnouncer _announcer = new();
 
     /// <summary>The indexes that may have a backlog, or are not published.</summary>
     private readonly List<LiveIndex> _changed = [];
@@ -28,30 +25,20 @@ internal sealed class IndexMaintainer
     /// <summary>The indexes that were not built when they were last looked at.</summary>
     private readonly List<ListedIndex> _unbuilt = [];
 
-    /// <summary>The indexes that are lost, or that the <see cref="IndexTable"/> lists as being built or with another ceiling.</summary>
-    private List<ListedIndex> _unannounced = [];
-
-    private long _ceiling = long.MaxValue;
     private long _memoryBytes;
     private long _backlogBytes;
     private bool _isOffThread;
     private bool _mustRecount;
-
-    /// <summary>True from the end of an entry that could not wait for the whole backlog until that has been worked off.</summary>
-    private bool _isOverwhelmed;
-
-    /// <summary>What later entries have added to such a backlog for free, in elements. They wait for as much, so that it ends.</summary>
-    private long _addedWork;
     private volatile bool _lacksMemory;
 
     public IndexMaintainer(Databases databases, KeyHash hash) =>
-        (_databases, Catalog) = (databases, new IndexCatalog(databases, new KeyComparer(hash), this));
+        (_databases, Catalog, Ledger) = (databases, new IndexCatalog(databases, new KeyComparer(hash), this), new IndexLedger(databases));
 
     public IndexCatalog Catalog { get; }
 
-    public IndexLedger Ledger { get; } = new();
+    public IndexLedger Ledger { get; }
 
-    public IndexDebt Debt => IndexDebt.Of(_databases);
+    public IndexDebt Debt => Ledger.Debt;
 
     public IndexPace Pace { get; set; } = IndexPace.Default;
 
@@ -63,7 +50,7 @@ internal sealed class IndexMaintainer
         set
         {
             field = value;
-            if (Math.Abs(value.Ceiling - _ceiling) > _ceiling / CeilingToleranceDivisor) (_ceiling, _mustRecount) = (value.Ceiling, true);
+            _mustRecount |= _announcer.TrySetCeiling(value.Ceiling);
         }
     } = IndexRoom.Unlimited;
 
@@ -77,7 +64,7 @@ internal sealed class IndexMaintainer
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
     /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
-    public bool HoldsWrites => HasBacklog && (!_isOverwhelmed || _addedWork > 0);
+    public bool HoldsWrites => HasBacklog && _pacer.HoldsWrites;
 
     /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
     public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
@@ -88,17 +75,16 @@ internal sealed class IndexMaintainer
         get
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
-            return _isOverwhelmed || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
+            return _pacer.IsBacklogLong
+                || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
         }
     }
 
-    /// <summary>
-    /// The indexes that the <see cref="IndexTable"/> does not list as this server has them. Each has this server's ceiling, or 0 if lost.
-    /// </summary>
-    public IEnumerable<ListedIndex> Unannounced => _unannounced.Count == 0 ? [] : _unannounced.Select(StateOf).OfType<ListedIndex>();
+    /// <summary>What this server must log about its indexes if it is the leader's.</summary>
+    public IEnumerable<IndexAnnouncement> Unannounced => _announcer.Pending;
 
     /// <summary>True if this server has worked off the <see cref="IndexDebt"/>, or has announced the indexes that it gave up.</summary>
-    public bool HasSettled => !HasBacklog && !Unannounced.Any(static listed => listed.Ceiling == 0);
+    public bool HasSettled => !HasBacklog && !Unannounced.Any(static announcement => announcement.IsLoss);
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
@@ -106,20 +92,24 @@ internal sealed class IndexMaintainer
     public void BeginEntry(bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        Ledger.BeginEntry(_databases.Budget);
+        Ledger.BeginEntry();
         _isOffThread = isOffThread;
+    }
+
+    /// <summary>Adds what the commands of an entry have left unpaid to the <see cref="Debt"/>. No rollback can undo that.</summary>
+    public void RecordDebt(Entry entry)
+    {
+        if (Ledger.EndEntry() is var weight and > 0 && Catalog.HasDefinitions)
+            _databases.StoreScriptTable(IndexDebt.Name, Debt.Add(weight, entry.Index).Table, entry.Index, entry.Timestamp);
     }
 
     /// <param name="mayBuild">False while an old log is replayed, which is faster without indexes.</param>
     public void EndEntry(bool mayBuild)
     {
         Refresh();
-        if (_isOverwhelmed) _addedWork += IndexReader.IndexingCost * Ledger.FreeWork;
-        var awaited = Math.Clamp(_isOverwhelmed ? _addedWork : long.MaxValue, Pace.EntryWork, AwaitedEntries * Pace.EntryWork);
-        var work = _isOffThread ? awaited : Pace.EntryWork;
+        var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
         Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
-        _isOverwhelmed |= _isOffThread && HasBacklog;
-        _addedWork = _isOverwhelmed && !_isOffThread ? Math.Max(0, _addedWork - work) : 0;
+        if (_isOffThread && HasBacklog) _pacer.OnWaitExceeded();
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
@@ -172,19 +162,12 @@ internal sealed class IndexMaintainer
     {
         if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
         var document = (item ?? old)!;
-        if (!index.IsDropped) Ledger.AddWork(index.Weight.WorstOf(documents: 1, (old?.MemoryBytes ?? 0) + (item?.MemoryBytes ?? 0)));
         if (index.BacklogBytes > 0 && _backlogBytes > Math.Max(BacklogBytesMax, Room.All - _memoryBytes)) Discard(index);
         _backlogBytes -= index.BacklogBytes;
         index.OnChanging(document.Key, document.Hash, old);
         _backlogBytes += index.BacklogBytes;
         NoteBacklog(index);
     }
-
-    private ListedIndex? StateOf(ListedIndex listed) =>
-        listed.BuildingSince != LogIndex.Zero ? (listed.Index.IsBuilt ? listed with { Ceiling = _ceiling } : null)
-        : listed.Index.IsLost ? listed with { Ceiling = 0 }
-        : listed.Ceiling != _ceiling ? listed with { Ceiling = _ceiling }
-        : null;
 
     private void NoteBacklog(LiveIndex index)
     {
@@ -199,7 +182,7 @@ internal sealed class IndexMaintainer
         _mustRecount = false;
         _unbuilt.Clear();
         _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
-        _unannounced = [.. Catalog.All.Where(listed => listed.BuildingSince != LogIndex.Zero || StateOf(listed) is not null)];
+        _announcer.Follow(Catalog.All);
         Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
         _backlogBytes = Catalog.All.Sum(static listed => listed.Index.BacklogBytes);
         return true;
@@ -218,7 +201,7 @@ internal sealed class IndexMaintainer
         }
 
         _changed.RemoveAll(static index => !index.IsScheduled);
-        _isOverwhelmed &= _changed.Count > 0;
+        if (_changed.Count == 0) _pacer.OnBacklogEnded();
 
         // Writes wait for backlogs only, however many small indexes are new.
         var (hasWorked, lacksMemory) = (work < workMax, false);

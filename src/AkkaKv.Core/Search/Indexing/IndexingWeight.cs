@@ -35,6 +35,14 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     /// <summary>Like <see cref="Of"/>, if all the bytes are different words.</summary>
     public long WorstOf(long documents, long bytes) => Of(documents, bytes) + (bytes * _overlap * (_factor - 1));
 
+    /// <summary>Like <see cref="WorstOf"/> for one version of a document, of which only so much is read and indexed.</summary>
+    public long WorstOfDocument(long bytes) => Math.Min(
+        WorstOf(documents: 1, bytes),
+        _documentBytes + (Limits.CommandElementsMax / IndexReader.IndexingCost) + ((long)DocumentValues.BytesMax * _factor));
+
+    /// <summary>Returns the most work of adding or removing <see cref="DocumentValues"/> of a field. A vector is one write.</summary>
+    public static long WorstOfValues(IndexField field, long bytes) => field.Kind == FieldKind.Vector ? bytes : bytes * TextFactor;
+
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;
 

@@ -66,6 +66,8 @@ internal sealed class OrNode(List<QueryNode> parts) : JunctionNode(parts)
 {
     public override bool HasWords { get; } = parts.Count > 0 && parts.TrueForAll(static part => part.HasWords);
 
+    protected override bool ScoresOnlyMatches => true;
+
     public override void Bind(IndexReader reader)
     {
         foreach (var part in Parts) part.Bind(reader);

@@ -85,6 +85,8 @@ internal sealed class WordNode(IReadOnlyList<IndexField> fields, TermPattern pat
 {
     public override bool HasWords => true;
 
+    protected override bool ScoresOnlyMatches => true;
+
     public override void AddWords(QueryWords words, int part)
     {
         foreach (var list in Lists) words.Add(list.Field, list.Term, part);

@@ -18,6 +18,9 @@ internal abstract class QueryNode
     /// <summary>True if the condition adds to scores. One without words does so only if it has a weight or is optional.</summary>
     public virtual bool IsScored => HasWords || Weight is not null;
 
+    /// <summary>True if <see cref="ScoreParts"/> adds nothing to documents that do not match, so they need not be filtered out.</summary>
+    protected virtual bool ScoresOnlyMatches => false;
+
     public abstract void Bind(IndexReader reader);
 
     /// <summary>Returns the elements that the query is charged for testing this many documents.</summary>
@@ -43,9 +46,7 @@ internal abstract class QueryNode
     public void ScoreMatches(Scores scores, List<long> ids, ScoreWeight outer)
     {
         if (!IsScored && !outer.CountsFilters) return;
-
-        // A word adds nothing to a document that lacks it, and a union passes the question on to its parts.
-        if (this is WordNode or OrNode) Score(scores, ids, outer);
+        if (ScoresOnlyMatches) Score(scores, ids, outer);
         else if (scores.Reader.Budget.Visit(CostFor(ids.Count))) Score(scores, Filter(scores.Reader, ids), outer);
     }
 

@@ -26,6 +26,8 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
     /// <summary>The last position of each part. In order, it is the latest start of a sequence that has reached the part.</summary>
     private readonly long[] _positions = new long[parts.Count];
 
+    private WordAssignment Unordered => field ??= new WordAssignment(_positions, reader.Budget);
+
     public List<long> Filter(List<long> ids)
     {
         var (matches, values, documents) = (new List<long>(), new DocumentValues(), new IdCursor(reader.Content.Documents));
@@ -34,7 +36,7 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
         {
             Invariant.Holds(documents.TryFind(ids[i]));
             if (reader.IsExpired(ids[i])) continue;
-            values.Read(reader.Definition, reader.Load(new DocumentRecord(documents.Value.Span).Key), isSearched);
+            values.ReadFields(reader.Definition, reader.Load(new DocumentRecord(documents.Value.Span).Key), isSearched);
             if (reader.Budget.Visit(values.Work) && Matches(values)) matches.Add(ids[i]);
         }
 
@@ -75,7 +77,8 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
     /// <summary>Notes the parts that have been found at a position. Returns true if all parts are now close enough.</summary>
     private bool Completes(long position)
     {
-        foreach (var part in _found) _positions[part] = proximity.IsInOrder && part > 0 ? _positions[part - 1] : position;
+        if (!proximity.IsInOrder) Unordered.Add(position, _found);
+        else foreach (var part in _found) _positions[part] = part > 0 ? _positions[part - 1] : position;
         var start = proximity.IsInOrder ? _positions[^1] : reader.Budget.Compare(8L * _positions.Length) ? _positions.Min() : None;
         return start != None && position - start - (_positions.Length - 1) <= (proximity.Slop ?? long.MaxValue);
     }

@@ -6,6 +6,9 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal interface ITableObserver
 {
+    /// <summary>Called before a collection that is no record may be changed in place. Pinning it prevents that.</summary>
+    void OnEditing(CollectionItem item);
+
     /// <param name="old">The current item; null for a new key. Its elements may have been changed already, but not its record.</param>
     /// <param name="item">The next item; null if the key is removed.</param>
     void OnChanging(Item? old, Item? item);

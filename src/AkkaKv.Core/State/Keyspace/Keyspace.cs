@@ -146,6 +146,7 @@ internal sealed class Keyspace(int number, Databases owner)
         var writer = owner.Writer;
         if (!owner.Views.Any && !_undoLog.IsRecording) writer.EndBorrows();
         var item = target.Item;
+        if (Table.Observer is { } observer && item is CollectionItem { Location.Address.IsObject: true } edited) observer.OnEditing(edited);
         var rollback = isJournaled ? RollbackMethod.Journaled
             : item is not null && _undoLog.MustPreserve(item) ? RollbackMethod.Borrowed
             : RollbackMethod.None;

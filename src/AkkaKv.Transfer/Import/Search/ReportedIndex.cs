@@ -36,7 +36,7 @@ internal static class ReportedIndex
             Prefixes = BytesOf(Require(keys, "prefixes")),
             FilterText = Find(keys, "filter") is { IsNull: false, Bytes.IsEmpty: false } filter ? filter.Bytes.ToArray() : null,
             Options = Require(info, "index_options").Items.Aggregate(IndexOptions.None, (all, one) => all | Parse<IndexOptions>(one)),
-            Language = Find(keys, "default_language")?.Text ?? "english",
+            Language = Find(keys, "default_language")?.Text ?? IndexDefinition.English,
             Score = NumberOf(keys, "default_score") ?? 1,
             LanguageField = PathOf(Find(keys, "language_field")),
             ScoreField = PathOf(Find(keys, "score_field")),

@@ -1,0 +1,107 @@
+using System.Runtime.InteropServices;
+using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Prices the writes of large documents by the indexed values that they have changed (rule R34). The size of such a document says little,
+/// because most of it may be unindexed or unchanged. A write only keeps the version before it; the versions are compared when a price is
+/// needed, which is once for any number of writes, and not at all in most entries.
+/// </summary>
+internal sealed class LargeDocumentWrites
+{
+    /// <summary>Comparing stops after this work, in elements. That covers about 30 MB of indexed values.</summary>
+    private const long ComparingWorkMax = 4L * Limits.CommandElementsMax;
+
+    /// <summary>Clearing a dictionary takes time in proportion to its capacity, so one with more keys is replaced instead.</summary>
+    private const int RetainedKeysMax = 1024;
+
+    private readonly DocumentValues _before = new();
+    private readonly DocumentValues _after = new();
+
+    /// <summary>The pinned version of each document before its first write; null if there was none.</summary>
+    private Dictionary<DocumentKey, CollectionItem?> _originals = [];
+
+    /// <summary>The <see cref="IndexingWeight"/> of the writes by the sizes of their documents.</summary>
+    public long WorstWeight { get; private set; }
+
+    /// <summary>
+    /// Keeps a document from being changed in place if it may become an original. An index has usually pinned it already, but not on a
+    /// replica that is still building.
+    /// </summary>
+    public void Preserve(KeyTable table, CollectionItem document)
+    {
+        if (!_originals.ContainsKey(new DocumentKey(table, document.Hash, document.KeyArray))) document.Pin();
+    }
+
+    /// <summary>Notes that a key is about to change. Returns false, and notes nothing, if both versions are small.</summary>
+    public bool TryAdd(KeyTable table, Item? old, Item? item, long worstWeight)
+    {
+        if ((AsLarge(old) ?? AsLarge(item)) is not { } large) return false;
+        WorstWeight = Math.Min(IndexDebt.Max, WorstWeight + worstWeight);
+        var key = new DocumentKey(table, large.Hash, large.KeyArray);
+        ref var original = ref CollectionsMarshal.GetValueRefOrAddDefault(_originals, key, out var exists);
+        if (!exists && PrefixRouter.IsDocument(old)) original = (CollectionItem)table.Heap.Read(old.Location.Address, old.Hash)!.Pin();
+        return true;
+    }
+
+    /// <summary>
+    /// Returns the <see cref="IndexingWeight"/> of the writes. If comparing is too much work, all of them count as the worst case, because
+    /// replicas may have written the keys in different orders.
+    /// </summary>
+    public long Measure()
+    {
+        var (weight, work) = (0L, 0L);
+        foreach (var ((table, hash, key), original) in _originals)
+        {
+            var item = table.Find(key, hash, ItemAccess.View);
+            var current = PrefixRouter.IsDocument(item) ? (CollectionItem)item.Pin() : null;
+            foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
+            {
+                if (!index.IsDropped) weight += Compare(index.Definition, original, current, ref work);
+                if (work > ComparingWorkMax) return WorstWeight + (ComparingWorkMax / IndexReader.IndexingCost);
+            }
+        }
+
+        // The values are read here, and again for the index.
+        return weight + (2 * work / IndexReader.IndexingCost);
+    }
+
+    public void Clear()
+    {
+        WorstWeight = 0;
+        if (_originals.Count > RetainedKeysMax) _originals = [];
+        else _originals.Clear();
+    }
+
+    private static CollectionItem? AsLarge(Item? item) =>
+        item is CollectionItem { Elements.Bytes: > Page.OnlyPageBytesMax } large ? large : null;
+
+    /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
+    private long Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, ref long work)
+    {
+        if (before?.Type == definition.KeyType) _before.Read(definition, before);
+        if (after?.Type == definition.KeyType) _after.Read(definition, after);
+        var weight = 0L;
+        for (var i = 0; i < definition.Fields.Count && _before.Work + _after.Work > 0; i++)
+        {
+            var field = definition.Fields[i];
+            if (_before.Of(field).SequenceEqual(_after.Of(field))) continue;
+            weight += IndexingWeight.WorstOfValues(field, _before.Of(field).Length + _after.Of(field).Length);
+        }
+
+        work += 1 + _before.Work + _after.Work;
+        _before.Clear();
+        _after.Clear();
+        return weight;
+    }
+
+    /// <param name="Table">An entry that swaps databases can write to several tables with indexes.</param>
+    private readonly record struct DocumentKey(KeyTable Table, ulong Hash, byte[] Key)
+    {
+        public bool Equals(DocumentKey other) => Table == other.Table && Key.AsSpan().SequenceEqual(other.Key);
+
+        public override int GetHashCode() => (int)Hash;
+    }
+}

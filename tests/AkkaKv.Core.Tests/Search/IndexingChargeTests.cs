@@ -1,0 +1,134 @@
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.Tests.State;
+
+namespace AkkaKv.Core.Tests.Search;
+
+/// <summary>Tests what a query in the log pays for the writes before it (rule R34).</summary>
+public sealed class IndexingChargeTests
+{
+    private const int Megabyte = 1_000_000;
+    private const string Create = "FT.CREATE i SCHEMA w TEXT n NUMERIC";
+    private const string CreateJson = "FT.CREATE i ON JSON SCHEMA $.w AS w TEXT $.n AS n NUMERIC";
+    private const string Query = " return redis.call('FT.SEARCH', 'i', '@n:[1 inf]', 'LIMIT', 0, 0)[1]";
+    private const string Increments = "for i = 1, 100 do redis.call('HINCRBY', 'k', 'n', 1) end";
+    private const string JsonIncrements = "for i = 1, 100 do redis.call('JSON.NUMINCRBY', 'k', '$.n', 1) end";
+
+    /// <summary>The document has one long value, in a field that is indexed or not.</summary>
+    [Theory]
+    [InlineData("blob", 1)]
+    [InlineData("blob", 20)]
+    [InlineData("w", 1)]
+    public void Script_does_not_pay_for_values_that_it_leaves_unchanged(string field, int megabytes)
+    {
+        var (hashes, json) = (new SearchStore(Create), new SearchStore(CreateJson, $$"""JSON.SET k $ {"n":0,"{{field}}":[]}"""));
+        Assert.Equal("1", hashes.Do(["HSET", "k", field, new string(' ', megabytes * Megabyte)]));
+        for (var i = 1; i <= megabytes; i++)
+            Assert.Equal($"[{i}]", json.Do(["JSON.ARRAPPEND", "k", $"$.{field}", $"\"{new string(' ', Megabyte)}\""]));
+
+        Assert.Equal(("1", "1"), (Run(hashes, Increments + Query), Run(json, JsonIncrements + Query)));
+    }
+
+    [Fact]
+    public void Repeated_writes_of_a_small_document_count_again_only_after_a_query()
+    {
+        const string Write = "for i = 1, 1000 do redis.call('HSET', 'k', 'w', (' '):rep(3000) .. i, 'n', 1) ";
+        var store = new SearchStore(Create);
+
+        Assert.Equal("1", Run(store, Write + "end" + Query));
+        Assert.Equal(TestLog.TooLarge, Run(store, Write + "redis.call('FT.SEARCH', 'i', 'x') end"));
+    }
+
+    /// <summary>The document has 3 MB of indexed text, which is more than an entry's allowance.</summary>
+    [Theory]
+    [InlineData("redis.call('HSET', 'k', 'w', 'short')")]
+    [InlineData("redis.call('HSET', 'k', 'n', 'invalid')")]
+    [InlineData("redis.call('HSET', 'k', 'n', -1)")]
+    [InlineData("redis.call('DEL', 'k')")]
+    [InlineData("redis.call('COPY', 'k', 'copy')")]
+    public void Script_pays_for_the_text_that_it_adds_to_the_index_or_removes(string write)
+    {
+        var store = new SearchStore("FT.CREATE i FILTER @n!=-1 SCHEMA w TEXT n NUMERIC", $"HSET k n 1 w `{new string(' ', 3_000_000)}`");
+
+        Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", write + Query, "2", "k", "copy"));
+
+        // The script was rolled back before anything was indexed.
+        Assert.Equal(0, store.Log.State.Indexes.Debt.Owed);
+    }
+
+    /// <summary>A replica that has not built the index has not pinned the documents, and would change them in place.</summary>
+    [Theory]
+    [InlineData(Create, "HSET k n 1 w `{0}`", "HSET k w 1", "HSET k w 2")]
+    [InlineData(Create, "HSET k n 1 w `{0}`", "HSET k n x", "HSET k n y")]
+    [InlineData(CreateJson, "JSON.SET k $ `{{\"n\":1,\"w\":\"{0}\"}}`", "JSON.SET k $.n {}", "JSON.SET k $.n true")]
+    public void Debt_is_the_same_on_a_replica_that_has_not_built_the_index(string create, string fill, string first, string second)
+    {
+        var built = new SearchStore(create, string.Format(null, fill, new string(' ', 20_000)));
+        var restarted = new SearchStore(built.Log.Copy());
+        restarted.Log.State.ReplayedUpTo = LogIndex.End;
+
+        var debts = new[] { built, restarted }.Select(store =>
+        {
+            store.Log.State.Budget = store.Log.State.Budget with { WorkBytes = 10_000 };
+            store.Log.Run(writer => Array.ForEach([first, second], line => writer.Add(SearchStore.Split(line))));
+            return store.Log.State.Indexes.Debt;
+        }).ToList();
+
+        Assert.InRange(debts[0].Owed, 200_000, 400_000);
+        Assert.Equal(debts[0], debts[1]);
+    }
+
+    [Fact]
+    public void Documents_that_are_too_many_to_compare_cost_what_they_can_index_at_most()
+    {
+        const int Copies = 30;
+        var store = new SearchStore(Create);
+        store.Do(["HSET", "k", "w", new string(' ', 3_000_000), "blob", new string(' ', 3_000_000)]);
+        var before = store.Log.State.Indexes.Debt.Owed;
+
+        store.Log.Run(writer => Array.ForEach([.. Enumerable.Range(0, Copies)], i => writer.Add("COPY", "k", $"k{i}")));
+
+        var each = (store.Log.State.Indexes.Debt.Owed - before) / (double)Copies;
+        Assert.Equal(1, each / (DocumentValues.BytesMax * IndexingWeight.TextFactor), tolerance: 0.05);
+    }
+
+    [Fact]
+    public void Repeated_settlement_does_not_clear_a_later_debt()
+    {
+        var store = new SearchStore(Create, $"HSET k w `{new string(' ', 100_000)}`");
+        var indexes = store.Log.State.Indexes;
+        Copy(store, "a");
+        var first = indexes.Debt;
+        store.Settle();
+        Assert.Equal((true, 0), (first.Owed > 0, indexes.Debt.Owed));
+
+        Copy(store, "b");
+        store.Log.RunInternal(writer => IndexSettled.Write(writer, first));
+
+        Assert.Equal(first.Owed, indexes.Debt.Owed);
+    }
+
+    [Fact]
+    public void Settlement_leaves_what_was_added_meanwhile_and_no_debt_outlives_the_last_index()
+    {
+        var store = new SearchStore(Create, $"HSET k w `{new string(' ', 100_000)}`");
+        var indexes = store.Log.State.Indexes;
+        Copy(store, "a");
+        var first = indexes.Debt;
+        Copy(store, "b");
+        store.Log.RunInternal(writer => IndexSettled.Write(writer, first));
+        Assert.Equal(first.Owed, indexes.Debt.Owed);
+
+        store.Settle();
+        Assert.Equal("OK", store.Do("FT.DROPINDEX i DD"));
+        Assert.Equal(default, indexes.Debt);
+    }
+
+    /// <summary>Runs a script within the ordinary limits.</summary>
+    private static string Run(SearchStore store, string script) => store.Log.Do("EVAL", script, "1", "k");
+
+    private static void Copy(SearchStore store, string prefix) => store.Do(
+    [
+        "EVAL", "for i = 2, #KEYS do redis.call('COPY', 'k', KEYS[i]) end", "51", "k", .. Enumerable.Range(0, 50).Select(i => prefix + i),
+    ]);
+}
