@@ -55,7 +55,7 @@ internal static class MutantCatalog
         WithRules("8 commit ignores lease holders", new MutantRules { IgnoresHolders = true }, CommonFaults) with { Violation = "I6" },
         WithRules(
             "9 commit beyond the verified index", new MutantRules { CommitLimit = static (announced, _) => announced }, CompetingLeaders)
-            with { Violation = "I4", FirstSeed = 21 },
+            with { Violation = "I4", FirstSeed = 17 },
         WithRules("10 grant to a lagging replica", new MutantRules { GrantsToLaggingReplicas = true }, CommonFaults)
             with { Violation = "I6" },
         WithRules("11 leader expires leases early", new MutantRules { LeaseEnd = static (acknowledged, _) => acknowledged }, CommonFaults)
@@ -100,7 +100,8 @@ internal static class MutantCatalog
         WithRules("13b read with a read index ignores pending entries",
             new MutantRules { ReadsIgnorePending = true }, CommonFaults, reads: ReadMode.ReadIndex) with { Violation = "stale read" },
         WithRules("13c read trusts the marks of a log that lacks its read index",
-            new MutantRules { TrustsMarksOfShortLog = true }, CommonFaults, reads: ReadMode.ReadIndex) with { Violation = "stale read" },
+            new MutantRules { TrustsMarksOfShortLog = true }, CommonFaults, reads: ReadMode.ReadIndex)
+            with { Violation = "stale read", FirstSeed = 7 },
         WithRules("14 lease survives a promise", new MutantRules { LeaseSurvivesPromise = true }, CompetingLeaders)
             with { Violation = "I6" },
         new("15 commit announced before lease holders acknowledge", "I7")
@@ -113,7 +114,7 @@ internal static class MutantCatalog
         WithRules("17 uninitialized storage seeded with only a majority",
             new MutantRules { Seed = static (_, promised, _, all) => promised * 2 > all }, CompetingLeaders | Faults.LostDisk, servers: 5),
         WithRules("18 reads before the barrier", new MutantRules { KnowsCommitAtOnce = true }, CompetingLeaders, reads: ReadMode.ReadIndex)
-            with { Violation = "stale read" },
+            with { Violation = "stale read", FirstSeed = 7 },
         WithRules("19 reads confirmed by old heartbeats", new MutantRules { ConfirmsByOldHeartbeats = true }, CompetingLeaders,
             reads: ReadMode.ReadIndex),
         WithRules("19b read ids reused after a restart",
@@ -188,6 +189,7 @@ internal static class MutantCatalog
         {
             AfterReplicaStep = LuaMutants.WithCostlyFloor,
             AdjustPlan = static plan => Intensify(plan, CommonFaults) with { Scripters = 3 },
+            FirstSeed = 5,
         },
         new("math.random differs on one replica", DifferentState)
         {
@@ -267,7 +269,7 @@ internal static class MutantCatalog
                 if (server.Replica?.State is { WorkDone: 0 } loaded) loaded.Parts.BackupTime.Last = 0;
             },
             AdjustPlan = static plan => plan with { UsesAllCommands = true },
-            FirstSeed = 6,
+            FirstSeed = 14,
         },
         new("staged data is visible before the commit", "R26")
         {
@@ -307,7 +309,7 @@ internal static class MutantCatalog
         {
             Disk = static disk => new NoSyncDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.PowerLoss),
-            FirstSeed = 6,
+            FirstSeed = 8,
         },
         new("snapshot is activated before it is synced", DamagedSnapshot)
         {
@@ -318,7 +320,7 @@ internal static class MutantCatalog
         {
             Disk = static disk => new EarlyCleanupDisk(disk),
             AdjustPlan = static plan => Intensify(plan, Faults.CrashInside),
-            FirstSeed = 5,
+            FirstSeed = 12,
         },
         new("reused segment gets entries before its name is durable", LostOnDisk)
         {
@@ -335,7 +337,7 @@ internal static class MutantCatalog
         {
             AllowsUnsafeRollback = true,
             AdjustPlan = static plan => Intensify(plan, CompetingLeaders | Faults.OlderCopy),
-            FirstSeed = 4,
+            FirstSeed = 40,
         },
         new("identity is written before the log is synced")
         {

@@ -16,7 +16,7 @@ internal static class StandbyMutants
             with { Violation = "I12" },
         Changing("replicas that are led vote for a rival", static message =>
             message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message)
-            with { Violation = "I13: .* takes over" },
+            with { Violation = "I13: .* takes over", FirstSeed = 8 },
         Changing("a leader that waits for old leases counts as stalled", static message =>
             message is Message.Heartbeat { Commit.Value: 0 } heartbeat ? heartbeat with { IsStalled = true } : message)
             with { Violation = "I13: .* takes over" },
