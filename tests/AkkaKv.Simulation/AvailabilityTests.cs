@@ -4,8 +4,8 @@ namespace AkkaKv.Simulation;
 public sealed class AvailabilityTests
 {
     [Theory]
-    [InlineData(3, 30, 150)]
-    [InlineData(5, 12, 50)]
+    [InlineData(3, 16, 150)]
+    [InlineData(5, 6, 50)]
     public void Healthy_majority_commits_writes_within_a_bound(int servers, int usual, int inLongRun)
     {
         var schedules = LongRun.Count(usual, inLongRun);

@@ -17,7 +17,7 @@ public sealed class DivergenceTests
     public void A_diverged_replica_is_repaired_under_random_faults()
     {
         var (alarms, repairs, spread) = (0, 0, 0);
-        var schedules = LongRun.Count(50, 100);
+        var schedules = LongRun.Count(30, 100);
         for (var seed = 2_500_001UL; seed <= 2_500_000 + (ulong)schedules; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: WithCorruption);

@@ -5,18 +5,18 @@ namespace AkkaKv.Simulation;
 /// <summary>Runs schedules with random faults, and checks that no write is lost or duplicated and no read is stale.</summary>
 public sealed class SeedTests
 {
-    private const int ScheduleCount = 1_400;
-
     /// <summary>Beyond this seed, only the long run has schedules without an upgrade. Few upgrades get as far as the new command.</summary>
-    private const ulong LastUsualSeed = 120;
+    private const ulong LastUsualSeed = 60;
 
     private const int TransfersOfSchedule = 4;
     private const int ScheduleCountOfScripts = 140;
     private const int ScriptersOfSchedule = 3;
 
-    private static readonly int ScheduleCountOfFive = LongRun.Count(40, 200);
+    private static readonly int ScheduleCount = LongRun.Count(730, 1_400);
+    private static readonly int ScheduleCountOfFive = LongRun.Count(20, 200);
     private static readonly int ScheduleCountOfReuse = LongRun.Count(16, 200);
-    private static readonly int ScheduleCountOfTransfers = LongRun.Count(40, 200);
+    private static readonly int ScheduleCountOfTransfers = LongRun.Count(16, 200);
+    private static readonly int ScheduleCountOfWatchers = LongRun.Count(16, 40);
 
     /// <summary>
     /// Seeds that found a bug, each with its description. They reproduce it only with <see cref="Faults.OfFiles"/> disabled.
@@ -88,7 +88,7 @@ public sealed class SeedTests
     public void An_absent_watched_key_that_is_created_and_removed_aborts_in_every_schedule()
     {
         var (executed, aborted) = (0, 0);
-        for (var seed = 750_001UL; seed <= 750_040; seed++)
+        for (var seed = 750_001UL; seed <= 750_000UL + (ulong)ScheduleCountOfWatchers; seed++)
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { Watchers = 3 });
             var failure = Schedules.Run(cluster);

@@ -9,7 +9,7 @@ public sealed class SettingsScheduleTests
     public void Replicas_agree_on_settings_and_evictions_in_every_schedule()
     {
         var (changes, evicted, snapshots, waits) = (0, 0L, 0, 0);
-        for (var seed = 950_001UL; seed <= 950_060; seed++)
+        for (var seed = 950_001UL; seed <= 950_000 + (ulong)LongRun.Count(30, 60); seed++)
         {
             var cluster = new SimulatedCluster(seed, change: static plan => plan with { ChangesSettings = true });
 

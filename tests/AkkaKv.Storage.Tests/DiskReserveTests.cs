@@ -53,7 +53,7 @@ public sealed class DiskReserveTests
     public void Log_and_snapshots_cycle_for_ever_after_growth_is_refused(int entriesPerSnapshot, bool isStateKnown)
     {
         const int EntryBytes = 900;
-        for (var capacity = 80 * 1024; capacity < 240 * 1024; capacity += 7 * 1024)
+        for (var capacity = 80 * 1024; capacity < 240 * 1024; capacity += LongRun.Count(21, 7) * 1024)
         {
             using var storage = Records.Open(new SimulatedFileSystem { CapacityBytes = capacity });
             var (last, keysMax) = (0, int.MaxValue);

@@ -10,4 +10,8 @@ internal static class LongRun
 
     /// <summary>Returns how often a test repeats its work in this run.</summary>
     public static int Count(int usual, int inLongRun) => IsOn ? inLongRun : usual;
+
+    /// <summary>Returns the cases of a theory in this run.</summary>
+    /// <param name="repetitions">The cases that only the long run adds.</param>
+    public static T[] Cases<T>(T[] usual, T[] repetitions) => IsOn ? [.. usual, .. repetitions] : usual;
 }

@@ -194,15 +194,15 @@ public abstract partial class StoreContract(IKeyValueStore store, KeyValueStore[
     [Fact]
     public async Task Keys_of_many_pages_are_each_listed_once()
     {
-        const int Count = 200_000;
-        foreach (var numbers in Enumerable.Range(0, Count).Chunk(10_000))
+        var count = LongRun.Count(80_000, 200_000);
+        foreach (var numbers in Enumerable.Range(0, count).Chunk(10_000))
             await store.ExecuteAsync("MSET", [.. numbers.SelectMany(i => new CommandArgument[] { $"n:{i}{{{numbers[0]}}}", i })]);
         await store.ExecuteAsync("SADD", ["n:777-set", "member"]);
 
         var keys = await store.ListKeysAsync("n:").ToListAsync();
         var strings = await store.ListAsync("n:777").ToListAsync();
 
-        Assert.Equal((Count + 1, Count + 1), (keys.Count, keys.Distinct().Count()));
+        Assert.Equal((count + 1, count + 1), (keys.Count, keys.Distinct().Count()));
         Assert.Equal(111, strings.Count);
         Assert.All(strings, pair => Assert.Equal(pair.Key.Split('{')[0], "n:" + Encoding.UTF8.GetString(pair.Value)));
     }

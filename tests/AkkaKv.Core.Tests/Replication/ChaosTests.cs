@@ -13,7 +13,7 @@ public sealed class ChaosTests
         get
         {
             var seeds = new TheoryData<int, bool>();
-            for (var seed = 1; seed <= 60; seed++) seeds.Add(seed, seed % 2 == 0);
+            for (var seed = 1; seed <= LongRun.Count(20, 60); seed++) seeds.Add(seed, seed % 2 == 0);
             return seeds;
         }
     }

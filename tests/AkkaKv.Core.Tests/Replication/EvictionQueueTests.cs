@@ -62,7 +62,7 @@ public sealed class EvictionQueueTests
         var max = state.MemoryBytes;
         Commit(writer => writer.Add("CONFIG", "SET", "maxmemory", $"{max}"));
 
-        for (var i = 0; i < 3; i++)
+        for (var i = 0; i < LongRun.Count(2, 3); i++)
         {
             Commit(writer => writer.Set(TestCluster.Bytes($"big{i}"), new byte[20_000_000]));
             Assert.InRange(state.MemoryBytes, 0, max + (max / 32) + 20_001_000);

@@ -5,6 +5,11 @@ namespace AkkaKv.Faults.Tests.Scenarios;
 
 public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper output) : ScenarioBase(fixture, output)
 {
+    public static IEnumerable<object[]> SurvivorsAndRestarted => LongRun.Cases<object[]>([[1, 2], [2, 1]], repetitions: [[3, 1]]);
+
+    /// <summary>Server 1 is the first seed node, so the others have to form the cluster without it.</summary>
+    public static TheoryData<int> MissingServers => [.. LongRun.Cases([1], repetitions: [3])];
+
     [Fact]
     public Task Write_at_one_server_is_readable_at_the_others() => RunScenarioAsync(async () =>
     {
@@ -87,9 +92,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
 
     /// <summary>Any two running servers are a majority, whether they survived or were restarted.</summary>
     [Theory]
-    [InlineData(1, 2)]
-    [InlineData(2, 1)]
-    [InlineData(3, 1)]
+    [MemberData(nameof(SurvivorsAndRestarted))]
     public Task Cluster_recovers_when_one_of_two_killed_servers_restarts(int survivor, int restarted) => RunScenarioAsync(async () =>
     {
         var alive = Cluster.Servers[survivor - 1];
@@ -112,8 +115,7 @@ public sealed class ServerCrashTests(ScenarioFixture fixture, ITestOutputHelper 
 
     /// <summary>After all servers crash, any two can form the cluster again without the third.</summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
+    [MemberData(nameof(MissingServers))]
     public Task Any_two_servers_recover_the_cluster_after_all_were_killed(int missing) => RunScenarioAsync(async () =>
     {
         var restarted = Cluster.Others(Cluster.Servers[missing - 1]).ToList();

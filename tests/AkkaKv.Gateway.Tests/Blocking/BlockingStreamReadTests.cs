@@ -111,7 +111,6 @@ public sealed class BlockingStreamReadTests : GatewayTestBase
 
     /// <summary>A change is checked only against the stream that changed, not against every stream that the client waits for.</summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Client_blocked_on_many_streams_does_not_slow_down_writes()
     {
         const int Streams = 5_000;

@@ -8,7 +8,7 @@ namespace AkkaKv.Gateway.Tests.Connections;
 /// <summary>Tests that no connection can monopolize an event loop. All connections here share one thread.</summary>
 public sealed class SharedLoopTests
 {
-    private const int KeysScanned = 100;
+    private static readonly int KeysScanned = LongRun.Count(25, 100);
 
     [Fact]
     public void Sessions_that_get_replies_simultaneously_all_continue()
@@ -157,6 +157,7 @@ public sealed class SharedLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Large_hash_read_does_not_block_others(bool hasLease)
     {
         const int Fields = 200_000;
@@ -175,6 +176,7 @@ public sealed class SharedLoopTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Expensive_read_of_a_small_set_does_not_block_others(bool hasLease)
     {
         using var fixture = OnOneThread();

@@ -120,6 +120,7 @@ public sealed class PubSubTests : GatewayTestBase
     }
 
     [Fact]
+    [Trait(OverTls.When, OverTls.InLongRun)]
     public void Many_subscriptions_do_not_block_others_and_are_removed_on_disconnect()
     {
         const int Channels = 200_000;

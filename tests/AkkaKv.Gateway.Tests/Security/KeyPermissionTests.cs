@@ -84,7 +84,6 @@ public sealed class KeyPermissionTests : GatewayTestBase
 
     /// <summary>No keyless command reveals a value. SCAN and RANDOMKEY reveal key names, as in Redis.</summary>
     [Fact]
-    [Trait(OverTls.When, OverTls.Always)]
     public void Keyless_commands_neither_reveal_nor_change_forbidden_keys()
     {
         foreach (var command in CommandTable.AllWithSubcommands)

@@ -21,7 +21,7 @@ public sealed class PatchProperties
     {
         var key = Stage(type, size: 2_500);
         var restarted = _target.Copy();
-        for (var (round, sent) = (0, Current); round < 24; round++, sent = Current)
+        for (var (round, sent) = (0, Current); round < LongRun.Count(12, 24); round++, sent = Current)
         {
             Change(key, 1 + _random.Below(round % 4 == 0 ? 100 : 10));
             var patch = Encode(sent, Current, fragmentElements: 1 + _random.Below(8));
