@@ -8,12 +8,14 @@ internal static class CommandDeclarations
         ["write", "readonly", "denyoom", "admin", "pubsub", "noscript", "loading", "stale", "fast", "no_auth", "blocking", "movablekeys"];
 
     /// <summary>Returns the differences that declarations.txt does not list, and the listed ones that no longer exist.</summary>
+    /// <remarks>A module declares only the arity, the flags and the positions of keys.</remarks>
     /// <param name="skippedGroups">The groups of AkkaKv's commands that are left out.</param>
     public static List<string> Compare(Connection redis, Connection akkaKv, IReadOnlyCollection<string> skippedGroups)
     {
         var (expected, actual) = (Read(redis, []), Read(akkaKv, skippedGroups));
         var found = actual.SelectMany(command => expected.TryGetValue(command.Key, out var theirs)
             ? command.Value.Zip(theirs).Where(static pair => pair.First != pair.Second)
+                .Where(pair => !theirs.Contains("group module") || pair.First.Split(' ') is ["arity" or "flags" or "keys", ..])
                 .Select(pair => $"{command.Key}: {pair.First} (Redis: {pair.Second})")
             : command.Key.Split('|') is [var container, _] && !expected.ContainsKey(container) ? []
             : [$"{command.Key}: not in Redis"]).ToList();
@@ -42,7 +44,7 @@ internal static class CommandDeclarations
         var groups = GroupsOf(server);
         var commands = server.Send("COMMAND").Items!.SelectMany(static info => info[9].Items!.Prepend(info))
             .Where(info => !info[0].Text.EndsWith("|help", StringComparison.Ordinal) && !skippedGroups.Contains(groups[info[0].Text]));
-        return commands.ToDictionary(static info => info[0].Text, info => new[]
+        return commands.ToDictionary(static info => info[0].Text.ToLowerInvariant(), info => new[]
         {
             $"arity {info[1].Text}",
             $"flags {Join(Texts(info[2]).Intersect(SharedFlags))}",

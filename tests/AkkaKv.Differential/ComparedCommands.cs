@@ -10,9 +10,9 @@ internal static class ComparedCommands
     public static HashSet<string> DataCommands(Connection server) =>
         [.. DataCategories.SelectMany(category => InCategory(server, category)).Where(IsComparable)];
 
-    /// <summary>Returns the commands that Redis has in modules, by their groups. Only their names contain a dot.</summary>
+    /// <summary>Returns the commands that Redis has in modules, by their groups. Most of their names contain a dot.</summary>
     public static ILookup<string, string> ModuleCommands(Connection server) => CommandDeclarations.GroupsOf(server)
-        .Where(static command => command.Key.Contains('.', StringComparison.Ordinal))
+        .Where(static command => command.Key.Contains('.', StringComparison.Ordinal) || command.Value is "module" or "vectorset")
         .ToLookup(static command => command.Value, static command => command.Key.Replace('|', ' ').ToUpperInvariant());
 
     public static HashSet<string> InCategory(Connection server, string category) =>

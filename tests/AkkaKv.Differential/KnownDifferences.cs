@@ -61,6 +61,14 @@ internal static class KnownDifferences
             && (d.Step.Name != "INCREX" || d.Step.Has("BYFLOAT"))
             && (AreClose(d.Expected, d.Actual, DecimalTolerance) || HasRoundedIncrement(d))),
         ("surplus arguments of XPENDING are rejected", d => d.Step.Name == "XPENDING" && d.Step.Arguments.Count > 7 && Rejects(d, Syntax)),
+        ("last digits of scores and vectors", d => d.Step.Name is "VSIM" or "VEMB" && AreClose(d.Expected, d.Actual, 1e-6, floor: 10)),
+        ("VSIM orders ties by name", d => d.Step is { Name: "VSIM", Arguments: [_, "vset3", ..] } && Succeeds(d)
+            && d.Expected.Items?.Count == d.Actual.Items?.Count),
+        ("VLINKS returns the exact neighbours", d => d.Step.Name == "VLINKS" && d.Expected.Items is not null && d.Actual.Items is [_]),
+        ("vectors must be finite", d => Rejects(d, "ERR invalid vector specification: ") && d.Step.Has("inf")),
+        ("VINFO counts attributes that came with CAS", d => d.Step.Has("CAS") && d.Step.Has("SETATTR") && d.Observer.Name == "VINFO"),
+        ("errors name commands in lower case", d => d.Step.Name[0] == 'V' && Rejects(d, "ERR wrong number of arguments")
+            && d.Expected.Text.Equals(d.Actual.Text, StringComparison.OrdinalIgnoreCase)),
         ("commands have time and memory limits", d => Rejects(d, "ERR the command needs more")),
     ];
 
@@ -74,20 +82,21 @@ internal static class KnownDifferences
     /// <summary>Removes the fields of a reply that differ deliberately, so that the others are still compared.</summary>
     public static Reply Mask(Step step, Reply reply) => step.Name switch
     {
-        "XINFO STREAM" or "XINFO GROUPS" => MaskStreamInfo(reply),
+        "XINFO STREAM" or "XINFO GROUPS" or "VINFO" => MaskInfo(reply),
 
         // Bytes 8 to 15 of a HyperLogLog cache its estimate.
         "GET" when reply.Text.StartsWith("HYLL", StringComparison.Ordinal) => reply with { Text = reply.Text.Remove(8, 8) },
         _ => reply,
     };
 
-    private static Reply MaskStreamInfo(Reply reply) => reply.Items is null ? reply : reply with
+    private static Reply MaskInfo(Reply reply) => reply.Items is null ? reply : reply with
     {
-        Items = [.. reply.Items.Where((_, i) => !IsMaskedField(reply[i - (i % 2)].Text)).Select(MaskStreamInfo)],
+        Items = [.. reply.Items.Where((_, i) => !IsMaskedField(reply[i - (i % 2)].Text)).Select(MaskInfo)],
     };
 
     private static bool IsMaskedField(string name) => name is "radix-tree-keys" or "radix-tree-nodes" or "lag" or "entries-read"
-        or "idmp-duration" or "idmp-maxsize" or "pids-tracked" or "iids-tracked" or "iids-added" or "iids-duplicates" or "nacked-count";
+        or "idmp-duration" or "idmp-maxsize" or "pids-tracked" or "iids-tracked" or "iids-added" or "iids-duplicates" or "nacked-count"
+        or "max-level" or "vset-uid" or "hnsw-max-node-uid";
 
     private static bool Succeeds(Difference difference) => !difference.Expected.IsError && !difference.Actual.IsError;
 
@@ -124,6 +133,7 @@ internal static class KnownDifferences
     {
         "LSET" or "BITFIELD" or "RESTORE" => step.Has(Max, Min, "-" + Max, "2147483648", "-2147483649", "4294967297"),
         "XREADGROUP" => step.Has($"{ulong.MaxValue}-{ulong.MaxValue}"),
+        "VSIM" => step.Has("99999999999999999999"),
         ['G', 'E', 'O', ..] => step.ValuesOf("COUNT").Any(count => count is Max or "4294967297"),
         _ => false,
     };
@@ -141,17 +151,23 @@ internal static class KnownDifferences
     {
         "BITCOUNT" => step.Arguments.Count == 3,
         "XGROUP CREATE" => step.Arguments.Count > 8,
+        "VSIM" => step.ValuesOf("FILTER").Any(filter => filter.Contains("null)", StringComparison.Ordinal)),
         "RESTORE" => step.Has("IDLETIME") && step.Has("FREQ"),
         _ => false,
     };
 
-    private static bool AreClose(Reply expected, Reply actual, double tolerance)
+    /// <param name="floor">The tolerance is relative to the expected number, or to this one if it is larger.</param>
+    private static bool AreClose(Reply expected, Reply actual, double tolerance, double floor = 0)
     {
         if (expected.Items is { } items)
-            return items.Count == actual.Items?.Count && items.Index().All(item => AreClose(item.Item, actual[item.Index], tolerance));
+        {
+            return items.Count == actual.Items?.Count
+                && items.Index().All(item => AreClose(item.Item, actual[item.Index], tolerance, floor));
+        }
+
         return expected == actual
             || (expected.Type == actual.Type && double.TryParse(expected.Text, CultureInfo.InvariantCulture, out var left)
                 && double.TryParse(actual.Text, CultureInfo.InvariantCulture, out var right)
-                && Math.Abs(left - right) <= tolerance * Math.Abs(left));
+                && Math.Abs(left - right) <= tolerance * Math.Max(floor, Math.Abs(left)));
     }
 }

@@ -35,6 +35,7 @@ internal static class Normalizer
         "SCAN" or "SSCAN" => reply.Map((item, _) => Sort(item, 1)),
         "HSCAN" or "ZSCAN" => reply.Map((item, _) => Sort(item, step.Has("NOVALUES") ? 1 : 2)),
         "SPOP" or "SRANDMEMBER" or "HRANDFIELD" or "ZRANDMEMBER" or "RANDOMKEY" or "DUMP" or "OBJECT IDLETIME" => Shape(reply),
+        "VRANDMEMBER" => Shape(reply),
         "XADD" when step.Has("*") => Shape(reply),
         "XPENDING" when step.Arguments.Count > 3 => reply.Map((entry, _) => HideTimes(entry, 2)),
         "XREADGROUP" when step.Has("CLAIM") => HideIdleTimes(reply),

@@ -52,7 +52,8 @@ int Run(ParseResult options)
     var misdeclared = CommandDeclarations.Compare(redis, akkaKv, skipped);
     misdeclared.ForEach(Console.WriteLine);
 
-    var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(redis, "write"));
+    // Redis has the commands of vector sets in no category.
+    var comparison = new Comparison(redis, akkaKv, ComparedCommands.InCategory(akkaKv, "write"));
     var report = new Report();
     var commands = 0;
     foreach (var seed in Enumerable.Range(options.GetValue(firstSeed), options.GetValue(episodes)))

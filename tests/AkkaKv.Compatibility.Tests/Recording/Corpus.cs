@@ -34,6 +34,8 @@ internal static partial class Corpus
         TOPK.ADD @topk a a b c
         TDIGEST.CREATE @digest COMPRESSION 5
         TDIGEST.ADD @digest {{string.Join(' ', Enumerable.Range(1, 60))}}
+        VADD @vectors VALUES 3 1 2 3 a SETATTR {"n":7,"tags":["x"]}
+        VADD @vectors VALUES 3 -1 0.5 3 b
         """);
 
     /// <summary>Splits lines into arguments. Double quotes enclose an argument with spaces or backslash escapes.</summary>

@@ -65,13 +65,31 @@ public sealed class FileImportTests(ImportTarget target) : IDisposable
     }
 
     [Fact]
+    public void Vector_sets_are_imported_with_their_attributes_and_projection()
+    {
+        target.AssertImports(static import => import.ImportFiles(ImportTarget.FileOf("redis-8.8-vectors.rdb")));
+
+        Assert.Equal(
+            "[0.992125928401947, 2.007874011993408, 3]; [b]; [1, 2, 3]; [1, -1, -1]; [b, a]",
+            target.CallAll("VEMB q8 a; VSIM q8 ELE a FILTER .n; VEMB f32 a; VEMB bin a; VSIM reduced VALUES 3 3 -2 1"));
+    }
+
+    [Fact]
+    public void Key_of_an_unknown_module_is_named_with_its_type()
+    {
+        var file = Write("dump.rdb", Rdb("\u0007\u0001k\u0081\0\0\0\0\0\0\0\0\u0002\u0001\0"));
+
+        Assert.Contains("Key 'k' in database 0 has the module type 'AAAAAAAAA'", target.AssertFails(import => import.ImportFiles(file)));
+    }
+
+    [Fact]
     public void Every_unsupported_key_is_named_with_its_type()
     {
         var message = target.AssertFails(static import => import.ImportFiles(ImportTarget.FileOf("redis-8.8-unsupported.rdb")));
 
         Assert.Contains("Key 'sparse' in database 0 has the type 'array'", message);
         Assert.Contains("Key 'ring' in database 0 has the type 'array'", message);
-        Assert.Contains("Key 'vectors' in database 0 has the module type 'vectorset'", message);
+        Assert.DoesNotContain("Key 'vectors'", message);
         Assert.Contains("Key 'far' in database 20 (a set) is beyond the last database", message);
         Assert.Contains("(a string) has a name of 70000 bytes", message);
     }

@@ -27,6 +27,7 @@ internal static class Values
         ["cms"] = ["cms1", "cms2", "cms1", "cms2", "cms3"],
         ["topk"] = ["topk1", "topk1", "topk2"],
         ["tdigest"] = ["tdigest1", "tdigest2", "tdigest1", "tdigest2", "tdigest3"],
+        ["vset"] = ["vset1", "vset1", "vset2", "vset3", "vset4"],
         ["doc"] = ["doc1", "doc1", "doc2"],
         ["sortable"] = ["list1", "list2", "set1", "zset1"],
         ["key"] = AnyKey,
@@ -43,6 +44,7 @@ internal static class Values
         ["schema-field"] = new(
             "(<member>|$.a) [AS <member>] (TEXT [WEIGHT <float>]|TAG [SEPARATOR <member>]|NUMERIC|GEO"
             + "|VECTOR (FLAT|HNSW) 6 TYPE (FLOAT32|INT8) DIM <count> DISTANCE_METRIC (L2|COSINE)) {SORTABLE|INDEXMISSING|NOINDEX}"),
+        ["vector"] = new("VALUES 3 <component> <component> <component>"),
         ["sort-option"] = new("(BY (w_*|h_*->f|nosort)|GET (#|w_*|h_*->f|x)|LIMIT <index> <index>|ASC|DESC|ALPHA)"),
     };
 
@@ -68,6 +70,9 @@ internal static class Values
         string Mostly(string usual, params string[] odd) => random.Next(7) == 0 ? Of(odd) : usual;
         string Between(long min, long max, long unit = 1) => (random.NextInt64(min, max + 1) * unit).ToString(CultureInfo.InvariantCulture);
         string Long() => Of("a", "b", "\xff") + new string('x', random.Pick([63, 64, 300, 2000, 9000])) + Of("", "1");
+        string Operand() => Of("0", "1", "2", "-1.5", "null", "\"ab\"", "\"b\"", "\"2\"", "\"\"", "[1,\"b\"]");
+        string Operator() => $" {random.Pick("+ - * / % ** == != < <= > >= in in and or && ||".Split(' '))} ";
+        string Term() => Of("", "", "not ") + Of(".a", ".b", ".c", Operand()) + Operator() + Of(".a", ".b", Operand());
 
         return pool switch
         {
@@ -96,6 +101,9 @@ internal static class Values
             "path" => Mostly(JsonSamples.Path(random), "$[", "$.", "", "$[?(@.a=~'(')]"),
             "search-index" => Mostly(Of("index1", "index1", "index2", "index3"), "", "\xff"),
             "query" => Mostly(Of("*", "@a:{a|abc|10}", "-@b:[0 (5]", "hello | ohmy*", "@c:\"\"", "ismissing(@a)"), "(", "@a:{", "$p", ""),
+            "component" => Between(-9999, 9999) + "e-3",
+            "attributes" => Mostly($"{{\"a\":{Operand()},\"b\":[1,{Operand()}],\"c\":{Of("true", "{}", Operand())}}}", "x", "{\"a\":1"),
+            "filter" => Mostly(Term() + Of("", Operator() + Term(), $"{Operator()}({Term()})"), "", "(", "1 $ 2", ".a in [1 2]", ".a = 1"),
             "timeout" => "0.001",
             "unit" => Of("m", "km", "km", "KM", "mi", "ft"),
             "distance" => Mostly(Of("50", "200", "1000", "30000", "500000"), "0", "-1", "0.5", "inf"),

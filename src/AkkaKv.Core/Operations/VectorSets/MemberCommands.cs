@@ -72,13 +72,14 @@ internal sealed class VEmb() : VectorSetRead(
         var cursor = set.Find(x[2]);
         if (!cursor.IsFound) x.Reply.Null();
         else if (x.Count > 3) WriteStored(x.Reply, set.Format, set.MemberAt(cursor));
-        else if (budget.Visit(set.Format.Dimensions * ComponentWork))
-        {
-            x.Reply.Array(set.Format.Dimensions);
-            foreach (var component in set.MemberAt(cursor).Decode()) x.Score(component);
-        }
-
+        else if (budget.Visit(set.Format.Dimensions * ComponentWork)) WriteVector(ref x, set.MemberAt(cursor).Decode());
         return null;
+    }
+
+    private static void WriteVector(ref Execution x, float[] vector)
+    {
+        x.Reply.Array(vector.Length);
+        foreach (var component in vector) x.Score(component);
     }
 
     private static void WriteStored(ReplyWriter reply, SetFormat format, Member member)

@@ -106,7 +106,7 @@ internal sealed record SetFormat(int Dimensions, Quantization Quantization, int 
     /// <summary>Returns the length of a vector; 1 if it is zero. It is not finite if a component is not, or if no float holds it.</summary>
     public static float NormOf(ReadOnlySpan<float> vector)
     {
-        // A sum of floats gives the digits that Redis reports.
+        // A sum of floats gives the digits that Redis reports for a short vector.
         var sum = 0f;
         foreach (var component in vector) sum += component * component;
         if (float.IsNormal(sum)) return float.Sqrt(sum);

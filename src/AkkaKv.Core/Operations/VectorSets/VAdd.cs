@@ -42,6 +42,8 @@ internal sealed class VAdd() : VectorSetOperation(
         return request.IsReduced && !hasProjection ? "ERR cannot add projection to existing set without projection" : null;
     }
 
+    private static long NumberOf(ReadOnlySpan<byte> text) => RespNumber.TryParse(text, out var number) ? number : 0;
+
     private string? Parse(RequestArguments arguments, WorkBudget budget, out Request request)
     {
         request = default;
@@ -59,16 +61,11 @@ internal sealed class VAdd() : VectorSetOperation(
             else if (arguments.Is(i, "Q8"u8)) quantization = Quantization.Int8;
             else if (arguments.Is(i, "BIN"u8)) quantization = Quantization.Binary;
             else if (hasValue && arguments.Is(i, "SETATTR"u8)) attributesAt = ++i;
-            else if (hasValue && arguments.Is(i, "EF"u8))
-            {
-                if (!VectorArgument.TryReadPositive(arguments[++i], SetFormat.EfMax, out ef)) return "ERR invalid EF";
-            }
-            else if (hasValue && arguments.Is(i, "M"u8))
-            {
-                if (!VectorArgument.TryReadPositive(arguments[++i], VectorFormat.LinksMax, out links) || links < SetFormat.LinksMin)
-                    return "ERR invalid M";
-            }
+            else if (hasValue && arguments.Is(i, "EF"u8)) ef = NumberOf(arguments[++i]);
+            else if (hasValue && arguments.Is(i, "M"u8)) links = NumberOf(arguments[++i]);
             else if (!arguments.Is(i, "CAS"u8)) return "ERR invalid option after element";
+            if (ef is < 1 or > SetFormat.EfMax) return "ERR invalid EF";
+            if (links is < SetFormat.LinksMin or > VectorFormat.LinksMax) return "ERR invalid M";
         }
 
         var format = new SetFormat(isReduced ? (int)reduced : vector.Length, quantization, (int)links, (int)ef);

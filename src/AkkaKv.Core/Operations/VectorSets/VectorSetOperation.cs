@@ -1,4 +1,3 @@
-using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.VectorSets;
