@@ -46,7 +46,7 @@ internal sealed class VInfo() : VectorSetRead(678, "VINFO key", "Returns the par
         Field("size"u8, size);
         Field("max-level"u8, 0);
         Field("attributes-count"u8, set.Header.AttributeCount);
-        Field("vset-uid"u8, 0);
+        Field("vset-uid"u8, 1);
         Field("hnsw-max-node-uid"u8, size);
         return null;
 
