@@ -36,6 +36,8 @@ internal sealed class GatewayContext
     /// <summary>The settings of the highest feature level, once the cluster has reached it. The level never falls.</summary>
     private GatewaySettings? _finalSettings;
 
+    private long _partBytes;
+
     public GatewayContext(GatewaySettings settings, IReplicaView view, IActorRef keyValue, IGraphFiles? graphFiles = null)
     {
         (View, KeyValue, Time) = (view, keyValue, settings.Time);
@@ -192,6 +194,9 @@ internal sealed class GatewayContext
     /// <summary>Returns the error for a request that is invalid under the current limits and feature level; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
         operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Rules);
+
+    /// <summary>Counts the memory of the parts that queries have received from shards, and returns the sum.</summary>
+    public long AddPartBytes(long change) => Interlocked.Add(ref _partBytes, change);
 
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>

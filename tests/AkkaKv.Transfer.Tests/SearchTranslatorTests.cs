@@ -38,8 +38,8 @@ public sealed class SearchTranslatorTests : IDisposable
     [Fact]
     public void Target_without_indexes_gets_only_the_data()
     {
-        Assert.Equal("HSET k t v", Translate($"{Create}; FT.ALIASADD a i; HSET k t v; FT.DROPINDEX i", targetProblem: "it has shards"));
-        Assert.Contains("Index 'i' was left out: it has shards.", _warnings.ToString(), StringComparison.Ordinal);
+        Assert.Equal("HSET k t v", Translate($"{Create}; FT.ALIASADD a i; HSET k t v; FT.DROPINDEX i", targetProblem: "it is too old"));
+        Assert.Contains("Index 'i' was left out: it is too old.", _warnings.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]

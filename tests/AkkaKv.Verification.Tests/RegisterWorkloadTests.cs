@@ -43,7 +43,6 @@ public sealed class RegisterWorkloadTests
     [Theory]
     [InlineData("FT.SEARCH", "ERR unknown command 'FT.SEARCH', with args beginning with: 'index'")]
     [InlineData("FT.SEARCH", "TRYAGAIN the cluster is being upgraded: 'ft.search' works as soon as all servers have the new version")]
-    [InlineData("FT.SEARCH", "ERR search indexes are not supported in a deployment of shards")]
     [InlineData("FT.DROPINDEX", "NOPERM User tester has no permissions to run the 'ft.dropindex' command")]
     public async Task No_index_is_created_unless_it_can_be_queried_and_dropped(string command, string refusal)
     {

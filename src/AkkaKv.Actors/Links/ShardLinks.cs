@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using Akka.Event;
 using AkkaKv.Core;
@@ -14,11 +15,21 @@ namespace AkkaKv.Actors;
 internal sealed class ShardLinks(
     IReplicaView view, ILinkHandler local, LinkConnector connector, TimeSpan requestTimeout, ILoggingAdapter log) : IShardLinks
 {
+    private static readonly byte[] TooLong = [.. "-ERR the command is too long to be sent to another shard\r\n"u8];
+
     private readonly ConcurrentDictionary<int, ShardRoute> _routes = new();
     private readonly ConcurrentDictionary<int, PublicationQueue> _publications = new();
 
+    /// <summary>Queries have connections of their own, so that their long replies delay no move, lock or message.</summary>
+    private readonly ConcurrentDictionary<int, ShardRoute> _queryRoutes = new();
+
     /// <inheritdoc/>
-    public void Call(int shard, OwnedRequest request, Action<RespValue?> onReply) => _ = CallAsync(shard, request, onReply);
+    public void Call(int shard, OwnedRequest request, Action<RespValue?> onReply) =>
+        _ = ReplyAsync(shard, SendAsync(shard, request), onReply);
+
+    /// <inheritdoc/>
+    public void Query(int shard, OwnedRequest request, Action<RespValue?> onReply) =>
+        _ = ReplyAsync(shard, Task.Run(() => QueryAsync(shard, request)), onReply);
 
     /// <inheritdoc/>
     public void Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches)
@@ -53,16 +64,21 @@ internal sealed class ShardLinks(
         if (view.State.Shard is { } own) Call(own.Id, ShardOperation.Request<ShardLearn>(ShardEncoder.Encode(directory)), static _ => { });
     }
 
+    private static ReadOnlyMemory<byte>? PayloadOf(LinkFrame reply) =>
+        reply.Kind == LinkFrameKind.Done ? reply.Payload : default(ReadOnlyMemory<byte>?);
+
     private PublicationQueue CreateQueue(int shard) => new(shard, RouteTo(shard), log);
 
-    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, id => new ShardRoute(id, view, connector, requestTimeout, log));
+    private ShardRoute RouteTo(int shard) => _routes.GetOrAdd(shard, CreateRoute);
 
-    private async Task CallAsync(int shard, OwnedRequest request, Action<RespValue?> onReply)
+    private ShardRoute CreateRoute(int shard) => new(shard, view, connector, requestTimeout, log);
+
+    private async Task ReplyAsync(int shard, Task<ReadOnlyMemory<byte>?> exchange, Action<RespValue?> onReply)
     {
         RespValue? reply = null;
         try
         {
-            if (await SendAsync(shard, request).ConfigureAwait(false) is { } bytes)
+            if (await exchange.ConfigureAwait(false) is { } bytes)
                 _ = new ReplyReader().Read(bytes.Span, out reply, out _);
         }
         catch (Exception failure)
@@ -73,16 +89,25 @@ internal sealed class ShardLinks(
         onReply(reply);
     }
 
+    private async Task<ReadOnlyMemory<byte>?> QueryAsync(int shard, OwnedRequest request)
+    {
+        var encoded = new ArrayBufferWriter<byte>();
+        RequestWriter.Write(encoded, [.. Enumerable.Range(0, request.Arguments.Count).Select(index => request[index])]);
+        if (encoded.WrittenCount > LinkChannel.PayloadBytesMax) return TooLong;
+        var query = new LinkFrame(LinkFrameKind.Command, encoded.WrittenMemory);
+        if (shard == view.State.Shard?.Id) return PayloadOf(await local.ExecuteAsync(query.Payload).ConfigureAwait(false));
+        return await _queryRoutes.GetOrAdd(shard, CreateRoute).SendAsync(query, isRepeatable: true).ConfigureAwait(false);
+    }
+
     private async Task<ReadOnlyMemory<byte>?> SendAsync(int shard, OwnedRequest request)
     {
         if (OperationTable.Find(request.Arguments) is not { } operation) return "-ERR unknown command\r\n"u8.ToArray();
         var writer = new OperationWriter();
         writer.Write(operation, request.Arguments, Limits.ValueBytesMax);
-        if (writer.Length > LinkChannel.PayloadBytesMax) return "-ERR the command is too long to be sent to another shard\r\n"u8.ToArray();
+        if (writer.Length > LinkChannel.PayloadBytesMax) return TooLong;
         var call = new LinkFrame(LinkFrameKind.Call, writer.Take());
         if (shard != view.State.Shard?.Id) return await RouteTo(shard).SendAsync(call, operation is ShardOperation).ConfigureAwait(false);
 
-        var reply = await local.SubmitAsync(call.Payload).ConfigureAwait(false);
-        return reply.Kind == LinkFrameKind.Done ? reply.Payload : default(ReadOnlyMemory<byte>?);
+        return PayloadOf(await local.SubmitAsync(call.Payload).ConfigureAwait(false));
     }
 }

@@ -9,6 +9,10 @@ internal interface IShardLinks
     /// <param name="onReply">Called once, on any thread, with the reply as <see cref="ShardCall.Complete"/> takes it.</param>
     void Call(int shard, OwnedRequest request, Action<RespValue?> onReply);
 
+    /// <summary>Asks any server of a shard, which may be this server's own, for its part of a query.</summary>
+    /// <param name="onReply">Called once, on any thread, with the reply; null if no server of the shard has answered.</param>
+    void Query(int shard, OwnedRequest request, Action<RespValue?> onReply);
+
     /// <summary>Queues published messages for one server of every other shard. They stay in order, and are dropped if it is down.</summary>
     /// <param name="batches">
     /// Immutable bytes in a format that only gateways know. They may be concatenated. A full queue refuses all of them or none.

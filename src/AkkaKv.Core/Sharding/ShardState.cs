@@ -68,6 +68,12 @@ internal sealed record ShardState(int Id, ShardDirectory Directory)
 
     public SlotSet Owned => Directory.Slots.SlotsOf(Id);
 
+    /// <summary>The slots whose access is <see cref="SlotAccess.Served"/>.</summary>
+    public SlotSet Served =>
+        IsSuspended ? SlotSet.Empty : Outgoing is { Phase: MovePhase.Frozen } frozen ? Owned.Except(frozen.Slots) : Owned;
+
+    public bool ServesAll => Served.Count == HashSlot.Count;
+
     /// <summary>The owned slots that the plan assigns to other shards.</summary>
     public SlotSet Leaving => Owned.Except(Directory.Plan.Goal.SlotsOf(Id));
 

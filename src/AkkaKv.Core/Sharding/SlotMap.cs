@@ -57,7 +57,7 @@ internal sealed class SlotMap
         return new SlotMap(ranges);
     }
 
-    private SlotRange RangeOf(int slot)
+    public SlotRange RangeOf(int slot)
     {
         var (low, high) = (0, Ranges.Length - 1);
         while (low < high)

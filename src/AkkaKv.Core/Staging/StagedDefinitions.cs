@@ -11,8 +11,8 @@ namespace AkkaKv.Core.Staging;
 
 /// <summary>
 /// Commits a staging area, and decides which of the store's functions, scripts, indexes and users outlive that. Clients change them while
-/// the area is open, so from feature level 6 this is decided at the commit. In a deployment, only a commit at shard 0 changes functions,
-/// scripts and users (rule S6).
+/// the area is open, so from feature level 6 this is decided at the commit. In a deployment, only a commit at shard 0 changes them
+/// (rule S6).
 /// </summary>
 internal static class StagedDefinitions
 {
@@ -92,17 +92,14 @@ internal static class StagedDefinitions
             return false;
         }
 
-        if (x.Shard is not null && !staged.IsEmpty)
-            x.Reply.Error("ERR the staged data has search indexes, which a deployment of shards does not support; nothing was changed");
-        else if (IndexesAfter(x, area).Count > IndexTable.EntriesMax)
-            x.Reply.Error($"ERR the store would have more than {IndexTable.EntriesMax} indexes and aliases; nothing was changed");
-        else
-            return true;
+        if (IndexesAfter(x, area).Count <= IndexTable.EntriesMax) return true;
+        x.Reply.Error($"ERR the store would have more than {IndexTable.EntriesMax} indexes and aliases; nothing was changed");
         return false;
     }
 
-    private static HashValue IndexesAfter(in Execution x, StagingArea area) =>
-        StagedIndexes.Merge(area.Mode == StagingMode.Replace ? default : x.GetIndexes(), TableOf(area, IndexTable.Name));
+    private static HashValue IndexesAfter(in Execution x, StagingArea area) => x.Shard is { Id: > 0 }
+        ? x.GetIndexes()
+        : StagedIndexes.Merge(area.Mode == StagingMode.Replace ? default : x.GetIndexes(), TableOf(area, IndexTable.Name));
 
     private static bool MergesCode(in Execution x, StagingArea area) =>
         x.Rules.MergesCodeAtCommit && area.Mode != StagingMode.Replace && x.Shard is not { Id: > 0 };

@@ -1,6 +1,5 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
-using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -19,18 +18,9 @@ internal static class StagedIndexes
     /// <summary>Applies a <see cref="RecordKind.Index"/> record to an area. Returns the reason why it is invalid, or null.</summary>
     public static string? Add(ref Execution staged, scoped ReadOnlySpan<byte> body)
     {
-        const string Malformed = "an index definition is malformed";
-
-        if (!Varint.TryReadBytes(ref body, out var name) || name.Length > IndexTable.NameBytesMax) return Malformed;
-        var entry = new IndexEntry(body);
-        if (body.Length > 2 * SchemaParser.BytesMax || !entry.IsValid || entry.Content.Length > SchemaParser.BytesMax) return Malformed;
+        if (!Varint.TryReadBytes(ref body, out var name) || !IndexTable.IsValidEntry(name, body)) return "an index definition is malformed";
         staged.Budget.ChargeElements(body.Length);
-
-        // The position of a build belongs to the backup's log.
-        var own = entry.IsAlias
-            ? IndexEntry.OfAlias(entry.Content)
-            : IndexEntry.OfIndex(entry.Content, LogIndex.Zero, IndexEntry.NoCeiling);
-        var table = staged.GetIndexes().Put(name, own);
+        var table = staged.GetIndexes().Put(name, new IndexEntry(body).Shared);
         if (table.Count > IndexTable.EntriesMax) return $"a store can have {IndexTable.EntriesMax} indexes and aliases";
         staged.SetScriptTable(IndexTable.Name, table);
         return null;

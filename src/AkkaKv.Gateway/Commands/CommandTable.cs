@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Cluster;
@@ -27,7 +28,7 @@ internal static class CommandTable
 
     private static readonly ImmutableArray<CommandSpec> Known = Subcommands.Group(
     [
-        .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed)),
+        .. OperationTable.All.Where(operation => !operation.Is(CommandFlags.Internal | CommandFlags.Composed) || operation is FtPart),
         .. ConnectionCommands.Commands, .. AccessCommands.Commands, .. ClientCommands.Commands, .. TrackingCommands.Commands,
         .. ServerCommands.Commands, .. ConfigCommands.Commands, .. MemoryCommands.Commands, .. MonitoringCommands.Commands,
         .. PubSubCommands.Commands, .. ClusterCommands.Commands,

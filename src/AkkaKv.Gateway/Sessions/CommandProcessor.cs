@@ -175,6 +175,8 @@ internal sealed class CommandProcessor : IDisposable
                 return ProcessorStep.Continue;
             case Continuation.AfterForwarding:
                 return _forwarded!.TryWriteReply() ? _current.Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded);
+            case Continuation.AfterShards:
+                return _reads.Sharded!.Parts.IsComplete ? ProcessorStep.Continue : WaitForShards(_reads.Sharded);
             default:
                 Recorder.RestartClock(); // The wait for a permit is not part of the command's latency.
                 return ProcessorStep.Continue;
@@ -397,7 +399,7 @@ internal sealed class CommandProcessor : IDisposable
         // Shard 0 trusts this server's permission check, which must not rest on the users that a new shard had before it joined.
         if (!Client.Authentication.IsCurrent)
             return Gates.RefreshUser();
-        _forwarded.Start(arguments);
+        _forwarded.Start(operation, arguments);
         return Waits.Suspend(Continuation.AfterForwarding);
     }
 
@@ -417,6 +419,7 @@ internal sealed class CommandProcessor : IDisposable
         ReadOutcome.NeedsReplica => Waits.Suspend(Continuation.AfterPermit),
         ReadOutcome.SlotPaused => WaitForSlot() ?? _current.Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
         ReadOutcome.IndexBehind => WaitForIndex(),
+        ReadOutcome.NeedsShards => AskShards(),
         _ => ProcessorStep.Continue,
     };
 
@@ -444,6 +447,17 @@ internal sealed class CommandProcessor : IDisposable
         !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, Requests.Arguments[1], _loop.Now) is { } until
             ? Waits.WaitFor(WaitReason.Index, until)
             : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, Requests.Arguments[1]));
+
+    /// <summary>This server's own part of the query may need the permit that the client holds.</summary>
+    private ProcessorStep AskShards()
+    {
+        Waits.ReleaseShared();
+        _reads.Sharded!.Ask(Requests.Arguments);
+        return Waits.Suspend(Continuation.AfterShards);
+    }
+
+    private ProcessorStep WaitForShards(ShardedQuery query) =>
+        !Waits.IsDraining && query.NextRound(_loop.Now) is { } until ? Waits.WaitFor(WaitReason.Index, until) : _current.Fail(query.Error);
 
     private ProcessorStep RefuseDeferred()
     {

@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Keys;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Commands;
@@ -23,7 +24,7 @@ internal static class CommandValidator
         CommandContext context, CommandSpec command, RequestArguments arguments, ShardState? shard, bool isInline, bool logsDenial)
     {
         var client = context.Client;
-        if (command == CommandTable.Unknown)
+        if (command == CommandTable.Unknown || (command is FtPart && !client.IsInProcess))
             return RejectUnknown(client, arguments);
         if (!command.Accepts(arguments.Count))
             return Errors.WrongNumberOfArguments(command.Name);
@@ -53,8 +54,8 @@ internal static class CommandValidator
             client.Transaction!.AddSlot(slot.Value);
 
         // Scripts and staging can write keys that they do not name, and the log must not depend on a server's setting. A backup
-        // would pass for that of the shard which the store has replaced.
-        var needsSlots = slot is not null || command == CommandTable.BeginBackup
+        // would pass for that of the shard which the store has replaced, and an empty index for that of the deployment.
+        var needsSlots = slot is not null || command == CommandTable.BeginBackup || command is ShardedRead or DefinitionCommand
             || (command.Is(CommandFlags.Script | CommandFlags.Staging) && command is not ShardOperation);
         return error is null && shard is null && needsSlots && context.Gateway.Settings.AwaitsDeployment
             ? StatusErrors.ForNoSlots(context.Gateway.View)

@@ -117,7 +117,7 @@ internal sealed class CurrentCommand(
             flags |= RoutingFlags.Blocked;
         if (command is LocalCommand { IsSlow: { } isSlow } && isSlow(context, arguments))
             flags |= RoutingFlags.Slow;
-        if (DefinitionChanges.IsChange(command, arguments) && _gateway.View.State.Shard is not null)
+        if (_gateway.View.State.Shard is not null && DefinitionChanges.IsChange(command, arguments))
             flags |= RoutingFlags.ChangesDeployment;
         return flags;
     }

@@ -54,6 +54,6 @@ internal enum WaitReason : byte
     /// <summary>The command's slot is changing its owner.</summary>
     Slot,
 
-    /// <summary>The command's search index or vector graph is being built or updated.</summary>
+    /// <summary>The command's search index or vector graph is being built or updated, or a shard cannot answer yet.</summary>
     Index,
 }

@@ -20,6 +20,7 @@ internal enum Continuation : byte
     AfterPermit,
     AfterSlowRead,
     AfterForwarding,
+    AfterShards,
 
     // On the thread pool:
     RunCommand,

@@ -4,9 +4,11 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Transactions;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -30,6 +32,9 @@ internal enum ReadOutcome : byte
 
     /// <summary>This server's search index is being built or updated, so the read must wait and start over.</summary>
     IndexBehind,
+
+    /// <summary>The read needs the indexes of all shards. It starts over once <see cref="ReadExecutor.Sharded"/> has asked them.</summary>
+    NeedsShards,
 }
 
 /// <summary>
@@ -89,6 +94,9 @@ internal sealed class ReadExecutor : IDisposable
 
     /// <summary>The cursor that a finished read has left instead of a reply; otherwise null.</summary>
     public AggregateCursor? Cursor => _handover is not null && _context.ReplyBytes == 0 ? _handover.Cursor : null;
+
+    /// <summary>Null unless the current command has had the outcome <see cref="ReadOutcome.NeedsShards"/>.</summary>
+    public ShardedQuery? Sharded { get; private set; }
 
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
@@ -212,7 +220,8 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Releases everything that belongs to the current command.</summary>
     public void EndCommand()
     {
-        (Keys, IsResolved, IsLarge, _handover) = (default, false, false, null);
+        Sharded?.Dispose();
+        (Keys, IsResolved, IsLarge, _handover, Sharded) = (default, false, false, null, null);
         Unpin();
         ReleasePermit();
     }
@@ -237,6 +246,19 @@ internal sealed class ReadExecutor : IDisposable
         {
             _context.Replies.Error(error);
             return ReadOutcome.Done;
+        }
+
+        if (Sharded is { Parts: { IsComplete: true } parts })
+        {
+            Escalate(ReadSet.Of(parts));
+            return Outcome;
+        }
+
+        // Each shard reads linearizably, so this server need not.
+        if (!IsKeyRead && operation is ShardedRead && _gateway.View.State is { Shard: { } shard } state
+            && NeedsShards(shard, state.Indexes.Catalog.Find(_requests.Arguments[1])))
+        {
+            return ReadOutcome.NeedsShards;
         }
 
         // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
@@ -334,12 +356,22 @@ internal sealed class ReadExecutor : IDisposable
         var arguments = _requests.Arguments;
         var readSet = ReadSet.Of(operation, arguments, state, _context.Client.Database);
         Keys = readSet.CountKeys();
-        if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index))
+        if (readSet.Index is { } opened && operation is ShardedRead && NeedsShards(opened.Shard, opened.Listed))
+            Outcome = ReadOutcome.NeedsShards;
+        else if (readSet.Index is { } index && ((IndexRead)operation).MustWaitFor(index))
             Outcome = ReadOutcome.IndexBehind;
         else if (!readSet.IsInline || !TryReadInline(readSet))
             Escalate(operation is ScriptOperation ? null : readSet);
         if (_pinned is null)
             readSet.Dispose();
+    }
+
+    private bool NeedsShards(ShardState? shard, ListedIndex? index)
+    {
+        if (!ShardedRead.NeedsShards(shard, index, Caller))
+            return false;
+        (Sharded ??= new ShardedQuery(_context)).Target = (shard!, index!);
+        return true;
     }
 
     private bool TryReadInline(ReadSet readSet)

@@ -24,7 +24,7 @@ internal enum RouteKind : byte
     /// <summary>As a command that may change data.</summary>
     Write,
 
-    /// <summary>At shard 0, as a change of the users, functions or scripts of a deployment.</summary>
+    /// <summary>At shard 0, as a change of the users, functions, scripts or indexes of a deployment.</summary>
     Forwarded,
 
     /// <summary>The client blocks until a key has data. Each attempt is routed again, with <see cref="RoutingFlags.Attempt"/>.</summary>
@@ -91,7 +91,7 @@ internal enum RoutingFlags
     /// <summary>The command has exceeded the budget of an ordinary read, or is certain to.</summary>
     Large = 1 << 9,
 
-    /// <summary>The command changes the users, functions or scripts, and the store is a shard.</summary>
+    /// <summary>The command changes the users, functions, scripts or indexes, and the store is a shard.</summary>
     ChangesDeployment = 1 << 10,
 
     /// <summary>The command has been sent to shard 0, and is now to be executed in the client's own shard.</summary>

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -10,21 +11,28 @@ namespace AkkaKv.Gateway.Shards;
 internal sealed class ForwardedChange(CommandContext context)
 {
     public const string InTransactionError =
-        "ERR a change of users, functions or scripts applies to all shards, and so is not allowed inside a transaction";
+        "ERR a change of users, functions, scripts or indexes applies to all shards, and so is not allowed inside a transaction";
 
     private RespValue? _reply;
 
     /// <summary>Returns the error for a request that must not be sent to shard 0; otherwise null.</summary>
     public string? Validate(Operation operation, RequestArguments arguments) =>
         context.Gateway.Validate(operation, arguments)
+        ?? (operation is FtCreate && context.Client.Database != 0 ? FtCreate.DatabaseError : null)
         ?? (operation is ScriptLoad ? null : DefinitionCoordinator.FindRefusal(context.Gateway.View.State.Shard));
 
     /// <summary>Sends the request. The connection gets <see cref="ClientSignals.Resume"/> when the wait is over.</summary>
-    public void Start(RequestArguments arguments) => context.Gateway.Definitions.Begin(new OwnedRequest(arguments), reply =>
+    public void Start(Operation operation, RequestArguments arguments)
     {
-        _reply = reply;
-        context.Client.Connection.Signal(ClientSignals.Resume);
-    });
+        var request = operation is DefinitionCommand change && context.Client.User is { IsUnrestricted: false } user
+            ? DefinitionChanges.AsUser(change, arguments, user)
+            : new OwnedRequest(arguments);
+        context.Gateway.Definitions.Begin(request, reply =>
+        {
+            _reply = reply;
+            context.Client.Connection.Signal(ClientSignals.Resume);
+        });
+    }
 
     /// <summary>Writes the reply. Returns false if there is none, because the client's own shard executes the command.</summary>
     public bool TryWriteReply()

@@ -3,6 +3,8 @@ using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
@@ -44,7 +46,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         if (new ReplyReader().Read(request.Span, out var parsed, out _) != OperationStatus.Done || parsed!.Items is not [var name, ..])
             return Error("ERR the command from another shard is malformed");
         ReadOnlyMemory<byte>[] arguments = [.. parsed.Items.Skip(1).Select(static argument => argument.Bytes)];
-        if (!IsOnKeys(new OwnedRequest(name.Text, arguments).Arguments))
+        if (!IsForGateway(new OwnedRequest(name.Text, arguments).Arguments))
             return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
         try
         {
@@ -68,16 +70,16 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         if (!new OperationReader().TryRead(ref bytes, out var command) || !bytes.IsEmpty || command.Database != 0)
             return "ERR the command from another shard is unknown or malformed";
         var operation = command.Operation;
-        if (!IsAllowed(operation)) return $"ERR '{operation.Name}' cannot be sent to another shard";
+        if (!IsAllowed(operation, command.Arguments, rules)) return $"ERR '{operation.Name}' cannot be sent to another shard";
         if (operation.Level > rules.Level)
             return $"ERR '{operation.Name}' needs feature level {operation.Level}, but the shard has {rules.Level}";
         return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules);
     }
 
-    /// <summary>Returns true for a data command that names a key, and that cannot block.</summary>
-    private static bool IsOnKeys(RequestArguments arguments) =>
+    /// <summary>Returns true for a data command that names a key and cannot block, and for the part of a query.</summary>
+    private static bool IsForGateway(RequestArguments arguments) =>
         OperationTable.Find(arguments) is { IsInternal: false } operation and not IBlockingCommand && operation.Accepts(arguments.Count)
-        && new RequestSlots(operation.Keys, arguments).GetEnumerator().MoveNext();
+        && (operation is FtPart || new RequestSlots(operation.Keys, arguments).GetEnumerator().MoveNext());
 
     private static void Write(RespValue reply, ReplyWriter writer)
     {
@@ -89,9 +91,12 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         foreach (var item in reply.Items) Write(item, writer);
     }
 
-    /// <summary>A call moves slots, or changes users, functions and scripts. Commands on keys need the gateway's checks.</summary>
-    private static bool IsAllowed(Operation operation) => operation is ShardOperation or UsersOperation
-        || (operation.Is(CommandFlags.Write) && operation.Name.Split('|') is ["function" or "script", _]);
+    /// <summary>A call moves slots, or changes definitions. Commands on keys need the gateway's checks.</summary>
+    private static bool IsAllowed(Operation operation, RequestArguments arguments, Rules rules) =>
+        operation is ShardOperation or UsersOperation or DefinitionCommand
+        || (operation.Is(CommandFlags.Write) && operation.Name.Split('|') is ["function" or "script", _])
+        || (operation is ScriptInContext && operation.Validate(arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules) is null
+            && DefinitionChanges.FindIndexChange(operation, arguments) is not null);
 
     private static LinkFrame Result(ReadOnlySpan<byte> result)
     {

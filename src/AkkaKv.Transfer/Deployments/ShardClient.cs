@@ -63,6 +63,9 @@ internal sealed class ShardClient(IEnumerable<ServerAddress> named) : IDisposabl
 
     public StoreMemory ReadMemory() => StoreMemory.Parse(_servers.Execute(Arg.Command("INFO", "memory"), isRead: true));
 
+    /// <summary>Returns false also for a user who may not list the search indexes.</summary>
+    public bool HasIndexes() => _servers.Execute(Arg.Command("FT._LIST"), isRead: true).Items.Count > 0;
+
     public void Dispose() => _servers.Dispose();
 
     private (RespValue Reply, ShardReport Report) SubmitOnce(ReadOnlyMemory<byte>[] command)

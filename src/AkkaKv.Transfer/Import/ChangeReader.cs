@@ -4,7 +4,11 @@ using AkkaKv.RespClient;
 namespace AkkaKv.Transfer;
 
 /// <summary>A command that the source executed, and the database in which it ran.</summary>
-internal readonly record struct SourceChange(int Database, ReadOnlyMemory<byte>[] Command);
+internal readonly record struct SourceChange(int Database, ReadOnlyMemory<byte>[] Command)
+{
+    /// <summary>True for a flush of database 0.</summary>
+    public bool DropsIndexes => Command[0].Is("FLUSHALL") || (Command[0].Is("FLUSHDB") && Database == 0);
+}
 
 /// <summary>Reads an append-only file or a replication stream in atomic units, and resolves SELECT, MULTI and EXEC.</summary>
 /// <param name="database">The database that is selected at the start.</param>

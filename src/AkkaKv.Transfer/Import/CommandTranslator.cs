@@ -53,7 +53,7 @@ internal sealed class CommandTranslator(ImportWarnings warnings, SearchTranslato
     public IEnumerable<ReadOnlyMemory<byte>[]> Translate(SourceChange change)
     {
         var (command, name) = (change.Command, Arg.Upper(change.Command[0]));
-        if (name == "FLUSHALL" || (name == "FLUSHDB" && change.Database == 0))
+        if (change.DropsIndexes)
             search.OnFlush();
         if (name is "XCFGSET" or "XIDMPRECORD" && command.Length > 1)
             warnings.AddDroppedProducers(command[1].Span);

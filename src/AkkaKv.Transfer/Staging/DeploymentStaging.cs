@@ -43,12 +43,11 @@ internal sealed class DeploymentStaging : IDisposable
     public DeploymentMap Map { get; }
 
     /// <summary>Why the target can have no search indexes; null if it can.</summary>
-    public string? IndexProblem =>
-        Map.Directory is not null ? "a deployment of shards does not support search indexes"
-        : _areas[0].MayStageIndexes ? null
+    public string? IndexProblem => _areas.TrueForAll(static area => area.MayStageIndexes)
+        ? null
         : "search indexes need feature level 6, so all servers must be upgraded first";
 
-    /// <summary>Stages a key in its shard. Scripts and functions go to shard 0, which passes them on after its commit (rule S6).</summary>
+    /// <summary>Stages a key in its shard. Definitions go to shard 0, which passes them on after its commit (rule S6).</summary>
     public void Add(int database, Item item) =>
         InShard(database == Databases.ScriptDatabase ? 0 : _distributor.ShardOf(item.Key), shard => _areas[shard].Add(database, item));
 

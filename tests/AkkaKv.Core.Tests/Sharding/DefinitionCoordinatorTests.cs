@@ -1,4 +1,3 @@
-using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
@@ -80,6 +79,21 @@ public sealed class DefinitionCoordinatorTests
         Assert.Equal(isSentAgain, _calls.Contains("0 load"));
     }
 
+    [Theory]
+    [InlineData("", Fault.None, "OK", true)]
+    [InlineData("0 recipients", Fault.Silent, "-NOREPLICAS shard 0", false)]
+    [InlineData("0 recipients", Fault.Error, "-ERR refused", false)]
+    [InlineData("2 level", Fault.Silent, "-NOREPLICAS shard 2", false)]
+    [InlineData("3 level", Fault.Error, "-ERR search indexes need feature level 6; upgrade all servers of shard 3", false)]
+    [InlineData("0 ft.create", Fault.Error, "-ERR refused", true)]
+    public void Index_is_created_only_if_all_shards_can_hold_it(string call, Fault fault, string prefix, bool isSent)
+    {
+        _faults[call] = fault;
+
+        Assert.StartsWith(prefix, $"{Execute("FT.CREATE i SCHEMA t TEXT").Reply}", StringComparison.Ordinal);
+        Assert.Equal((isSent, isSent), (_calls.Contains("0 ft.create"), _calls.Contains("3 version")));
+    }
+
     [Fact]
     public void Shard_that_never_answers_gets_one_poll_at_a_time_until_it_returns()
     {
@@ -137,7 +151,7 @@ public sealed class DefinitionCoordinatorTests
         Assert.Empty(_calls);
     }
 
-    private static OwnedRequest Parse(string line) => new("SCRIPT", [.. line.Split(' ').Skip(1).Select(Encoding.ASCII.GetBytes)]);
+    private static OwnedRequest Parse(string line) => new(RandomCommands.ArgumentsOf(line.Split(' ')));
 
     private static RespValue Number(long value) => new(RespKind.Integer, default, value, []);
 
@@ -169,7 +183,7 @@ public sealed class DefinitionCoordinatorTests
 
     private void Answer(ShardCall call)
     {
-        var subcommand = OperationTable.Find(call.Request.Arguments)!.Name.Split('|')[1];
+        var subcommand = OperationTable.Find(call.Request.Arguments)!.Name.Split('|')[^1];
         _calls.Add($"{call.Shard} {subcommand}");
         var fault = _faults.GetValueOrDefault(_calls[^1]);
         if (fault == Fault.Silent) return;

@@ -27,6 +27,8 @@ public sealed class CrossShardMessageTests : IShardLinks
 
     void IShardLinks.Call(int shard, OwnedRequest request, Action<RespValue?> onReply) => onReply(null);
 
+    void IShardLinks.Query(int shard, OwnedRequest request, Action<RespValue?> onReply) => throw new NotSupportedException();
+
     void IShardLinks.Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches) =>
         _publishedBytes.Enqueue(batches.Sum(static batch => batch.Length));
 }

@@ -141,6 +141,8 @@ public sealed class DefinitionForwardingTests : IShardLinks, IDisposable
         static RespValue Number(long value) => new(RespKind.Integer, default, value, []);
     }
 
+    void IShardLinks.Query(int shard, OwnedRequest request, Action<RespValue?> onReply) => throw new NotSupportedException();
+
     void IShardLinks.Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches) => throw new NotSupportedException();
 
     private void Define(string users = "") => Define(_fixture, users);

@@ -30,7 +30,8 @@ internal sealed class MovingSlot(GatewayFixture fixture)
 
     public void Freeze()
     {
-        Export();
+        if (fixture.Replica.State.Shard?.Outgoing is null)
+            Export();
         Do<ShardFreeze>(_export);
     }
 
@@ -46,8 +47,10 @@ internal sealed class MovingSlot(GatewayFixture fixture)
         Freeze();
         Release();
         Finish();
-        fixture.Submit<ShardPurge>(0);
+        Purge();
     }
+
+    public void Purge() => fixture.Submit<ShardPurge>(0);
 
     public void Import() => Assert.DoesNotMatch("^-", fixture.Submit<ShardImport>(1, 1, Slot));
 

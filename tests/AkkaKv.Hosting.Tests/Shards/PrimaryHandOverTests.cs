@@ -66,6 +66,8 @@ public sealed class PrimaryHandOverTests
             if (shardsReply) onReply(null);
         }
 
+        public void Query(int shard, OwnedRequest request, Action<RespValue?> onReply) => throw new NotSupportedException();
+
         public void Publish(IReadOnlyList<ReadOnlyMemory<byte>> batches) => throw new NotSupportedException();
 
         private static KeyValueState StateWith(int primary)

@@ -29,13 +29,12 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Backup(_plain, "one");
         await FollowAsync(_shards[..1]);
         Restore("one", _shards[..1]);
-        Assert.Equal("[titles]", _shards[0].Call("FT._LIST"));
 
         await _shards[0].AddAsync(_shards[1]);
         await _shards[0].AddAsync(_shards[2]);
         await ChangePlanAsync("SHARD REBALANCE", _shards);
         await FollowAsync(_shards);
-        Assert.Contains("Index 'titles' is left out: a deployment of shards", Restore("one", _shards));
+        Assert.DoesNotContain("left out", Restore("one", _shards));
         Backup(_shards[1], "three");
         AssertThatOneRefusalChangesNoShard();
         AssertThatFailedCommitNamesTheShards();
@@ -72,8 +71,10 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         using var output = new StringWriter();
         Array.ForEach(shards, static shard => Assert.Equal("OK", shard.Call("FLUSHDB")));
         Assert.Equal("OK", shards[0].Call("FUNCTION FLUSH"));
+        shards[^1].Call("FT.DROPINDEX titles");
         new Restorer([shards[^1].Address], replacesData: true, restoresUsers: false, output).Run(BackupAt(name));
         AssertContent(shards);
+        Assert.All(shards, static shard => Assert.Equal("[titles]", shard.Call("FT._LIST")));
         return output.ToString();
     }
 
@@ -97,9 +98,11 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         var following = Task.Run(() => import.Follow(source.Address(), stop.Token));
         await shards[0].EventuallyAsync(() => following.IsCompleted || source.Received.Contains($"REPLCONF ACK {source.Offset}"), "loaded");
 
+        source.Propagate("SELECT 0", "FT.CREATE old SCHEMA t TEXT", "FT.CREATE new SCHEMA t TEXT", "FLUSHALL", "MSET a 1 b 1 c 1");
         source.Propagate(
             "SELECT 1", "MSET a 1 b 1 c 1", "FLUSHDB", "SELECT 0", "MULTI", "INCR a", "INCR b", "EXEC", "MSET d 4 e 5 f 6", "DEL c e",
             "RENAME d {a}d", "PUBLISH news 1", "JSON.MSET {a}j $ [1] {b}j $ [1,2]", "JSON.DEL {a}j $[0]", "JSON.DEL {b}j $[0]");
+        source.Propagate("FT.CREATE new SCHEMA n NUMERIC", "FT.ALIASADD alias new", "HSET {a}h n 1", "HSET {b}h n 2", "HSET {c}h n 3");
         source.PropagateEncoded(List(Bulk("FUNCTION"), Bulk("LOAD"), Bulk(Library)));
         await stop.CancelAsync();
 
@@ -111,6 +114,8 @@ public sealed class DeploymentTransferTests : ProcessTestBase
         Assert.Single(shards, static shard => shard.Call("JSON.GET {a}j") == "[]");
         Assert.Single(shards, static shard => shard.Call("JSON.GET {b}j") == "[2]");
         Assert.All(shards, static shard => Assert.Equal("1", shard.Call("FCALL followed 0")));
+        Assert.All(shards, static shard => Assert.Equal("[new]", shard.Call("FT._LIST")));
+        Assert.All(shards, static shard => Assert.Matches("{a}h.*{b}h.*{c}h.*total_results, 3", shard.Call("FT.SEARCH alias * SORTBY n")));
         Assert.All(shards, static shard => Assert.DoesNotMatch("db[1-9]", shard.Call("INFO keyspace")));
     }
 
@@ -143,8 +148,7 @@ public sealed class DeploymentTransferTests : ProcessTestBase
     {
         new Exporter([_shards[2].Address], backup: null, TextWriter.Null).Run(Folder.At("live export"));
         new Exporter([], BackupAt("one"), TextWriter.Null).Run(Folder.At("plain export"));
-        var index = Format(new SourceChange(0, Arg.Command("FT.CREATE titles ON HASH LANGUAGE english SCORE 1 SCHEMA t TEXT".Split(' '))));
-        Assert.Equal(CommandsOf("plain export"), CommandsOf("live export").Append(index).Order(StringComparer.Ordinal));
+        Assert.Equal(CommandsOf("plain export"), CommandsOf("live export"));
 
         List<string> CommandsOf(string name)
         {

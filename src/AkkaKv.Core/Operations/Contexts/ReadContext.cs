@@ -27,6 +27,8 @@ internal readonly struct ReadContext
 
     public IndexSnapshot? Index => _readSet?.Index;
 
+    public Search.PartCollector? Parts => _readSet?.Parts;
+
     public int Database => _readSet?.Database ?? Inputs.Database;
 
     /// <summary>True if the read counts as an access to the keys that it finds.</summary>

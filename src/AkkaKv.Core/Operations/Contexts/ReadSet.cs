@@ -40,6 +40,8 @@ internal sealed class ReadSet : IDisposable
         IsSlow = BytesOf(operation, item) >= SlowBytesMin;
     }
 
+    private ReadSet(PartCollector parts) => (Parts, IsSlow) = (parts, true);
+
     private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database)
     {
         Database = database;
@@ -81,6 +83,9 @@ internal sealed class ReadSet : IDisposable
     /// <summary>The index that a search command names.</summary>
     internal IndexSnapshot? Index { get; }
 
+    /// <summary>The answers of all shards to a search command, which it merges instead of reading an index.</summary>
+    internal PartCollector? Parts { get; }
+
     /// <summary>
     /// The live state, for other reads of keys that are not known in advance. It keeps changing, which SCAN allows; a transaction runs
     /// inline and is validated afterwards.
@@ -93,6 +98,9 @@ internal sealed class ReadSet : IDisposable
 
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
     public static ReadSet Of(Operation operation, Item item, int database) => new(operation, item, database);
+
+    /// <param name="parts">Must be complete.</param>
+    public static ReadSet Of(PartCollector parts) => new(parts);
 
     /// <summary>Returns true if a valid single-key read is expected to be fast enough to run inline.</summary>
     public static bool CanRunInline(Operation operation, RequestArguments arguments, Item? item)

@@ -9,7 +9,7 @@ internal sealed class FtAliasUpdate() : AliasCommand(645, "FT.ALIASUPDATE alias 
 internal abstract class AliasCommand(int code, string line, string summary, bool replaces)
     : DefinitionCommand(code, line, summary, CommandFlags.DenyOutOfMemory)
 {
-    protected sealed override string? Execute(ref Execution x, WorkBudget budget)
+    protected sealed override string? Change(ref Execution x, WorkBudget budget)
     {
         if (Find(x, x[2], budget, out var index, out _) is { } denial) return denial;
         if (index is null || !x[2].SequenceEqual(index)) return "Unknown index name (or name is an alias itself)";
@@ -25,7 +25,7 @@ internal abstract class AliasCommand(int code, string line, string summary, bool
 
 internal sealed class FtAliasDel() : DefinitionCommand(646, "FT.ALIASDEL alias", "Removes an alias.", CommandFlags.None)
 {
-    protected override string? Execute(ref Execution x, WorkBudget budget)
+    protected override string? Change(ref Execution x, WorkBudget budget)
     {
         var table = x.GetIndexes();
         if (table.Find(x[1]) is not { IsFound: true } cursor || !new IndexEntry(cursor.Value).IsAlias) return "Alias does not exist";

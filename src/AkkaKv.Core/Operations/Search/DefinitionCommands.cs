@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -24,6 +25,18 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
         budget.Allocate(decoded.ParsedBytes);
         return null;
     }
+
+    protected sealed override string? Execute(ref Execution x, WorkBudget budget)
+    {
+        if (x.IsInScript && x.Log.Shard is not null)
+            return "ERR a change of indexes applies to all shards, and so is not allowed in a script";
+        var error = x.FindDefinitionRefusal() ?? Change(ref x, budget);
+        if (error is null && !budget.IsExhausted) x.RaiseDefinitionVersion();
+        return error;
+    }
+
+    /// <inheritdoc cref="Execute"/>
+    protected abstract string? Change(ref Execution x, WorkBudget budget);
 
     /// <summary>Finds an index by its name or an alias, and checks the user's permissions for it. Returns the error, or null.</summary>
     /// <param name="own">The index's own name; null if there is no such index.</param>
@@ -70,9 +83,11 @@ internal sealed class FtCreate() : DefinitionCommand(
         + "SCHEMA field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR [option ...]",
     "Creates an index on hashes or JSON documents.", CommandFlags.DenyOutOfMemory)
 {
-    protected override string? Execute(ref Execution x, WorkBudget budget)
+    public const string DatabaseError = "Cannot create index on db != 0";
+
+    protected override string? Change(ref Execution x, WorkBudget budget)
     {
-        if (x.Database != 0) return "Cannot create index on db != 0";
+        if (x.Database != 0) return DatabaseError;
         if (x.GetIndexes().Find(x[1]).IsFound) return "Index already exists";
         if (!MayParse(x, budget)) return Errors.TooLong("the definition of the index", SchemaParser.BytesMax);
         var reader = new ArgumentReader(x.Arguments, first: 2);
@@ -86,7 +101,7 @@ internal sealed class FtAlter() : DefinitionCommand(
     641, "FT.ALTER index [SKIPINITIALSCAN] SCHEMA ADD field [AS name] TEXT|TAG|NUMERIC|GEO|VECTOR [option ...]",
     "Adds fields to an index.", CommandFlags.DenyOutOfMemory)
 {
-    protected override string? Execute(ref Execution x, WorkBudget budget)
+    protected override string? Change(ref Execution x, WorkBudget budget)
     {
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
         if (name is null) return "Unknown index name";
@@ -106,9 +121,11 @@ internal sealed class FtDropIndex() : DefinitionCommand(
     /// <summary>The cost of finding and removing one document, in elements.</summary>
     private const int RemovalCost = 64;
 
-    protected override bool WorksInShard(int arguments) => arguments == 2;
+    /// <summary>No log could delete the documents and the index in one step, and a moving slot would keep its documents.</summary>
+    private const string ShardsError =
+        "ERR DD cannot delete the documents of several shards; drop the index without DD, and delete the keys with SCAN and UNLINK";
 
-    protected override string? Execute(ref Execution x, WorkBudget budget)
+    protected override string? Change(ref Execution x, WorkBudget budget)
     {
         // Some clients send an empty argument in place of DD.
         var deletes = x.Count == 3 && x.Arguments.Is(2, "DD"u8);
@@ -116,6 +133,7 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         if (Find(x, x[1], budget, out var name, out var definition) is { } denial) return denial;
         if (name is null) return "Unknown Index name";
         if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
+        if (deletes && x.Log.Shard is { ServesAll: false }) return ShardsError;
         if (deletes) DeleteDocuments(ref x, name, definition, budget);
         if (budget.IsExhausted) return null;
 

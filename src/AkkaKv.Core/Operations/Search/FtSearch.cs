@@ -1,4 +1,6 @@
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Aggregation;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;
 
@@ -13,19 +15,61 @@ internal sealed class FtSearch() : IndexQuery(
 {
     protected override string? Read(ref Execution x, IndexReader reader)
     {
-        var options = new SearchOptions(reader.Definition, reader.Budget);
-        if (options.Read(x.Arguments) is { } badOption) return badOption;
-        if (QueryParser.Parse(x[2], reader.Definition, options.Query, reader.Budget, out var query) is { } badQuery) return badQuery;
+        if (Parse(x.Arguments, reader.Definition, reader.Budget, out var options, out var query) is { } error) return error;
         var results = new SearchResults(reader, query, options);
         if (results.Error is not null) return results.Error;
 
         var ids = query.Find(reader, options.Filters);
-        var first = (int)Math.Min(options.Offset, ids.Count);
-        var count = Math.Min(options.Count, ids.Count - first);
-        var isRanked = results.SortKey is null && Scores.MayDiffer(reader.Definition, query.Filter);
-        var scores = count > 0 && (isRanked || options.WithScores) ? new Scores(reader, query.Filter, ids, options.Query) : null;
-        var ranking = isRanked ? new Ranking(scores, isDescending: true) : new Ranking(results.SortKey, options.IsDescending);
-        results.Write(x.Reply, ids.Count, ranking.Top(reader, ids, count == 0 ? 0 : first + count).Skip(first), scores);
+        var rows = results.RowsOf(ids, new RowRange(options.Offset, options.Count));
+        if (!reader.Budget.IsExhausted) new SearchReply(options).Write(x.Reply, ids.Count, rows);
         return null;
+    }
+
+    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    {
+        if (Parse(arguments, reader.Definition, reader.Budget, out var options, out var query) is { } error) return error;
+        var results = new SearchResults(reader, query, options);
+        if (results.Error is not null) return results.Error;
+
+        // Any of a shard's nearest documents may be on the page, unless that is in the order of the distances.
+        var (ids, distances) = (query.Find(reader, options.Filters), query.Nearest?.Distances);
+        var needsAll = distances is not null && (results.SortKey != distances || options.IsDescending);
+        var count = options.Count == 0 ? 0 : needsAll ? ids.Count : new RowRange(options.Offset, options.Count).End;
+        var rows = results.RowsOf(ids, new RowRange(0, count), distances);
+        part.Add(ids.Count);
+        part.Add(rows.Count);
+        foreach (var row in rows) row.Write(part);
+        return null;
+    }
+
+    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    {
+        if (Parse(x.Arguments, index.Index.Definition, budget, out var options, out var query) is { } error) return error;
+        var (total, rows) = (0L, new List<SearchRow>());
+        foreach (var part in parts)
+        {
+            total += part.TakeInteger();
+            for (var left = part.TakeCount(); left > 0 && !budget.IsExhausted; left--) rows.Add(SearchRow.Read(part, budget));
+        }
+
+        if (budget.IsExhausted) return null;
+        if (query.Nearest is { Count: var nearest })
+        {
+            rows.Sort(SearchRow.Order(static row => new SortValue(row.Distance), isDescending: false));
+            (total, rows) = (Math.Min(total, nearest), rows[..(int)Math.Min(rows.Count, nearest)]);
+        }
+
+        // Without SORTBY, the values are distances or scores.
+        rows.Sort(SearchRow.Order(static row => row.Value, options.SortBy is null ? query.Nearest is null : options.IsDescending));
+        var first = (int)Math.Min(options.Offset, rows.Count);
+        new SearchReply(options).Write(x.Reply, total, rows.GetRange(first, (int)Math.Min(options.Count, rows.Count - first)));
+        return null;
+    }
+
+    private static string? Parse(
+        RequestArguments arguments, IndexDefinition definition, WorkBudget budget, out SearchOptions options, out Query query)
+    {
+        (options, query) = (new SearchOptions(definition, budget), null!);
+        return options.Read(arguments) ?? QueryParser.Parse(arguments[2], definition, options.Query, budget, out query);
     }
 }

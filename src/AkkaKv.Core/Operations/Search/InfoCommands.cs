@@ -7,8 +7,6 @@ namespace AkkaKv.Core.Operations.Search;
 
 internal sealed class FtList() : SearchCommand(647, "FT._LIST", "Lists the indexes.", CommandFlags.ReadOnly, KeySpec.WholeStore)
 {
-    protected override bool WorksInShard(int arguments) => true;
-
     protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         var names = new List<byte[]>();
@@ -25,10 +23,41 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
 {
     protected override string? Read(ref Execution x, IndexReader reader)
     {
-        if (reader.Definition.FindField(x[2]) is not { } field) return "No such field";
-        if (field.Kind != FieldKind.Tag) return "Not a tag field";
+        if (Find(reader, x[2], out var tags) is { } error) return error;
+        Write(x.Reply, tags);
+        return null;
+    }
+
+    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    {
+        if (Find(reader, arguments[2], out var tags) is { } error) return error;
+        part.Add(tags.Count);
+        foreach (var tag in tags) part.Add(tag);
+        return null;
+    }
+
+    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    {
         var tags = new List<byte[]>();
-        var hasExpired = reader.DocumentCount < reader.Content.Documents.Count;
+        foreach (var part in parts)
+        {
+            for (var left = part.TakeCount(); left > 0 && budget.Visit(IndexReader.SeekCost); left--)
+                if (part.TakeText() is var tag && budget.Allocate(HeapSize.OfBytes(tag.Length))) tags.Add(tag.ToArray());
+        }
+
+        if (budget.IsExhausted) return null;
+        tags.Sort(KeyComparer.Order);
+        Write(x.Reply, [.. tags.Where((tag, i) => i == 0 || !tag.SequenceEqual(tags[i - 1]))]);
+        return null;
+    }
+
+    private static string? Find(IndexReader reader, ReadOnlySpan<byte> name, out List<byte[]> tags)
+    {
+        tags = [];
+        if (reader.Definition.FindField(name) is not { } field) return "No such field";
+        if (field.Kind != FieldKind.Tag) return "Not a tag field";
+
+        var hasExpired = reader.DocumentCount < reader.Content.Documents.Count || reader.Slots is not null;
         for (var block = reader.Content[field].First; block.IsFound && !reader.Budget.IsExhausted; block.MoveNext())
         {
             PostingLists.MoveToLast(ref block);
@@ -37,9 +66,13 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
             if (!hasExpired || reader.Find(new TagNode(field, new TermPattern(PatternKind.Exact, tag))).Count > 0) tags.Add(tag);
         }
 
-        x.Reply.Set(tags.Count);
-        foreach (var tag in tags) x.Reply.Bulk(Terms.TextOf(tag).AsSpan());
         return null;
+    }
+
+    private static void Write(ReplyWriter reply, List<byte[]> tags)
+    {
+        reply.Set(tags.Count);
+        foreach (var tag in tags) reply.Bulk(Terms.TextOf(tag).AsSpan());
     }
 }
 
@@ -47,7 +80,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
 /// Has the members that clients read. node-redis 4 reads them by position, and throws if there are too few, so those up to the stop words
 /// have a fixed order.
 /// </summary>
-internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the definition and the size of an index.")
+internal sealed class FtInfo() : ShardedRead(649, "FT.INFO index", "Returns the definition and the size of an index.")
 {
     private const double Megabyte = 1024 * 1024;
 
@@ -57,60 +90,64 @@ internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the de
     /// <summary>It reports the progress of a build instead of waiting for it.</summary>
     public override bool MustWaitFor(IndexSnapshot index) => index.IsBehind && index.Listed?.Index.IsBuilt != false;
 
+    public override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part)
+    {
+        IndexFigures.Of(x, index, part.Budget, part.Slots).Write(part);
+        return null;
+    }
+
     protected override string UnknownError(ReadOnlySpan<byte> name) => "Unknown index name";
 
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
-        var listed = index.Listed!;
-        var reader = index.IsBehind ? null : new IndexReader(index, budget);
-        if (!budget.Visit(listed.Index.Encoded.Length)) return null;
-
-        // A script must be able to query an index that is reported as complete.
-        var isIndexing = reader is null || (!x.IsInLog && listed.BuildingSince != LogIndex.Zero);
-        var content = reader?.Content ?? new IndexContent(listed.Index.Definition);
-        (string Name, long Value)[] counts =
-        [
-            ("num_docs", reader?.DocumentCount ?? 0), ("max_doc_id", reader?.DocumentCount ?? 0), ("num_terms", content.TermCount),
-            ("num_records", content.PostingCount),
-        ];
-        var sizes = SizesOf(content);
-        var lacksMemory = x.IsInLog ? index.IsTooLarge : reader is null && x.Read.State!.Indexes.LacksMemory;
-        foreach (var isResp3 in x.Reply.PerProtocol())
-        {
-            x.Reply.Map(DefinitionReply.MembersOf(content.Definition) + counts.Length + sizes.Length + OtherMembers);
-            DefinitionReply.Write(x.Reply, listed.Name, content.Definition, isResp3);
-            foreach (var (name, count) in counts) x.Reply.Field(name, count);
-            foreach (var (name, size) in sizes) WriteFigure(x.Reply, name, size);
-            x.Reply.Field("hash_indexing_failures", content[IndexTree.Failures].Count);
-            x.Reply.Field("indexing", isIndexing ? 1 : 0);
-            WriteFigure(x.Reply, "percent_indexed", reader is not null ? 1 : x.IsInLog ? 0 : listed.Index.Progress);
-
-            // An index has no garbage to collect. Cursors belong to one server, so a reply in the log cannot count them.
-            WriteEmptyMap(x.Reply, "gc_stats"u8);
-            WriteEmptyMap(x.Reply, "cursor_stats"u8);
-            DefinitionReply.WriteStopWords(x.Reply, content.Definition);
-            WriteFigure(x.Reply, "total_index_memory_sz_mb", content.MemoryBytes / Megabyte);
-            WriteFailures(x.Reply, content[IndexTree.Failures], lacksMemory);
-        }
-
+        var figures = IndexFigures.Of(x, index, budget, slots: null);
+        if (budget.Visit(index.Listed!.Index.Encoded.Length)) Write(x.Reply, index.Listed, figures);
         return null;
     }
 
-    /// <summary>The figures about structures that only Redis has, such as the offsets of words, are 0.</summary>
-    private static (string Name, double Value)[] SizesOf(IndexContent content)
+    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
     {
-        var postingBytes = PostingLists.BytesOf(content.TermCount, content.TermBytes, content.PostingCount);
-        var vectorBytes = content.Definition.Fields.Where(static field => field.Vector is not null).Sum(field => content[field].Bytes);
-        return
-        [
-            ("inverted_sz_mb", postingBytes / Megabyte), ("vector_index_sz_mb", vectorBytes / Megabyte),
-            ("total_inverted_index_blocks", 0), ("offset_vectors_sz_mb", 0), ("doc_table_size_mb", content.Documents.Bytes / Megabyte),
-            ("sortable_values_size_mb", 0), ("key_table_size_mb", content[IndexTree.Ids].Bytes / Megabyte),
-            ("records_per_doc_avg", (double)content.PostingCount / Math.Max(1, content.Documents.Count)),
-            ("bytes_per_record_avg", (double)postingBytes / Math.Max(1, content.PostingCount)),
-            ("offsets_per_term_avg", 0), ("offset_bits_per_record_avg", 0),
-        ];
+        Write(x.Reply, index, IndexFigures.Sum(parts));
+        return null;
     }
+
+    private static void Write(ReplyWriter reply, ListedIndex index, IndexFigures figures)
+    {
+        (string Name, long Value)[] counts =
+        [
+            ("num_docs", figures[Figure.Documents]), ("max_doc_id", figures[Figure.Documents]), ("num_terms", figures[Figure.Terms]),
+            ("num_records", figures[Figure.Postings]),
+        ];
+        var (definition, sizes) = (index.Index.Definition, SizesOf(figures));
+        foreach (var isResp3 in reply.PerProtocol())
+        {
+            reply.Map(DefinitionReply.MembersOf(definition) + counts.Length + sizes.Length + OtherMembers);
+            DefinitionReply.Write(reply, index.Name, definition, isResp3);
+            foreach (var (name, count) in counts) reply.Field(name, count);
+            foreach (var (name, size) in sizes) WriteFigure(reply, name, size);
+            reply.Field("hash_indexing_failures", figures[Figure.Failures]);
+            reply.Field("indexing", Math.Min(1, figures[Figure.Builds]));
+            WriteFigure(reply, "percent_indexed", figures.Progress);
+
+            // An index has no garbage to collect. Cursors belong to one server, so a reply in the log cannot count them.
+            WriteEmptyMap(reply, "gc_stats"u8);
+            WriteEmptyMap(reply, "cursor_stats"u8);
+            DefinitionReply.WriteStopWords(reply, definition);
+            WriteFigure(reply, "total_index_memory_sz_mb", figures[Figure.MemoryBytes] / Megabyte);
+            WriteFailures(reply, figures);
+        }
+    }
+
+    /// <summary>The figures about structures that only Redis has, such as the offsets of words, are 0.</summary>
+    private static (string Name, double Value)[] SizesOf(IndexFigures figures) =>
+    [
+        ("inverted_sz_mb", figures[Figure.PostingBytes] / Megabyte), ("vector_index_sz_mb", figures[Figure.VectorBytes] / Megabyte),
+        ("total_inverted_index_blocks", 0), ("offset_vectors_sz_mb", 0), ("doc_table_size_mb", figures[Figure.RecordBytes] / Megabyte),
+        ("sortable_values_size_mb", 0), ("key_table_size_mb", figures[Figure.IdBytes] / Megabyte),
+        ("records_per_doc_avg", (double)figures[Figure.Postings] / Math.Max(1, figures[Figure.Records])),
+        ("bytes_per_record_avg", (double)figures[Figure.PostingBytes] / Math.Max(1, figures[Figure.Postings])),
+        ("offsets_per_term_avg", 0), ("offset_bits_per_record_avg", 0),
+    ];
 
     private static void WriteFigure(ReplyWriter reply, string name, double value)
     {
@@ -124,16 +161,15 @@ internal sealed class FtInfo() : IndexRead(649, "FT.INFO index", "Returns the de
         reply.Map(0);
     }
 
-    private static void WriteFailures(ReplyWriter reply, Tree failures, bool lacksMemory)
+    private static void WriteFailures(ReplyWriter reply, IndexFigures figures)
     {
         reply.Bulk("Index Errors"u8);
         reply.Map(4);
-        reply.Field("indexing failures", failures.Count);
-        var first = failures.First;
+        reply.Field("indexing failures", figures[Figure.Failures]);
         reply.Bulk("last indexing error"u8);
-        reply.Bulk(first.IsFound ? first.Value : "N/A"u8);
+        reply.Bulk(figures.Failure is var (_, reason) ? reason : "N/A"u8);
         reply.Bulk("last indexing error key"u8);
-        reply.Bulk(first.IsFound ? NameTree.At(first) : "N/A"u8);
-        reply.Field("background indexing status", lacksMemory ? "OOM failure" : "OK");
+        reply.Bulk(figures.Failure is var (key, _) ? key : "N/A"u8);
+        reply.Field("background indexing status", figures[Figure.BuildsWithoutMemory] > 0 ? "OOM failure" : "OK");
     }
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Search;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;
 
@@ -44,22 +45,18 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
-        var isAllowed = x.Shard is null || WorksInShard(x.Count);
-        var error = isAllowed ? Execute(ref x, budget) : "ERR search indexes are not supported in a deployment of shards";
+        var error = Execute(ref x, budget);
         if (x.IsInLog) budget.ForgetCause();
         return error;
     }
-
-    /// <summary>A store keeps its indexes when it becomes a shard, so they can still be listed and dropped.</summary>
-    protected virtual bool WorksInShard(int arguments) => false;
 
     /// <inheritdoc cref="Run(ref Execution, WorkBudget)"/>
     protected abstract string? Execute(ref Execution x, WorkBudget budget);
 }
 
 /// <summary>A read of the index that its first argument names.</summary>
-internal abstract class IndexRead(int code, string line, string summary)
-    : SearchCommand(code, line, summary, CommandFlags.ReadOnly, KeySpec.WholeStore)
+internal abstract class IndexRead(int code, string line, string summary, CommandFlags flags = CommandFlags.None)
+    : SearchCommand(code, line, summary, CommandFlags.ReadOnly | flags, KeySpec.WholeStore)
 {
     /// <summary>Returns the error for an index that is being built.</summary>
     /// <param name="code">Clients repeat a request after LOADING, which a script that has already written must not invite.</param>
@@ -72,7 +69,7 @@ internal abstract class IndexRead(int code, string line, string summary)
     /// <summary>Returns true if the command has to wait until the index has caught up.</summary>
     public virtual bool MustWaitFor(IndexSnapshot index) => index.IsBehind;
 
-    protected sealed override string? Execute(ref Execution x, WorkBudget budget)
+    protected override string? Execute(ref Execution x, WorkBudget budget)
     {
         if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
 
@@ -95,12 +92,17 @@ internal abstract class IndexRead(int code, string line, string summary)
 }
 
 /// <summary>A read that needs all documents of its index. It never answers from a part of them.</summary>
-internal abstract class IndexQuery(int code, string line, string summary) : IndexRead(code, line, summary)
+internal abstract class IndexQuery(int code, string line, string summary) : ShardedRead(code, line, summary)
 {
+    public sealed override string? WritePart(in Execution x, RequestArguments arguments, IndexSnapshot index, PartWriter part) =>
+        WritePart(arguments, new IndexReader(index, part.Budget) { Slots = part.Slots, Graphs = x.Read.Inputs.Graphs }, part);
+
     protected sealed override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget) =>
         index.IsTooLarge ? MemoryError(x[1])
         : index.IsBehind ? BuildingError(x[1])
         : Read(ref x, new IndexReader(index, budget) { Graphs = x.Read.Inputs.Graphs });
 
     protected abstract string? Read(ref Execution x, IndexReader reader);
+
+    protected abstract string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part);
 }

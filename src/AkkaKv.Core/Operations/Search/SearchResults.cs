@@ -1,12 +1,12 @@
 using System.Globalization;
 using System.Text;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.Search.Aggregation;
 using AkkaKv.Core.State;
-using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;
 
-/// <summary>Resolves the names in SORTBY and RETURN, and writes the reply of FT.SEARCH.</summary>
+/// <summary>Resolves the names in SORTBY and RETURN, and takes the rows of FT.SEARCH from the documents.</summary>
 internal sealed class SearchResults
 {
     private const int RowBytes = 128;
@@ -54,35 +54,27 @@ internal sealed class SearchResults
     public static byte[] Format(double number) => Encoding.ASCII.GetBytes(
         double.IsInfinity(number) ? (number > 0 ? "inf" : "-inf") : number.ToString("g12", CultureInfo.InvariantCulture));
 
-    /// <param name="scores">May be null without WITHSCORES.</param>
-    public void Write(ReplyWriter reply, int total, IEnumerable<Hit> hits, Scores? scores)
+    /// <summary>Sorts the documents that match, and returns a range of them.</summary>
+    /// <param name="distances">Null unless the rows need their <see cref="SearchRow.Distance"/>.</param>
+    public List<SearchRow> RowsOf(List<long> ids, RowRange range, VectorDistances? distances = null)
     {
-        var rows = hits.TakeWhile(_ => _reader.Budget.Allocate(RowBytes)).Select(hit => RowOf(hit, scores?.Of(hit.Id) ?? 0)).ToList();
-        if (_reader.Budget.IsExhausted) return;
-        foreach (var isResp3 in reply.PerProtocol())
+        var first = (int)Math.Min(range.Offset, ids.Count);
+        var count = Math.Min(range.Count, ids.Count - first);
+        var isRanked = SortKey is null && Scores.MayDiffer(_reader.Definition, _filter);
+        var scores = count > 0 && (isRanked || _options.WithScores) ? new Scores(_reader, _filter, ids, _options.Query) : null;
+        var ranking = isRanked ? new Ranking(scores, isDescending: true) : new Ranking(SortKey, _options.IsDescending);
+        var rows = new List<SearchRow>();
+        foreach (var hit in ranking.Top(_reader, ids, count == 0 ? 0 : first + count).Skip(first))
         {
-            if (isResp3) WriteResp3(reply, total, rows);
-            else WriteResp2(reply, total, rows);
+            if (!_reader.Budget.Allocate(RowBytes)) break;
+            rows.Add(RowOf(hit, scores?.Of(hit.Id) ?? 0) with { Distance = distances?.Of(_reader, hit.Id, isCharged: true) ?? 0 });
         }
+
+        return rows;
     }
 
     private static VectorDistances? DistancesNamed(Query query, byte[] name) =>
         query.Distances.FirstOrDefault(one => name.AsSpan().SequenceEqual(one.Name));
-
-    private static void WriteValue(ReplyWriter reply, ReadOnlyMemory<byte>? value)
-    {
-        if (value is { } bytes) reply.Bulk(bytes.Span);
-        else reply.Null();
-    }
-
-    private static void WriteFields(ReplyWriter reply, List<NamedValue> fields)
-    {
-        foreach (var (name, value) in fields)
-        {
-            reply.Bulk(name.Span);
-            WriteValue(reply, value);
-        }
-    }
 
     /// <summary>Returns null for a name that can be in no document. Like Redis, the reply then leaves it out.</summary>
     private DocumentPath? PathOf(byte[] identifier)
@@ -93,7 +85,7 @@ internal sealed class SearchResults
         return isPossible && DocumentPath.Parse(identifier, definition.KeyType, _reader.Budget, out var path) is null ? path : null;
     }
 
-    private Row RowOf(Hit hit, double score)
+    private SearchRow RowOf(Hit hit, double score)
     {
         var (budget, listsMatches, fields) = (_reader.Budget, _options.Query.Dialect >= 3, new List<NamedValue>());
         CollectionItem? document = null;
@@ -123,7 +115,12 @@ internal sealed class SearchResults
         if (_options.WithPayloads && payloadField is not null)
             DocumentParts.TryGet(document ?? _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
         budget.Allocate(hit.Key.Length);
-        return new Row(hit, score, payload, fields);
+        return new SearchRow(hit.Key.ToArray(), new DocumentRecord(hit.Record.Span).Version, hit.Value, fields)
+        {
+            Score = score,
+            Payload = payload,
+            SortKey = _options.WithSortKeys ? SortKeyOf(hit) : null,
+        };
     }
 
     /// <summary>Applies HIGHLIGHT and SUMMARIZE to the value at a path, if they cover a field with that path.</summary>
@@ -147,53 +144,4 @@ internal sealed class SearchResults
             || (_sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable) && _options.Returned is null);
         return (byte[])[(byte)(isString ? '$' : '#'), .. value.Text ?? Format(value.Number)];
     }
-
-    private void WriteResp2(ReplyWriter reply, int total, List<Row> rows)
-    {
-        var perRow = 1 + (_options.WithScores ? 1 : 0) + (_options.WithPayloads ? 1 : 0) + (_options.WithSortKeys ? 1 : 0)
-            + (_options.HasContent ? 1 : 0);
-        ResultEnvelope.BeginResp2(reply, total, perRow * rows.Count);
-        foreach (var (hit, score, payload, fields) in rows)
-        {
-            reply.Bulk(hit.Key);
-            if (_options.WithScores) reply.Double(score);
-            if (_options.WithPayloads) WriteValue(reply, payload);
-            if (_options.WithSortKeys) WriteValue(reply, SortKeyOf(hit));
-            if (_options.HasContent) reply.Array(2 * fields.Count);
-            WriteFields(reply, fields);
-        }
-    }
-
-    private void WriteResp3(ReplyWriter reply, int total, List<Row> rows)
-    {
-        ResultEnvelope.BeginResp3(reply, rows.Count);
-        foreach (var row in rows) WriteResp3(reply, row);
-        ResultEnvelope.EndResp3(reply, total);
-    }
-
-    private void WriteResp3(ReplyWriter reply, Row row)
-    {
-        List<NamedValue> members = [new("id"u8.ToArray(), row.Hit.Key.ToArray())];
-        if (_options.WithPayloads) members.Add(new("payload"u8.ToArray(), row.Payload));
-        if (_options.WithSortKeys) members.Add(new("sortkey"u8.ToArray(), SortKeyOf(row.Hit)));
-        reply.Map(members.Count + (_options.WithScores ? 1 : 0) + (_options.HasContent ? 2 : 1));
-        WriteFields(reply, members);
-        if (_options.WithScores)
-        {
-            reply.Bulk("score"u8);
-            reply.Double(row.Score);
-        }
-
-        if (_options.HasContent)
-        {
-            reply.Bulk("extra_attributes"u8);
-            reply.Map(row.Fields.Count);
-            WriteFields(reply, row.Fields);
-        }
-
-        reply.Bulk("values"u8);
-        reply.Array(0);
-    }
-
-    private readonly record struct Row(Hit Hit, double Score, ReadOnlyMemory<byte>? Payload, List<NamedValue> Fields);
 }

@@ -8,7 +8,7 @@ internal sealed class FlushAll() : FlushOperation(56, "FLUSHALL [ASYNC|SYNC]", "
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Log.Databases.Clear());
-        x.DropIndexes();
+        x.FlushIndexes();
         x.Log.Databases.NotifyAll();
         x.Reply.Ok();
     }
@@ -19,7 +19,7 @@ internal sealed class FlushDb() : FlushOperation(57, "FLUSHDB [ASYNC|SYNC]", "Re
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(x.Keyspace.Clear());
-        if (x.Database == 0) x.DropIndexes();
+        if (x.Database == 0) x.FlushIndexes();
         x.Log.Databases.Notifier.AddAll(x.Database);
         x.Reply.Ok();
     }

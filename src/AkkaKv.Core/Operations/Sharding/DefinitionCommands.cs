@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State.Collections;
 
@@ -12,6 +13,18 @@ internal sealed class ShardVersion() : ShardOperation(
     private protected override string? Run(ref Execution x, ShardState shard)
     {
         x.Reply.Integer(shard.Definitions.Version);
+        return null;
+    }
+}
+
+/// <summary>A shard below level 6 refuses this command, as it does the definitions of search indexes.</summary>
+internal sealed class ShardLevel() : ShardOperation(653, "LEVEL", "Returns the feature level of this shard.", CommandFlags.Composed)
+{
+    public override int Level => FeatureLevel.V6;
+
+    private protected override string? Run(ref Execution x, ShardState shard)
+    {
+        x.Reply.Integer(x.Rules.Level);
         return null;
     }
 }
@@ -99,6 +112,7 @@ internal sealed class ShardDefine() : ShardOperation(
         foreach (var part in parts.Where(static part => part.Kind is DefinitionKind.Library or DefinitionKind.LibraryRemoval))
             Libraries.Remove(ref x, Encoding.UTF8.GetString(part.Name.Span));
         foreach (var part in parts) Apply(ref x, part);
+        ApplyIndexes(ref x, parts, isComplete: basis == 0);
         x.Budget.ChargeBytes(offered.Bytes);
         x.SetScriptTable(DefinitionTables.Offered, default);
         x.Log.Shard = shard with { Definitions = held with { Version = version, FlushedAt = flushedAt } };
@@ -130,6 +144,26 @@ internal sealed class ShardDefine() : ShardOperation(
                 ScriptLimit.Set(ref x, isLong: !part.Value.IsEmpty);
                 break;
         }
+    }
+
+    /// <summary>An index that stays as it is keeps its entry, and so is not built again.</summary>
+    /// <param name="isComplete">True if the parts list all indexes.</param>
+    private static void ApplyIndexes(ref Execution x, List<DefinitionPart> parts, bool isComplete)
+    {
+        var old = x.GetIndexes();
+        var changes = parts.FindAll(static part => part.Kind is DefinitionKind.Index or DefinitionKind.IndexRemoval);
+        if (changes.Count == 0 && (!isComplete || old.IsEmpty)) return;
+        var table = isComplete ? default : old;
+        foreach (var (kind, name, value) in changes)
+        {
+            var own = old.Find(name.Span);
+            var entry = value.Span;
+            if (kind == DefinitionKind.IndexRemoval) table = own.IsFound ? table.Remove(name.Span) : table;
+            else if (own.IsFound && new IndexEntry(own.Value).DefinesSame(new IndexEntry(entry))) table = table.Put(name.Span, own.Value);
+            else table = table.Put(name.Span, new IndexEntry(entry) is { IsAlias: false } index ? x.NewIndexEntry(index.Content) : entry);
+        }
+
+        x.SetIndexes(table);
     }
 
     private static void RemoveScript(ref Execution x, ReadOnlySpan<byte> table, scoped ReadOnlySpan<byte> name)

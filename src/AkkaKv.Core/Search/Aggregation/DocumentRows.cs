@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Search.Aggregation;
 
 /// <summary>Turns the documents of a query into rows. A document is loaded only for a value that the index does not have.</summary>
 /// <param name="listsMatches">True to show all matches of a JSON path, as from dialect 3 on.</param>
-internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool listsMatches)
+internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, bool listsMatches)
 {
     private const int ValueCost = 3;
 
@@ -20,21 +20,23 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     /// <summary>The columns that may have the index's lower-case form of a field of a hash.</summary>
     private readonly List<byte[]> _folded = [];
 
+    private IndexReader? _reader;
     private CollectionItem? _document;
     private bool _hasAllFields;
     private int _fieldsMax;
 
     public Columns Columns { get; } = new(run);
 
-    private bool IsJson => reader.Definition.KeyType == ItemType.Json;
+    private bool IsJson => definition.KeyType == ItemType.Json;
 
     /// <summary>Adds a number that the query computes, such as a distance.</summary>
-    public void Add(byte[] name, ISortKey key)
+    /// <param name="key">Null if the rows are not read here, but come from the shards.</param>
+    public void Add(byte[] name, ISortKey? key)
     {
         if (FindField(name) is not null) run.Fail($"Property `{Errors.Quote(name)}` already exists in schema");
         var column = Columns.Add(name);
         _sources[column] = _computed[column] = hit =>
-            run.Budget.Visit(IndexReader.SeekCost) && key.ValueOf(reader, hit.Id, new DocumentRecord(hit.Record.Span)) is { } value
+            run.Budget.Visit(IndexReader.SeekCost) && key!.ValueOf(_reader!, hit.Id, new DocumentRecord(hit.Record.Span)) is { } value
                 ? Value.Of(value.Number)
                 : default;
     }
@@ -70,8 +72,9 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     }
 
     /// <summary>Returns the rows, in one array that is filled again and again.</summary>
-    public IEnumerable<Value[]> Read(IEnumerable<Hit> hits)
+    public IEnumerable<Value[]> Read(IndexReader reader, IEnumerable<Hit> hits)
     {
+        _reader = reader;
         var (row, sources) = (new Value[Columns.Count], _sources.ToArray());
         foreach (var hit in hits)
         {
@@ -86,14 +89,14 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     private static bool IsKey(byte[] name) => name.AsSpan().SequenceEqual(DocumentProperties.KeyName);
 
     private IndexField? FindField(byte[] name) =>
-        run.Budget.Visit(reader.Definition.Fields.Count) ? reader.Definition.FindField(name) : null;
+        run.Budget.Visit(definition.Fields.Count) ? definition.FindField(name) : null;
 
     /// <summary>As in Redis, a name that can be in no document is not an error.</summary>
     private Func<Hit, Value> SourceOf(byte[] identifier)
     {
         if (IsKey(identifier)) return hit => run.NewText(hit.Key);
         if (IsJson && identifier is not [(byte)'$', ..]) return static _ => default;
-        run.Fail(DocumentPath.Parse(identifier, reader.Definition.KeyType, run.Budget, out var path));
+        run.Fail(DocumentPath.Parse(identifier, definition.KeyType, run.Budget, out var path));
         return hit => Get(hit, path);
     }
 
@@ -117,12 +120,12 @@ internal sealed class DocumentRows(IndexReader reader, PipelineRun run, bool lis
     }
 
     private Value Get(Hit hit, DocumentPath path) =>
-        DocumentProperties.ValueOf(_document ??= reader.Load(hit.Key), path, listsMatches, run);
+        DocumentProperties.ValueOf(_document ??= _reader!.Load(hit.Key), path, listsMatches, run);
 
     private Value AllFieldsOf(Hit hit)
     {
         var fields = new List<NamedValue>();
-        DocumentParts.AddAll(_document ??= reader.Load(hit.Key), listsMatches: false, run.Budget, fields);
+        DocumentParts.AddAll(_document ??= _reader!.Load(hit.Key), listsMatches: false, run.Budget, fields);
 
         // Most rows are dropped before the next is made. A step that keeps one pays for its fields again.
         var added = Math.Max(0, fields.Count - _fieldsMax);

@@ -26,6 +26,9 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
 
     private bool IsGrouped => Columns != documents.Columns;
 
+    /// <summary>The first steps, which look at one row at a time.</summary>
+    private List<IStep> RowSteps => [.. _steps.TakeWhile(static step => step is ApplyStep or FilterStep)];
+
     public int? FindProperty(ReadOnlySpan<byte> name) =>
         Columns.Find(name) ?? (IsGrouped ? null : documents.TryAdd(name.ToArray(), mayLoad: false));
 
@@ -82,15 +85,31 @@ internal sealed class Pipeline(DocumentRows documents, QueryOptions options, Pip
 
     /// <summary>Passes rows through all steps.</summary>
     /// <param name="isPaged">True if the client reads the result through a cursor, and so wants all sorted rows.</param>
-    public IEnumerable<Value[]> Transform(IEnumerable<Value[]> rows, bool isPaged)
+    /// <param name="areParts">True if the rows come from <see cref="TransformPart"/>.</param>
+    public IEnumerable<Value[]> Transform(IEnumerable<Value[]> rows, bool isPaged, bool areParts = false)
     {
-        for (var i = 0; i < _steps.Count; i++)
+        for (var i = areParts ? RowSteps.Count : 0; i < _steps.Count; i++)
         {
             if (_steps[i] is SortStep sort) Bound(sort, _steps[(i + 1)..], isPaged);
             rows = _steps[i].Transform(rows, run);
         }
 
         return rows;
+    }
+
+    /// <summary>
+    /// Passes one shard's rows through the first steps, which need no other rows. If a SORTBY or LIMIT follows, it then drops the rows that
+    /// this would drop among all.
+    /// </summary>
+    public IEnumerable<Value[]> TransformPart(IEnumerable<Value[]> rows, bool isPaged)
+    {
+        var steps = RowSteps;
+        var next = _steps.ElementAtOrDefault(steps.Count);
+        if (next is SortStep sort) Bound(sort, _steps[(steps.Count + 1)..], isPaged);
+        if (next is SortStep { CountMax: not null }) steps.Add(next);
+        if (next is LimitStep { Range.End: var end })
+            steps.Add(new LimitStep(new RowRange(0, end), readsAll: steps.Exists(static step => step is FilterStep)));
+        return steps.Aggregate(rows, (input, step) => step.Transform(input, run));
     }
 
     /// <summary>Lets a sort keep only the rows that the later steps use.</summary>

@@ -33,6 +33,9 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
 
     public bool IsValid => _bytes.Length >= HeaderBytes && (IsAlias || (_bytes[0] == Index && DefinitionCodec.Decode(Content) is not null));
 
+    /// <summary>The entry without the numbers, which belong to one log.</summary>
+    public byte[] Shared => IsAlias ? OfAlias(Content) : OfIndex(Content, LogIndex.Zero, NoCeiling);
+
     public static byte[] OfAlias(ReadOnlySpan<byte> index) => [Alias, .. new byte[HeaderBytes - 1], .. index];
 
     public static byte[] OfIndex(ReadOnlySpan<byte> definition, LogIndex buildingSince, long ceiling)
@@ -42,6 +45,9 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
         BinaryPrimitives.WriteInt64LittleEndian(entry.AsSpan(CeilingAt), ceiling);
         return entry;
     }
+
+    /// <summary>Returns true if two entries differ at most in their numbers.</summary>
+    public bool DefinesSame(IndexEntry other) => IsAlias == other.IsAlias && Content.SequenceEqual(other.Content);
 
     /// <summary>Returns the most memory of the index with which a query in the log may use it.</summary>
     public long BytesMaxBeside(long dataBytes) => Ceiling <= NoCeiling ? Limits.OrdinaryMemoryBytesMax : Ceiling - dataBytes;

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
@@ -36,10 +37,16 @@ internal static class IndexTable
             ? entry.IsAlias ? table.Find(entry.Content) is { IsFound: true, Value: [IndexEntry.Index, ..] } index ? index : default : cursor
             : default;
 
-    /// <summary>Drops all indexes and aliases, as a flush of database 0 does.</summary>
-    public static void DropIndexes(this scoped ref Execution x)
+    /// <summary>Returns true if a name and an entry from a backup or from another shard may be stored.</summary>
+    public static bool IsValidEntry(ReadOnlySpan<byte> name, ReadOnlySpan<byte> entry) =>
+        name.Length <= NameBytesMax && entry.Length <= 2 * SchemaParser.BytesMax
+        && new IndexEntry(entry) is { IsValid: true, Content.Length: <= SchemaParser.BytesMax };
+
+    /// <summary>Follows a flush of database 0, which drops all indexes and aliases. A shard keeps them, as the other shards do.</summary>
+    public static void FlushIndexes(this scoped ref Execution x)
     {
-        if (!x.GetIndexes().IsEmpty) x.SetIndexes(default);
+        if (x.Log.Shard is not null) x.RebuildIndexes();
+        else if (!x.GetIndexes().IsEmpty) x.SetIndexes(default);
     }
 
     /// <summary>Records that all indexes must be built again, because database 0 has other contents.</summary>

@@ -23,6 +23,9 @@ internal sealed record IndexRules
     /// <summary>A query outside the log leaves out the keys and fields that have expired.</summary>
     public bool HidesExpired { get; init; } = true;
 
+    /// <summary>A shard's part of a query leaves out the documents of the slots that it does not name (rule S8).</summary>
+    public bool HidesOtherSlots { get; init; } = true;
+
     /// <summary>A query outside the log returns documents as they were when it began.</summary>
     public bool ReadsSuperseded { get; init; } = true;
 }

@@ -1,7 +1,9 @@
 using System.Buffers.Binary;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -34,6 +36,9 @@ internal sealed class IndexReader
     /// <summary>The ids of the documents that have expired, in ascending order.</summary>
     private readonly List<long> _expired = [];
 
+    /// <summary>Finds the keys of documents for <see cref="Slots"/>.</summary>
+    private IdCursor? _records;
+
     public IndexReader(IndexSnapshot snapshot, WorkBudget budget)
     {
         (_snapshot, Budget, Content) = (snapshot, budget, snapshot.Content!);
@@ -55,7 +60,10 @@ internal sealed class IndexReader
 
     public KeyComparer Comparer => _snapshot.Listed!.Index.Comparer;
 
-    /// <summary>The number of documents, without the expired ones.</summary>
+    /// <summary>In a shard's part of a query, the documents of other hash slots count as expired (rule S8). Null for all slots.</summary>
+    public SlotSet? Slots { get; init; }
+
+    /// <summary>The number of documents, without the expired ones, in all slots.</summary>
     public long DocumentCount => Content.Documents.Count - _expired.Count;
 
     /// <summary>Returns the cost of visiting some elements of a tree in ascending order, by scanning it or by seeking each.</summary>
@@ -69,9 +77,14 @@ internal sealed class IndexReader
         return isAffordable ? WithoutExpired(query.Filter(this, null)) : [];
     }
 
-    public bool IsExpired(long id) => _expired.BinarySearch(id) >= 0;
+    public bool IsExpired(long id) => _expired.BinarySearch(id) >= 0 || (Slots is not null && !IsInSlots(id));
 
-    public List<long> WithoutExpired(List<long> ids) => _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);
+    public List<long> WithoutExpired(List<long> ids)
+    {
+        var live = _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);
+        if (Slots is null) return live;
+        return Budget.Visit(CostOfVisiting(live.Count, Content.Documents.Count)) ? live.FindAll(IsInSlots) : [];
+    }
 
     /// <summary>Returns the ids of all documents, including the expired ones.</summary>
     public List<long> AllIds()
@@ -90,6 +103,14 @@ internal sealed class IndexReader
         var document = _snapshot.Load(key);
         Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, Page.OnlyPageBytesMax) / Limits.ElementBytes));
         return (CollectionItem)document.AsOf(_snapshot.ExpiryTime)!;
+    }
+
+    private bool IsInSlots(long id)
+    {
+        var records = _records ?? new IdCursor(Content.Documents);
+        var key = records.TryFind(id) ? new DocumentRecord(records.Value.Span).Key : [];
+        _records = records;
+        return Budget.Scan(key.Length) && Slots!.Contains(HashSlot.Of(key));
     }
 
     /// <summary>Counts the elements that are due, in a tree whose keys begin with a time.</summary>

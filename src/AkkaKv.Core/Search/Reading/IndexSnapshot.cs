@@ -1,3 +1,4 @@
+using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Search;
@@ -26,6 +27,9 @@ internal sealed class IndexSnapshot : IDisposable
     /// <summary>True if a command in the log is <see cref="IsBehind"/> because the index is too large for the servers.</summary>
     public bool IsTooLarge { get; private init; }
 
+    /// <summary>The state of the shard when the index was opened outside the log; otherwise null.</summary>
+    public ShardState? Shard { get; private init; }
+
     /// <summary>Keys and fields whose expiry is at or before this time are gone, although the index may still have them.</summary>
     public long ExpiryTime { get; }
 
@@ -39,6 +43,7 @@ internal sealed class IndexSnapshot : IDisposable
         {
             Content = version?.Content,
             IsBehind = listed is null ? !isPublished : version is null,
+            Shard = state.Shard,
             _entered = version,
             _superseded = state.Indexes.Rules.ReadsSuperseded ? version?.Superseded : null,
         };

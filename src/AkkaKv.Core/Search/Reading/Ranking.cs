@@ -61,10 +61,13 @@ internal sealed class Ranking(ISortKey? key, bool isDescending) : IComparer<Hit>
     public static long BytesToSort(Hit hit, int others) =>
         ((long)hit.Key.Length + (hit.Value?.Text?.Length ?? 0)) * (1 + BitOperations.Log2((uint)others));
 
+    public static int Compare(SortValue? left, SortValue? right, bool isDescending) =>
+        left is not { } one || right is not { } other ? (left is null).CompareTo(right is null)
+        : (isDescending ? -1 : 1) * (one.Text is null ? one.Number.CompareTo(other.Number) : one.Text.SequenceCompareTo(other.Text));
+
     public int Compare(Hit left, Hit right)
     {
-        var order = left.Value is not { } one || right.Value is not { } other ? (left.Value is null).CompareTo(right.Value is null)
-            : (isDescending ? -1 : 1) * (one.Text is null ? one.Number.CompareTo(other.Number) : one.Text.SequenceCompareTo(other.Text));
+        var order = Compare(left.Value, right.Value, isDescending);
         if (order != 0) return order;
         var first = new DocumentRecord(left.Record.Span);
         var second = new DocumentRecord(right.Record.Span);

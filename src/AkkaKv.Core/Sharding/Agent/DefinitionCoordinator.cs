@@ -1,6 +1,7 @@
 using System.Text;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Resp;
 using static AkkaKv.Core.Operations.Sharding.ShardOperation;
@@ -8,8 +9,8 @@ using static AkkaKv.Core.Operations.Sharding.ShardOperation;
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
-/// Submits the changes of users, functions and scripts that one server's clients request to shard 0, and waits until every shard has
-/// logged them (rule S6). The agent of shard 0 delivers them, whether or not a client waits. Used by one thread at a time.
+/// Submits the changes of users, functions, scripts and indexes that one server's clients request to shard 0, and waits until every shard
+/// has logged them (rule S6). The agent of shard 0 delivers them, whether or not a client waits. Used by one thread at a time.
 /// </summary>
 /// <param name="timeout">The time that each step of a change may take.</param>
 internal sealed class DefinitionCoordinator(TimeSpan timeout)
@@ -78,23 +79,39 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
     private IEnumerable<Suspension> Change(OwnedRequest request, Action<RespValue?> onDone)
     {
         // A call without a reply may still take effect. Only a change that was never sent is known to have none.
-        yield return Call(0, Request<ShardVersion>(), _now + timeout, out var probe);
-        if (probe.Reply is null)
+        var createsIndex = DefinitionChanges.FindIndexChange(OperationTable.Find(request.Arguments), request.Arguments) is FtCreate;
+        yield return Call(0, createsIndex ? Request<ShardRecipients>() : Request<ShardVersion>(), _now + timeout, out var probe);
+        var refusals = new SortedList<int, string>();
+        if (probe.Reply is null) refusals[0] = NotExecutedError;
+        else if (createsIndex && probe.Reply.IsError) refusals[0] = probe.Reply.Text;
+        var checks = (probe.Reply?.Items ?? []).Skip(1).Select(id => Start(RequireIndexes((int)id.Integer, refusals))).ToList();
+        while (!checks.TrueForAll(static check => check.HasEnded)) yield return Suspension.Idle;
+        if (refusals.Count > 0)
         {
-            onDone(Error(NotExecutedError));
+            onDone(Error(refusals.Values[0]));
             yield break;
         }
 
+        // A client that is told that its index exists goes on to query it.
         yield return Call(0, request, _now + (2 * timeout), out var change);
         var (reply, missing) = (change.Reply ?? Error(UncertainError), new List<int>());
-        if (!reply.IsError)
+        if (!reply.IsError || (createsIndex && change.Reply is not null))
         {
             foreach (var wait in AwaitShards(timeout, skipsLate: false, missing)) yield return wait;
         }
 
-        onDone(missing.Count == 0
+        onDone(missing.Count == 0 || reply.IsError
             ? reply
             : Error($"{AcceptedPrefix}, but shard {missing.Min()} has not confirmed it in time; it will reach all shards later"));
+    }
+
+    /// <summary>A shard below feature level 6 would refuse every version with an index, and so miss all later changes of users.</summary>
+    private IEnumerable<Suspension> RequireIndexes(int shard, SortedList<int, string> refusals)
+    {
+        yield return Call(shard, Request<ShardLevel>(), _now + timeout, out var call);
+        if (call.Reply is null) refusals[shard] = $"NOREPLICAS shard {shard} cannot be reached; no index was created";
+        else if (call.Reply.IsError && !call.Reply.Text.StartsWith("ERR ", StringComparison.Ordinal)) refusals[shard] = call.Reply.Text;
+        else if (call.Reply.IsError) refusals[shard] = $"ERR search indexes need feature level 6; upgrade all servers of shard {shard}";
     }
 
     private IEnumerable<Suspension> LoadScript(OwnedRequest request, Action<RespValue?> onDone)

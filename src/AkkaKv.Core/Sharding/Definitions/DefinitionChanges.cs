@@ -1,35 +1,52 @@
+using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Sharding;
 
-/// <summary>What the commands that change users, libraries and scripts do differently in a deployment (rule S6).</summary>
+/// <summary>What the commands that change users, libraries, scripts and indexes do differently in a deployment (rule S6).</summary>
 internal static class DefinitionChanges
 {
     /// <summary>Returns true if a request changes definitions, and so belongs into the log of shard 0.</summary>
     public static bool IsChange(CommandSpec command, RequestArguments arguments) =>
-        command.Is(CommandFlags.NoScript)
-        && (command is UsersOperation or FunctionLoad or FunctionDelete or FunctionFlush or FunctionRestore or ScriptLoad or ScriptFlush
-            || (command is ScriptLimit && arguments.Count > 2));
+        command is DefinitionCommand or UsersOperation or FunctionLoad or FunctionDelete or FunctionFlush or FunctionRestore or ScriptLoad
+            or ScriptFlush
+        || (command is ScriptLimit && arguments.Count > 2);
+
+    /// <summary>Returns the change of an index that a request for shard 0 contains; null if it has none.</summary>
+    public static DefinitionCommand? FindIndexChange(Operation? operation, RequestArguments arguments) =>
+        (operation is ScriptInContext ? ScriptEnvelope.ScriptIn(arguments).Operation : operation) as DefinitionCommand;
+
+    /// <summary>Returns the request that lets shard 0 check a user's permissions for the index that a command changes.</summary>
+    public static OwnedRequest AsUser(DefinitionCommand command, RequestArguments arguments, User user)
+    {
+        var inner = new OperationWriter();
+        inner.Write(command, arguments, Limits.ValueBytesMax);
+        var (name, permissions) = (Encoding.Latin1.GetBytes(user.Name), ScriptInContext.PermissionsOf(user));
+        return new OwnedRequest(OperationTable.Get<ScriptInContext>().Name, inner.Take(), name, permissions, ReadOnlyMemory<byte>.Empty);
+    }
 
     /// <summary>
-    /// Numbers the change that the command is about to make. Returns false after an error reply at any other shard, which sees such a
-    /// command only if it was submitted before the store joined.
+    /// Returns the error if this log may not change definitions; otherwise null. Another shard than shard 0 sees such a command only if it
+    /// was submitted before the store joined.
     /// </summary>
+    public static string? FindDefinitionRefusal(this in Execution x) => x.Log.Shard switch
+    {
+        { Id: > 0 } => "TRYAGAIN this store has joined a deployment meanwhile; the command was not executed",
+        { HasDefinitions: false } => "TRYAGAIN shard 0 is being replaced; the command was not executed",
+        _ => null,
+    };
+
+    /// <summary>Numbers the change that the command is about to make. Returns false after an error reply if it must not be made.</summary>
     public static bool TryBeginDefinitionChange(this ref Execution x, bool flushesScripts = false)
     {
-        if (x.Log.Shard is { Id: > 0 })
+        if (x.FindDefinitionRefusal() is { } refusal)
         {
-            x.Reply.Error("TRYAGAIN this store has joined a deployment meanwhile; the command was not executed");
-            return false;
-        }
-
-        if (x.Log.Shard is { HasDefinitions: false })
-        {
-            x.Reply.Error("TRYAGAIN shard 0 is being replaced; the command was not executed");
+            x.Reply.Error(refusal);
             return false;
         }
 

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
@@ -13,6 +14,7 @@ internal sealed class DefinitionSet(KeyValueState state)
     private readonly Tree _scripts = TableOf(state, ScriptTables.Loaded);
     private readonly Tree _libraries = TableOf(state, Libraries.All);
     private readonly Tree _unshared = TableOf(state, DefinitionTables.Unshared);
+    private readonly Tree _indexes = TableOf(state, IndexTable.Name);
     private readonly bool _hasLongLimit = !TableOf(state, ScriptTables.LongLimit).IsEmpty;
 
     public DefinitionState State { get; } = state.Shard!.Definitions;
@@ -39,10 +41,17 @@ internal sealed class DefinitionSet(KeyValueState state)
             yield return part;
         foreach (var part in Compare(earlier?._scripts ?? default, _scripts, DefinitionKind.Script, DefinitionKind.ScriptRemoval))
             yield return part;
+
+        // A shard below level 6 refuses these parts, and so gets no version that it would hold without its indexes.
+        foreach (var part in Compare(earlier?._indexes ?? default, _indexes, DefinitionKind.Index, DefinitionKind.IndexRemoval))
+            yield return part.Kind == DefinitionKind.Index ? part with { Value = new IndexEntry(part.Value.Span).Shared } : part;
     }
 
     private static Tree TableOf(KeyValueState state, ReadOnlySpan<byte> name) =>
         (state.Find(name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+
+    private static bool IsSame(DefinitionKind kind, ReadOnlySpan<byte> old, ReadOnlySpan<byte> next) =>
+        kind == DefinitionKind.Index ? new IndexEntry(old).DefinesSame(new IndexEntry(next)) : old.SequenceEqual(next);
 
     /// <summary>Walks two tables in their common order. Values that the trees share are equal by address, without being read.</summary>
     private static IEnumerable<DefinitionPart> Compare(Tree before, Tree after, DefinitionKind put, DefinitionKind removal)
@@ -52,7 +61,7 @@ internal sealed class DefinitionSet(KeyValueState state)
         {
             var order = !old.IsFound ? 1 : !next.IsFound ? -1 : old.Key.SequenceCompareTo(next.Key);
             if (order < 0) yield return new(removal, old.KeyMemory[NameTree.HashBytes..]);
-            else if (order > 0 || !old.Value.SequenceEqual(next.Value))
+            else if (order > 0 || !IsSame(put, old.Value, next.Value))
                 yield return new(put, next.KeyMemory[NameTree.HashBytes..], next.ValueMemory);
             if (order <= 0) old.MoveNext();
             if (order >= 0) next.MoveNext();

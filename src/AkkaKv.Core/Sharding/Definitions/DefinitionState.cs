@@ -1,8 +1,8 @@
 namespace AkkaKv.Core.Sharding;
 
 /// <summary>
-/// Numbers a shard's <em>definitions</em>: its users, function libraries, loaded scripts and script limit (rule S6). Shard 0 changes them,
-/// and every other shard holds a copy of one of its versions.
+/// Numbers a shard's <em>definitions</em>: its users, function libraries, loaded scripts, script limit and search indexes (rule S6).
+/// Shard 0 changes them, and every other shard holds a copy of one of its versions.
 /// </summary>
 /// <param name="Version">Increases with each change at shard 0. It is 0 at a new shard that has not received a copy yet.</param>
 /// <param name="FlushedAt">The version of the last SCRIPT FLUSH.</param>

@@ -8,13 +8,17 @@ internal sealed class DeploymentWriter : IDisposable
 {
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>The errors for a change of indexes whose first attempt has taken effect.</summary>
+    private static readonly string[] Repetitions =
+        ["Index already exists", "Unknown Index name", "Alias does not exist", "Duplicate field in schema"];
+
     private readonly CommandDistributor _distributor;
     private readonly ImportWarnings _warnings;
     private readonly List<FailoverConnection> _connections;
     private readonly List<ChangeWriter> _writers;
 
-    /// <summary>The connection to shard 0, which changes the functions of all shards; null outside a deployment.</summary>
-    private readonly ServerRotation? _functions;
+    /// <summary>The connection to shard 0, which changes the functions and indexes of all shards; null outside a deployment.</summary>
+    private readonly ServerRotation? _definitions;
 
     /// <param name="map">The shards, whose slots must not move.</param>
     public DeploymentWriter(DeploymentMap map, ImportWarnings warnings)
@@ -25,7 +29,7 @@ internal sealed class DeploymentWriter : IDisposable
         _connections = shards.ConvertAll(static shard => new FailoverConnection(shard.Servers));
         _writers =
             [.. shards.Zip(_connections, (shard, target) => new ChangeWriter(target, warnings, map.IsClusterMode ? shard.Slots : null))];
-        _functions = map.Directory is null
+        _definitions = map.Directory is null
             ? null
             : new ServerRotation(map.Shards[0].Servers) { ReplyTimeout = StagingClient.ReplyTimeout };
     }
@@ -35,12 +39,11 @@ internal sealed class DeploymentWriter : IDisposable
     public void Write(IReadOnlyList<List<SourceChange>> units)
     {
         var parts = _writers.ConvertAll(static _ => new List<List<SourceChange>>());
-        var functionChanges = new List<ReadOnlyMemory<byte>[]>();
+        var definitionChanges = new List<SourceChange>();
         foreach (var unit in units)
         {
-            var isFunctionChange = unit.ToLookup(change => _functions is not null && change.Command[0].Is("FUNCTION"));
-            functionChanges.AddRange(isFunctionChange[true].Select(static change => change.Command));
-            var byShard = isFunctionChange[false]
+            definitionChanges.AddRange(unit.Where(change => IsDefinition(change) || (_definitions is not null && change.DropsIndexes)));
+            var byShard = unit.Where(change => !IsDefinition(change))
                 .SelectMany(change => _distributor.Distribute(change.Command), static (change, routed) => (change.Database, routed))
                 .ToLookup(static pair => pair.routed.Shard, static pair => new SourceChange(pair.Database, pair.routed.Command));
             if (byShard.Count > 1)
@@ -49,7 +52,7 @@ internal sealed class DeploymentWriter : IDisposable
                 parts[part.Key].Add([.. part]);
         }
 
-        functionChanges.ForEach(ChangeFunctions);
+        definitionChanges.ForEach(ChangeDefinitions);
         foreach (var (writer, part) in _writers.Zip(parts))
             writer.Write(part);
     }
@@ -59,13 +62,33 @@ internal sealed class DeploymentWriter : IDisposable
     {
         _writers.ForEach(static writer => writer.RemoveMarker());
         _connections.ForEach(static connection => connection.Dispose());
-        _functions?.Dispose();
+        _definitions?.Dispose();
     }
 
-    /// <summary>A deployment refuses FUNCTION in a transaction. The command is idempotent there, so it needs no marker.</summary>
-    private void ChangeFunctions(ReadOnlyMemory<byte>[] command)
+    /// <summary>A deployment refuses these commands in a transaction. They may be repeated there, so they need no marker.</summary>
+    private bool IsDefinition(SourceChange change) =>
+        _definitions is not null && (change.Command[0].Is("FUNCTION") || SearchTranslator.Handles(Arg.Upper(change.Command[0])));
+
+    private void ChangeDefinitions(SourceChange change)
     {
-        if (_functions!.ExecuteIdempotent(RetryTimeout, command) is { IsError: true } reply && !reply.IsAcceptedChange())
-            throw new IOException($"The target refused a FUNCTION command: {reply.Text}");
+        if (change.Command is [var command, var index, _] && command.Is("FT.DROPINDEX"))
+        {
+            throw new IOException(
+                $"The source drops index {Arg.Quote(index.Span)} with its documents, which a deployment of shards cannot do.");
+        }
+
+        // The flush of a shard keeps the indexes.
+        if (!change.DropsIndexes)
+            Execute(change.Command);
+        foreach (var name in change.DropsIndexes ? _definitions!.ExecuteIdempotent(RetryTimeout, Arg.Command("FT._LIST")).Items : [])
+            Execute(Arg.Command("FT.DROPINDEX", name.Bytes));
+    }
+
+    private void Execute(ReadOnlyMemory<byte>[] command)
+    {
+        var reply = _definitions!.ExecuteIdempotent(RetryTimeout, command);
+        var isRepetition = Array.Exists(Repetitions, text => reply.Text.StartsWith(text, StringComparison.Ordinal));
+        if (reply.IsError && !reply.IsAcceptedChange() && !isRepetition)
+            throw new IOException($"The target refused a {Arg.Upper(command[0])} command: {reply.Text}");
     }
 }

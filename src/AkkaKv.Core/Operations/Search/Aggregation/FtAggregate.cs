@@ -1,5 +1,6 @@
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Aggregation;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Search;
 
@@ -13,26 +14,81 @@ internal sealed class FtAggregate() : IndexQuery(
 {
     protected override string? Read(ref Execution x, IndexReader reader)
     {
-        var options = new AggregateOptions();
-        if (options.Read(x.Arguments, reader.Definition, reader.Budget) is { } badOption) return badOption;
         var handover = x.IsInLog ? null : x.Read.Inputs.Cursor;
-        if (options.Cursor is not null && handover is null) return "ERR WITHCURSOR is not allowed in a script or transaction; use LIMIT";
-        if (QueryParser.Parse(x[2], reader.Definition, options.Query, reader.Budget, out var query) is { } badQuery) return badQuery;
+        if (Parse(x.Arguments, reader.Definition, reader.Budget, handover is not null, out var options, out var query) is { } error)
+            return error;
 
+        var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed);
+        var (documents, pipeline, hits) = Find(reader, options, query, run);
+        if (run.IsStopped) return run.Error;
+        var rows = pipeline.Transform(documents.Read(reader, hits), isPaged: options.Cursor is not null);
+        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run), options, reader.Definition, run);
+    }
+
+    /// <summary>No step may see a document before the nearest of all shards are known, so with KNN the shards run none.</summary>
+    protected override string? WritePart(RequestArguments arguments, IndexReader reader, PartWriter part)
+    {
+        if (Parse(arguments, reader.Definition, reader.Budget, mayPage: true, out var options, out var query) is { } error) return error;
+        var run = new PipelineRun(reader.Budget, reader.Comparer, randomSeed: 0);
+        var (documents, pipeline, hits) = Find(reader, options, query, run);
+        if (run.IsStopped) return run.Error;
+        var rows = PartRows.Read(documents, reader, hits);
+        PartRows.Write(query.Nearest is null ? pipeline.TransformPart(rows, options.Cursor is not null) : rows, query, run, part);
+        return run.Error;
+    }
+
+    protected override string? Merge(ref Execution x, ListedIndex index, List<PartReader> parts, WorkBudget budget)
+    {
+        var definition = index.Index.Definition;
+        if (Parse(x.Arguments, definition, budget, x.Read.Inputs.Cursor is not null, out var options, out var query) is { } error)
+            return error;
+
+        var run = new PipelineRun(budget, index.Index.Comparer, x.RandomSeed);
+        var (documents, pipeline) = Plan(definition, options, query, scores: null, run);
+        if (run.IsStopped) return run.Error;
+        var merged = PartRows.Merge(parts, documents.Columns.Count, query, run);
+        var rows = pipeline.Transform(merged, isPaged: options.Cursor is not null, areParts: query.Nearest is null);
+        return Reply(ref x, AggregateResult.Of(rows, pipeline.Columns, run), options, definition, run);
+    }
+
+    private static string? Parse(
+        RequestArguments arguments, IndexDefinition definition, WorkBudget budget, bool mayPage, out AggregateOptions options,
+        out Query query)
+    {
+        (options, query) = (new AggregateOptions(), null!);
+        if (options.Read(arguments, definition, budget) is { } badOption) return badOption;
+        if (options.Cursor is not null && !mayPage) return "ERR WITHCURSOR is not allowed in a script or transaction; use LIMIT";
+        return QueryParser.Parse(arguments[2], definition, options.Query, budget, out query);
+    }
+
+    /// <summary>Finds the documents, in the order in which they enter the pipeline.</summary>
+    private static (DocumentRows Documents, Pipeline Pipeline, IEnumerable<Hit> Hits) Find(
+        IndexReader reader, AggregateOptions options, Query query, PipelineRun run)
+    {
         var ids = query.Find(reader);
-        var run = new PipelineRun(reader.Budget, reader.Comparer, x.RandomSeed) { Total = ids.Count };
-        var documents = new DocumentRows(reader, run, listsMatches: options.Query.Dialect >= 3);
+        run.Total = ids.Count;
+        var scores = options.AddsScores ? new Scores(reader, query.Filter, ids, options.Query) : null;
+        var (documents, pipeline) = Plan(reader.Definition, options, query, scores, run);
+        return (documents, pipeline, run.IsStopped ? [] : DocumentOrder.Sort(reader, ids, query.Nearest?.Distances));
+    }
+
+    /// <summary>Resolves the steps. The columns follow from the definition and the command, so they are the same in all shards.</summary>
+    private static (DocumentRows Documents, Pipeline Pipeline) Plan(
+        IndexDefinition definition, AggregateOptions options, Query query, Scores? scores, PipelineRun run)
+    {
+        var documents = new DocumentRows(definition, run, listsMatches: options.Query.Dialect >= 3);
         foreach (var distances in query.Distances) documents.Add(distances.Name!, distances);
-        if (options.AddsScores) documents.Add("__score"u8.ToArray(), new Scores(reader, query.Filter, ids, options.Query));
+        if (options.AddsScores) documents.Add("__score"u8.ToArray(), scores);
         var pipeline = new Pipeline(documents, options.Query, run);
         foreach (var addStep in options.Steps.TakeWhile(_ => !run.IsStopped)) addStep(pipeline);
-        if (run.IsStopped) return run.Error;
+        return (documents, pipeline);
+    }
 
-        var hits = DocumentOrder.Sort(reader, ids, query.Nearest?.Distances);
-        var rows = pipeline.Transform(documents.Read(hits), isPaged: options.Cursor is not null);
-        var result = AggregateResult.Of(rows, pipeline.Columns, run);
+    private static string? Reply(
+        ref Execution x, AggregateResult result, AggregateOptions options, IndexDefinition definition, PipelineRun run)
+    {
         if (run.IsStopped) return run.Error;
-        if (options.Cursor is { } cursor) handover!.Cursor = new AggregateCursor(result, cursor, reader.Definition.Prefixes);
+        if (options.Cursor is { } cursor) x.Read.Inputs.Cursor!.Cursor = new AggregateCursor(result, cursor, definition.Prefixes);
         else result.Write(x.Reply, ..);
         return null;
     }

@@ -1,0 +1,68 @@
+using System.Security.Cryptography;
+using System.Text;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Search;
+
+/// <summary>
+/// Executes a <see cref="ShardedRead"/> for those of some slots that this shard serves (rule S8). The reply is one string, which begins
+/// with those slots. Only the server of a client sends this, after it has checked the permissions, and it never enters a log.
+/// </summary>
+internal sealed class FtPart() : IndexRead(
+    652, "FT._PART index digest slots command [argument ...]", "Returns this shard's part of the result of a query.",
+    CommandFlags.Composed | CommandFlags.Unlisted | CommandFlags.NoScript | CommandFlags.NoMulti)
+{
+    /// <summary>The error if the name stands for no index here, or for another one than at the asking server.</summary>
+    public const string Differs = "DIFFERS the shard has another definition of the index";
+
+    /// <summary>The error if the index lacks documents. The asking server waits, because only it sees its client leave.</summary>
+    public const string Behind = "BEHIND the index is being built";
+
+    private const int CommandAt = 4;
+
+    /// <param name="command">The client's command, which may name the index by an alias.</param>
+    public static OwnedRequest Request(ListedIndex index, SlotSet slots, RequestArguments command)
+    {
+        var arguments = new OwnedArguments();
+        arguments.Add("FT._PART"u8);
+        arguments.Add(command[1]);
+        arguments.Add(DigestOf(index));
+        arguments.Add(Encoding.ASCII.GetBytes(slots.ToString()));
+        for (var i = 0; i < command.Count; i++) arguments.Add(command[i]);
+        return new OwnedRequest(arguments.Arguments);
+    }
+
+    /// <summary>It waits only until a server that has just loaded its data knows its indexes.</summary>
+    public override bool MustWaitFor(IndexSnapshot index) => index is { IsBehind: true, Listed: null };
+
+    protected override string UnknownError(ReadOnlySpan<byte> name) => Differs;
+
+    protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
+    {
+        var arguments = x.Arguments.From(CommandAt);
+        if (OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
+            || SlotSet.Parse(Encoding.ASCII.GetString(x[3])) is not { } wanted)
+        {
+            return Errors.Syntax;
+        }
+
+        if (index is not { Shard: { HasDefinitions: true } shard, Listed: { } listed } || !x[2].SequenceEqual(DigestOf(listed)))
+            return Differs;
+        var (slots, indexes) = (shard.Served.Intersect(wanted), x.Read.State!.Indexes);
+        if (!slots.IsEmpty && command.MustWaitFor(index)) return indexes.LacksMemory && !listed.Index.IsBuilt ? MemoryError(x[1]) : Behind;
+
+        // The keys of arriving slots are in the staging area, which has no index.
+        var hasOthers = indexes.Rules.HidesOtherSlots && !slots.Equals(shard.Owned.Union(shard.Leftover));
+        var part = new PartWriter(budget) { Slots = hasOthers ? slots : null };
+        part.Add(Encoding.ASCII.GetBytes(slots.ToString()));
+        if (!slots.IsEmpty && command.WritePart(x, arguments, index, part) is { } error) return error;
+        if (part.IsTooLong)
+            return $"ERR the part of shard {shard.Id} in the result exceeds {PartWriter.BytesMax} bytes; select fewer documents or fields";
+        if (!budget.IsExhausted) x.Reply.Bulk(part.Written);
+        return null;
+    }
+
+    private static byte[] DigestOf(ListedIndex index) => [.. SHA256.HashData(index.Index.Encoded), .. SHA256.HashData(index.Name)];
+}
