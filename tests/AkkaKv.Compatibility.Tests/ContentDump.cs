@@ -60,7 +60,7 @@ internal static class ContentDump
 
     /// <summary>
     /// One line for each search index, with its definition, its documents and whether it has the alias NAME:alias. Earlier releases and
-    /// deployments of shards have none.
+    /// the fixtures of deployments have none.
     /// </summary>
     public static List<string> Indexes(RawClient client) => Sorted(
         from name in client.Request("FT._LIST").Items.Select(static name => name.Text)

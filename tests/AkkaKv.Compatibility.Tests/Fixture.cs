@@ -76,7 +76,7 @@ internal sealed class Fixture(string root)
         Lines.AssertEqual(File.ReadAllLines(Users), ContentDump.Users(client), "Users");
         Lines.AssertEqual(File.ReadAllLines(Functions), ContentDump.Functions(client), "Functions");
 
-        // Shards have no indexes.
+        // The fixtures of deployments have no indexes.
         var indexes = File.Exists(Indexes) ? File.ReadAllLines(Indexes) : [];
         if (indexes is []) Assert.Empty(ContentDump.Indexes(client));
         else Lines.AssertEqual(indexes, ContentDump.Indexes(client), "Indexes");

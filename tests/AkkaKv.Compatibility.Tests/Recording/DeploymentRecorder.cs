@@ -40,6 +40,7 @@ internal static class DeploymentRecorder
             one.Require("CONFIG", "SET", "maxmemory", "0");
             Run("shard", "rebalance");
             ChangeDefinitions(one);
+            if (ShardReport.Parse(one.Require("SHARD", "STATE")).Level >= FeatureLevel.V6) ChangeIndexes(one);
             AccessBothShards(zero);
             AccessBothShards(one);
 
@@ -97,6 +98,14 @@ internal static class DeploymentRecorder
         FUNCTION DELETE missing
         SCRIPT FLUSH
         SCRIPT LOAD "return 'after'"
+        """).ForEach(command => client.Require(command));
+
+    /// <summary>No index remains, because a shard that is started alone could not be queried.</summary>
+    private static void ChangeIndexes(RawClient client) => Corpus.Parse("""
+        FT.CREATE spread PREFIX 1 spread: SCHEMA n NUMERIC
+        FT.ALIASADD spread:alias spread
+        FT.ALTER spread SCHEMA ADD t TAG
+        FT.DROPINDEX spread
         """).ForEach(command => client.Require(command));
 
     /// <summary>Logs the replies that depend on the ownership of slots.</summary>

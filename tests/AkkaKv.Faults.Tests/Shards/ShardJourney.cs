@@ -58,6 +58,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
         await Task.WhenAll(StartEmptyAsync(second), StartEmptyAsync(third), PrepareAsync(first));
         var firstSlots = first.ReadSlots();
         await using var clients = await ClusterClients.StartAsync(first);
+        await using var search = new SearchingClient(first);
         using var companion = options.Companion is [] ? null : new CompanionCommand(options.Companion, first.Servers);
 
         await AddAsync(second);
@@ -82,6 +83,7 @@ internal sealed class ShardJourney(ShardJourneyOptions options, Action<string> o
 
         if (companion is not null)
             await companion.FinishAsync();
+        await search.CheckAsync(third);
         await clients.StopAndCheckAsync(Log);
         await CompareKeysAsync();
         await CheckSurvivorsAsync(first, third);

@@ -1,5 +1,6 @@
 using System.Text;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Simulation.Checks;
@@ -7,8 +8,8 @@ using AkkaKv.Simulation.Checks;
 namespace AkkaKv.Simulation.Shards;
 
 /// <summary>
-/// Checks I18: the users, functions and scripts of a shard that has joined are exactly those of one version of shard 0, and its version
-/// never decreases.
+/// Checks I18: the users, functions, scripts and indexes of a shard that has joined are exactly those of one version of shard 0, and its
+/// version never decreases.
 /// </summary>
 internal sealed class DefinitionChecks
 {
@@ -54,6 +55,9 @@ internal sealed class DefinitionChecks
                 text.Append(Convert.ToHexString(cursor.Key)).Append(Encoding.Latin1.GetString(cursor.Value)).Append(',');
         }
 
+        var indexes = (state.Peek(IndexTable.Name, Databases.ScriptDatabase) as CollectionItem)?.Elements ?? default;
+        for (var cursor = indexes.First; cursor.IsFound; cursor.MoveNext())
+            text.Append('|').Append(Convert.ToHexString([.. cursor.Key, .. new IndexEntry(cursor.Value).Shared]));
         return text.ToString();
     }
 }

@@ -12,7 +12,7 @@ internal static class DeploymentCommandLine
           shards --seed X [--mutant NAME] [--trace]       replay one schedule; NAME is the start of a mutant's name
           shards --mutants                                find the first seed that catches each mutant
           shards --messages                               count the messages per server with 1, 4 and 64 shards
-        With --module-types, the keys of a schedule are JSON documents, filters and sketches.
+        With --module-types, the keys of a schedule are JSON documents, filters and sketches. --search adds queries over all shards.
         Exit code: 0 no violation, 1 a seed failed or a mutant was not caught, 2 invalid arguments.
         """;
 
@@ -21,8 +21,8 @@ internal static class DeploymentCommandLine
         if (args is ["--mutants"]) return FindCatchingSeeds(output);
         if (args is ["--messages"]) return PrintMessageCounts(output);
         var numbers = new SortedDictionary<string, ulong>(StringComparer.Ordinal);
-        var (trace, moduleTypes, mutant) = (false, false, DeploymentMutant.None);
-        for (var rest = args; rest.Length > 0; rest = rest[(rest[0] is "--trace" or "--module-types" ? 1 : 2)..])
+        var (trace, moduleTypes, search, mutant) = (false, false, false, DeploymentMutant.None);
+        for (var rest = args; rest.Length > 0; rest = rest[(rest[0] is "--trace" or "--module-types" or "--search" ? 1 : 2)..])
         {
             switch (rest)
             {
@@ -31,6 +31,9 @@ internal static class DeploymentCommandLine
                     break;
                 case ["--module-types", ..]:
                     moduleTypes = true;
+                    break;
+                case ["--search", ..]:
+                    search = true;
                     break;
                 case ["--mutant", var name, ..] when Find(name) is { } found:
                     mutant = found;
@@ -46,6 +49,7 @@ internal static class DeploymentCommandLine
         }
 
         if (moduleTypes) mutant = mutant with { UsesModuleTypes = true };
+        if (search) mutant = mutant with { UsesSearch = true };
         return numbers.TryGetValue("--seed", out var seed) ? RunOne(seed, mutant, trace, output) : RunMany(numbers, mutant, output);
     }
 
@@ -104,7 +108,7 @@ internal static class DeploymentCommandLine
             if (DeploymentSchedules.Run(deployment) is { } failure)
             {
                 failures++;
-                output.WriteLine(DeploymentSchedules.Describe(seed, deployment.Plan, failure));
+                output.WriteLine(DeploymentSchedules.Describe(seed, deployment, failure));
             }
 
             coverage = coverage.Add(deployment);

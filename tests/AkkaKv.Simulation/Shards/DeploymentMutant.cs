@@ -2,7 +2,9 @@ using System.Runtime.CompilerServices;
 using AkkaKv.Core;
 using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -11,7 +13,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>One deliberately injected bug in the rules of shards (S1 to S7).</summary>
+/// <summary>One deliberately injected bug in the rules of shards (S1 to S8).</summary>
 /// <param name="Violation">A pattern for the message with which a check must report the bug.</param>
 internal sealed record DeploymentMutant(string Name, string Violation)
 {
@@ -81,6 +83,13 @@ internal sealed record DeploymentMutant(string Name, string Violation)
                 reply ?? (call.Shard == 0 ? null : new RespValue(RespKind.Integer, default, long.MaxValue, [])),
             Scenario = DeploymentScenarios.ShardMissesAChangeOfDefinitions,
         },
+        new("query believes the directory", "I21: .* had reached") { MisreadPart = ClaimListedSlots, UsesSearch = true, FirstSeed = 2 },
+        new("query counts released keys", "I21: a document is counted twice")
+        {
+            InShards = Mutant.None with { IndexRules = IndexRules.Default with { HidesOtherSlots = false } },
+            UsesSearch = true,
+            FirstSeed = 2,
+        },
         new("dead target holds up other moves", "liveness")
         {
             InShards = Replacing(Variant.Of<ShardDefer>(static (ref x, _) => x.Reply.Error("ERR no"))),
@@ -138,6 +147,12 @@ internal sealed record DeploymentMutant(string Name, string Violation)
     /// <summary>Returns what a <see cref="DefinitionCoordinator"/> takes the reply to a call for.</summary>
     public Func<ShardCall, RespValue?, RespValue?> Misread { get; init; } = static (_, reply) => reply;
 
+    /// <summary>Returns what a <see cref="PartCollector"/> takes a part for, given the slots that its directory lists there.</summary>
+    public Func<RespValue?, SlotSet, RespValue?> MisreadPart { get; init; } = static (reply, _) => reply;
+
+    /// <summary>Whether the run has a <see cref="ShardedSearchWorkload"/>.</summary>
+    public bool UsesSearch { get; init; }
+
     /// <summary>False if a store uses links to shards that list another in its place.</summary>
     public bool ChecksRecognition { get; init; } = true;
 
@@ -163,6 +178,14 @@ internal sealed record DeploymentMutant(string Name, string Violation)
         OperationTable.Find(request.Arguments) is ShardOwn
             ? ShardOperation.Request<ShardOwn>(request[2].ToArray(), request[3].ToArray(), request[4].ToArray(), 0)
             : request;
+
+    private static RespValue? ClaimListedSlots(RespValue? reply, SlotSet listed)
+    {
+        var (actual, claimed) = (new PartReader(0, reply?.Bytes ?? default), new PartWriter(WorkBudget.Unlimited()));
+        if (reply is not { IsError: false } || actual.TakeText().IsEmpty) return reply;
+        claimed.Add(System.Text.Encoding.ASCII.GetBytes(listed.ToString()));
+        return reply with { Bytes = (byte[])[.. claimed.Written, .. actual.Rest.Span] };
+    }
 
     private static void BelieveDirectory(ref Execution x, ShardState shard)
     {

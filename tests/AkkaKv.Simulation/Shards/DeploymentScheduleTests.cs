@@ -5,7 +5,7 @@ using AkkaKv.Simulation.Checks;
 
 namespace AkkaKv.Simulation.Shards;
 
-/// <summary>Tests shards and the moves of slots (rules S1 to S7) under all faults.</summary>
+/// <summary>Tests shards and the moves of slots (rules S1 to S8) under all faults.</summary>
 public sealed class DeploymentScheduleTests
 {
     private const ulong ScheduleCount = 16;
@@ -20,7 +20,7 @@ public sealed class DeploymentScheduleTests
         {
             var deployment = new SimulatedDeployment(seed);
             if (DeploymentSchedules.Run(deployment) is { } failure)
-                Assert.Fail(DeploymentSchedules.Describe(seed, deployment.Plan, failure));
+                Assert.Fail(DeploymentSchedules.Describe(seed, deployment, failure));
             coverage = coverage.Add(deployment);
             patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
@@ -41,13 +41,28 @@ public sealed class DeploymentScheduleTests
         {
             var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesModuleTypes = true });
             if (DeploymentSchedules.Run(deployment) is { } failure)
-                Assert.Fail(DeploymentSchedules.Describe(seed, deployment.Plan, failure));
+                Assert.Fail(DeploymentSchedules.Describe(seed, deployment, failure));
             coverage = coverage.Add(deployment);
             patches.AddRange(deployment.Checks.MovedKeys.Patches);
         }
 
         AssertPatchesOfEveryType(patches, ofModules: true);
         Assert.True(coverage is { Moves: > 10, MovedKeys: > 40 }, $"Too little coverage: {coverage}");
+    }
+
+    [Fact]
+    public void Queries_find_every_document_once_in_every_schedule()
+    {
+        var coverage = default(DeploymentCoverage);
+        for (var seed = 2UL; seed < 2 + (ulong)LongRun.Count(2, 24); seed++)
+        {
+            var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesSearch = true });
+            if (DeploymentSchedules.Run(deployment) is { } failure)
+                Assert.Fail(DeploymentSchedules.Describe(seed, deployment, failure));
+            coverage = coverage.Add(deployment);
+        }
+
+        Assert.True(coverage is { Moves: > 2, MergedQueries: > 100, RepeatedQueries: > 5 }, $"Too little coverage: {coverage}");
     }
 
     [Theory]

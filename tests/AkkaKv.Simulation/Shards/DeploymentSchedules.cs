@@ -36,16 +36,16 @@ internal static class DeploymentSchedules
     }
 
     /// <summary>Describes a failure, with the command that replays it.</summary>
-    public static string Describe(ulong seed, DeploymentPlan plan, Exception failure) =>
+    public static string Describe(ulong seed, SimulatedDeployment run, Exception failure) =>
         $"seed {seed}: {(failure is SafetyViolationException or InvariantException ? failure.Message : failure)}\n"
         + $"replay: dotnet run --project tests/AkkaKv.Simulation -- shards --seed {seed} --trace"
-        + (plan.UsesModuleTypes ? " --module-types" : "");
+        + (run.Plan.UsesModuleTypes ? " --module-types" : "") + (run.Search is null ? "" : " --search");
 }
 
 /// <summary>What some schedules have exercised together.</summary>
 internal readonly record struct DeploymentCoverage(
     int Schedules, long Steps, int Operations, int Transactions, int Redirections, int Pauses, int Moves, int MovedKeys, int Aborts,
-    int Removals, int SnapshotsOfMoves, int DefinitionCopies, int AcknowledgedDefinitions)
+    int Removals, int SnapshotsOfMoves, int DefinitionCopies, int AcknowledgedDefinitions, int MergedQueries, int RepeatedQueries)
 {
     public DeploymentCoverage Add(SimulatedDeployment run) => new(
         Schedules + 1, Steps + run.Timeline.Steps, Operations + run.Keys.Operations,
@@ -54,5 +54,6 @@ internal readonly record struct DeploymentCoverage(
         Pauses + run.Clients.Sum(static client => client.Router.Pauses), Moves + run.Checks.MovedKeys.Moves,
         MovedKeys + run.Checks.MovedKeys.Keys, Aborts + run.Checks.Aborts, Removals + run.Stores.Count(run.IsRemoved),
         SnapshotsOfMoves + run.Checks.SnapshotsOfMoves, DefinitionCopies + run.Checks.Definitions.Copies,
-        AcknowledgedDefinitions + run.Checks.Definitions.Acknowledged);
+        AcknowledgedDefinitions + run.Checks.Definitions.Acknowledged, MergedQueries + (run.Search?.Merged ?? 0),
+        RepeatedQueries + (run.Search?.Repeated ?? 0));
 }

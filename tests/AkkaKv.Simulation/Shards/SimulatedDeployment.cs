@@ -32,6 +32,7 @@ internal sealed class SimulatedDeployment
         Clients = [.. Enumerable.Range(0, Plan.Clients).Select(number => new ShardedClient(this, number, _random.Fork()))];
         Administrator = new DeploymentAdministrator(this, _random.Fork());
         _nemesis = new DeploymentNemesis(this, _random.Fork());
+        Search = Mutant.UsesSearch ? new ShardedSearchWorkload(this, _random.Fork()) : null;
         Checks.MoveStepped += _nemesis.OnMoveStep;
     }
 
@@ -54,6 +55,9 @@ internal sealed class SimulatedDeployment
     public IReadOnlyList<ShardedClient> Clients { get; }
 
     public DeploymentAdministrator Administrator { get; }
+
+    /// <summary>Null unless the run has queries.</summary>
+    public ShardedSearchWorkload? Search { get; }
 
     /// <summary>Whether fault injection has ended.</summary>
     public bool IsHealed { get; private set; }
@@ -92,6 +96,7 @@ internal sealed class SimulatedDeployment
         Administrator.Begin();
         var definitions = new DefinitionWorkload(this, _random.Fork());
         definitions.Begin();
+        Search?.Begin();
         while (Members.Count() < 2 && Timeline.Now < Timeline.Milliseconds(10_000)) RunFor(20);
         for (var step = 0; step < Plan.Steps; step++) Timeline.Step();
         IsHealed = true;
