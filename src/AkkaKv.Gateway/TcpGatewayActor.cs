@@ -137,7 +137,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         _inProcess.AbortAll();
         _gateway.Definitions.Dispose();
         _loops?.Stop();
-        _graphBuilder.Dispose();
+        _graphBuilder.Stop();
     }
 
     /// <summary>Registers the change listeners. This runs before the first client is accepted, so no change is missed.</summary>

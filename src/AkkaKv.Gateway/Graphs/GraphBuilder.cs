@@ -9,7 +9,7 @@ namespace AkkaKv.Gateway.Graphs;
 /// Runs the thread that keeps a server's vector graphs up to date (rule R36). The thread exists only while there are graphs or their files.
 /// The gateway's actor calls the methods.
 /// </summary>
-internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log) : IDisposable
+internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
 {
     /// <summary>The time between two looks at the state while there is work. Writers learn no sooner that they may continue.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
@@ -23,7 +23,8 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log) 
     /// <summary>The longest wait for a step to end. A save that takes longer may finish after the server has stopped.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly CancellationTokenSource _stop = new();
+    private readonly object _pause = new();
+    private volatile bool _isStopped;
     private Thread? _thread;
     private bool _hasLookedForFiles;
 
@@ -43,30 +44,43 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log) 
         _thread.Start();
     }
 
-    public void Dispose()
+    public void Stop()
     {
-        _stop.Cancel();
-        if (_thread?.Join(StopTimeout) != false)
-            _stop.Dispose();
+        lock (_pause)
+        {
+            _isStopped = true;
+            Monitor.Pulse(_pause);
+        }
+
+        _thread?.Join(StopTimeout);
+    }
+
+    private void Pause(TimeSpan time)
+    {
+        lock (_pause)
+        {
+            if (!_isStopped)
+                Monitor.Wait(_pause, time);
+        }
     }
 
     private void Run()
     {
-        while (!_stop.IsCancellationRequested)
+        while (!_isStopped)
         {
             try
             {
                 var pause = Work();
                 if (Graphs.IsEmpty)
                     return;
-                _stop.Token.WaitHandle.WaitOne(pause);
+                Pause(pause);
             }
             catch (Exception failure)
             {
                 // Even an exhausted heap must not stop the server for the sake of a cache.
                 Graphs.Clear();
                 log.Error(failure, "The vector graphs were discarded; queries scan their vectors until the graphs are built again");
-                _stop.Token.WaitHandle.WaitOne(FailurePause);
+                Pause(FailurePause);
             }
         }
     }
@@ -80,7 +94,7 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log) 
         var slice = Slice + TimeSpan.FromTicks(Graphs.Count * SlicePerGraph.Ticks);
         while (Graphs.Step())
         {
-            if (Stopwatch.GetElapsedTime(start) >= slice || _stop.IsCancellationRequested)
+            if (Stopwatch.GetElapsedTime(start) >= slice || _isStopped)
                 return TimeSpan.Zero;
         }
 
