@@ -66,21 +66,30 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
 
     private void Run()
     {
+        Exception? failure = null;
         while (!_isStopped)
         {
             try
             {
+                if (failure is not null)
+                {
+                    log.Error(failure, "The vector graphs were discarded; queries scan their vectors until the graphs are built again");
+                    failure = null;
+                    Pause(FailurePause);
+                    continue;
+                }
+
                 var pause = Work();
                 if (Graphs.IsEmpty)
                     return;
                 Pause(pause);
             }
-            catch (Exception failure)
+            catch (Exception thrown)
             {
-                // Even an exhausted heap must not stop the server for the sake of a cache.
+                // Even an exhausted heap must not stop the server for the sake of a cache, so this allocates nothing.
                 Graphs.Clear();
-                log.Error(failure, "The vector graphs were discarded; queries scan their vectors until the graphs are built again");
-                Pause(FailurePause);
+                failure = thrown;
+                Pause(IdlePause);
             }
         }
     }

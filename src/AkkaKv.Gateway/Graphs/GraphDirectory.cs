@@ -30,7 +30,10 @@ internal sealed class GraphDirectory(string path, Action<string> warn) : IGraphF
         {
             if (new DriveInfo(Directory.CreateDirectory(path).FullName).AvailableFreeSpace < FreeBytesMin + (2 * bytes))
                 throw new IOException("The disk has too little free space.");
-            using var output = new FileStream(PathOf(name), FileMode.Create, FileAccess.Write, FileShare.None, BufferBytes);
+            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = BufferBytes };
+            if (!OperatingSystem.IsWindows())
+                options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+            using var output = new FileStream(PathOf(name), options);
             write(output);
             output.Flush(flushToDisk: true); // The previous file is deleted next.
             return name;

@@ -21,23 +21,9 @@ internal sealed class VectorThrottle
     /// <summary>Returns when to ask again; null if the command, which must be valid, may proceed.</summary>
     public long? Check(GraphCache graphs, CommandSpec command, RequestArguments arguments, int database, long now)
     {
-        _since = MayAddVectors(graphs, command, arguments, database) ? _since ?? now : null;
+        _since = graphs.Holds(command, arguments, database) ? _since ?? now : null;
         return now - _since < MillisecondsMax ? now + PollMilliseconds : null;
     }
 
     public void EndCommand() => _since = null;
-
-    private static bool MayAddVectors(GraphCache graphs, CommandSpec command, RequestArguments arguments, int database)
-    {
-        if (command.Is(CommandFlags.ReadOnly) || !command.Is(CommandFlags.DenyOutOfMemory | CommandFlags.Script))
-            return false;
-        var (first, last) = (command.Keys.FirstIn(arguments), command.Keys.LastIn(arguments));
-        for (var i = first; i > 0 && i <= last; i += command.Keys.Step)
-        {
-            if (graphs.HoldsWritesTo(database, arguments[i]))
-                return true;
-        }
-
-        return false;
-    }
 }

@@ -59,6 +59,57 @@ public sealed class GraphTests
     }
 
     [Fact]
+    public void Query_finds_what_the_graph_adds_while_it_is_searched()
+    {
+        Build(2500);
+        while (_fixture.Graph.Version!.Graph.Nodes[^1] is null) Grow(1);
+        var (before, near) = (_fixture.Tree, _fixture.NewVector());
+        for (var i = 0; i < 40; i++) _fixture.Add(1, [(byte)i, .. near[1..]]);
+        _fixture.Graph.TryFollow(_fixture.Tree);
+        _fixture.Graph.Step(1);
+
+        // The filter is first called when the search has taken the array of nodes, which the new ones outgrow.
+        var query = _fixture.NewQuery(near) with { Count = 40, Filter = CompleteGraph };
+        var results = _fixture.Search(query)!;
+
+        Assert.Equal(40, results.Count(found => !before.TryGet(found.Key.Span, out _)));
+
+        bool CompleteGraph(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            _fixture.Graph.Step(int.MaxValue);
+            return true;
+        }
+    }
+
+    [Fact]
+    public void Node_holds_no_page_of_a_removed_element()
+    {
+        var common = _fixture.NewVector();
+        _fixture.Add(3, common);
+        Build(1500);
+        var holder = _fixture.Graph.Version!.Graph.Nodes.First(static node => node!.Others.Count == 2)!;
+        _fixture.Tree = _fixture.Tree.Remove(holder.Vector.Key, writer: null);
+        _fixture.Remove(20);
+        _fixture.CatchUp();
+
+        var pages = new ElementRange(0, _fixture.Tree.Count).In(_fixture.Tree).Select(static element => element.CurrentPage);
+        var held = _fixture.Graph.Version.Graph.Nodes.OfType<GraphNode>().SelectMany(static node => node.Others.Append(node.Vector));
+        Assert.Equal(Enumerable.Repeat(common.Length, 20), held.Select(static one => one.Page).Except(pages).Select(page => page.Length));
+    }
+
+    [Fact]
+    public void Pass_ends_if_its_tree_has_shrunk_by_megabytes()
+    {
+        Build(1100);
+        var small = _fixture.Tree;
+        _fixture.Add(1, new byte[100_000 * GraphFixture.Dimensions * sizeof(float)]);
+        _fixture.Graph.TryFollow(_fixture.Tree);
+        _fixture.Graph.Step(1);
+
+        Assert.False(_fixture.Graph.TryFollow(small));
+    }
+
+    [Fact]
     public void Recall_and_size_stay_the_same_while_all_vectors_are_replaced_and_most_removed()
     {
         Build(2000);
@@ -72,14 +123,12 @@ public sealed class GraphTests
         Assert.InRange(_fixture.Recall(), 0.97, 1);
         Assert.InRange(_fixture.Graph.Version!.Graph.IdCount, 2000, 2300);
 
-        _fixture.Add(3000);
-        _fixture.CatchUp();
+        Grow(3000);
         _fixture.Remove(3800);
         _fixture.CatchUp();
 
         Assert.InRange(_fixture.Recall(), 0.97, 1);
-        var pages = new ElementRange(0, _fixture.Tree.Count).In(_fixture.Tree).Select(static element => element.CurrentPage);
-        Assert.Empty(_fixture.Graph.Version.Graph.Nodes.OfType<GraphNode>().Select(static node => node.Vector.Page).Except(pages));
+        Assert.Equal(1200, _fixture.Graph.Version.Graph.Count);
     }
 
     [Fact]
@@ -131,6 +180,20 @@ public sealed class GraphTests
         _fixture.Library.Expire(now: 0, mayBeNeeded: false);
         _fixture.Library.Expire(GraphLibrary.UnusedMillisecondsMax, mayBeNeeded: false);
         Assert.Single(_fixture.Files);
+    }
+
+    [Fact]
+    public void Tree_takes_the_saved_graph_with_the_most_of_its_vectors()
+    {
+        Build(1100);
+        var (name, subset) = Assert.Single(_fixture.Files);
+        Grow(2900);
+        _fixture.Files[name] = subset;
+        for (var key = 3000; key < 3400; key++) _fixture.Tree = _fixture.Tree.Remove(BitConverter.GetBytes(key), writer: null);
+
+        _fixture.Open();
+
+        Assert.InRange(_fixture.CatchUp(), 0, 1000);
     }
 
     [Theory]
@@ -198,6 +261,12 @@ public sealed class GraphTests
 
         await writer;
         Assert.InRange(hits, queries * 0.97, queries);
+    }
+
+    private void Grow(int count)
+    {
+        _fixture.Add(count);
+        _fixture.CatchUp();
     }
 
     private void Build(int count)

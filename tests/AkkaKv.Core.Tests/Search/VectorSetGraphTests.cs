@@ -53,6 +53,20 @@ public sealed class VectorSetGraphTests
         Assert.NotNull(_graphs.Find(4, "copy"u8));
     }
 
+    [Fact]
+    public void Set_is_listed_while_it_is_large_although_it_is_written_in_place()
+    {
+        var keys = _store.Log.State.TableOf(0)!.VectorKeys;
+        Add(from: 0, GraphRules.ScannedElementsMax, "BIN");
+        for (var i = 0; i < 20; i++)
+        {
+            Add(from: 5000 + i, count: 1, "BIN");
+            Assert.Single(keys.All);
+            _store.Do($"VREM s m{37 * i}");
+            Assert.Empty(keys.All);
+        }
+    }
+
     private string NewVector() => "FP32 floats:" + string.Join(',', Enumerable.Range(0, 12).Select(_ => _random.Next(-99, 100)));
 
     private void Add(int from, int count, string quantization)

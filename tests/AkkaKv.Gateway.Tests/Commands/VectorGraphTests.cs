@@ -43,7 +43,8 @@ public sealed class VectorGraphTests : IDisposable
         Add(client, from: 1100, GraphRules.Default.LagMax + 1);
         gateway.Graphs.Refresh(fixture.Replica.State, now: 0);
 
-        client.Execute(["HSET", "other", "a", "b"], ["HGET", "v:1", "v"], ["DEL", "v:1"], ["SELECT", "1"], ["HSET", "v:1", "a", "b"]);
+        client.Execute(["HSET", "other", "v", "b"], ["HSET", "v:2", "a", "b"], ["SET", "v:text", "v"], ["HGET", "v:1", "v"]);
+        client.Execute(["DEL", "v:1"], ["SELECT", "1"], ["HSET", "v:1", "v", "b"]);
         Assert.Equal(0, client.Now);
         var replies = client.Execute(["SELECT", "0"], ["HSET", "v:1", "v", VectorOf(1)], ["HSET", "v:2", "v", VectorOf(2)]);
         Assert.Equal(("OK 1 0", 2000), (string.Join(' ', replies), client.Now));

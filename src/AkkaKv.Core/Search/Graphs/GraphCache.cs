@@ -1,4 +1,6 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -9,10 +11,12 @@ namespace AkkaKv.Core.Search;
 /// <param name="files">Null to save no graphs.</param>
 internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
 {
+    private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
+
     private readonly GraphLibrary? _library = files is null ? null : new GraphLibrary(files);
 
     /// <summary>The graphs by the identities of their sources. Replaced, never modified, like the following collections.</summary>
-    private volatile Dictionary<object, TreeGraph> _graphs = new(ReferenceEqualityComparer.Instance);
+    private volatile Dictionary<object, TreeGraph> _graphs = NoGraphs;
 
     /// <summary>The graphs of collections, by <see cref="NameOf"/>; null before the first refresh.</summary>
     private volatile Dictionary<byte[], TreeGraph>? _collections;
@@ -39,11 +43,11 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
 
     public TreeGraph? Find(int database, ReadOnlySpan<byte> key) => _collections?.GetValueOrDefault(NameOf(database, key));
 
-    /// <summary>Returns true if a write that may add vectors under a key should wait.</summary>
-    public bool HoldsWritesTo(int database, ReadOnlySpan<byte> key)
+    /// <summary>Returns true if a valid command should wait, because it may add vectors to a graph that is behind.</summary>
+    public bool Holds(CommandSpec command, RequestArguments arguments, int database)
     {
         foreach (var source in _holding)
-            if (source.Covers(database, key)) return true;
+            if (source.MayGrowBy(command, arguments, database)) return true;
         return false;
     }
 
@@ -62,7 +66,9 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
             if (graph.HoldsWrites) holding.Add(source with { Tree = null });
         }
 
-        Publish(all, graphs, collections, [.. holding]);
+        foreach (var unused in _all.Except(all)) _library?.Release(unused);
+        (_all, _graphs, _collections, _holding) = (all, graphs, collections, [.. holding]);
+        Volatile.Write(ref _lag, all.Sum(static graph => graph.Lag));
         var isLoading = state.IsMetadataOnly || state.IsReplaying || state.AppliedIndex == LogIndex.Zero;
         _library?.Expire(now, mayBeNeeded: isLoading || state.Indexes.Catalog.All.Any(static listed => !listed.Index.IsBuilt));
     }
@@ -80,7 +86,13 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
     }
 
     /// <summary>Frees all graphs. The next refresh begins with their files.</summary>
-    public void Clear() => Publish([], new(ReferenceEqualityComparer.Instance), collections: null, []);
+    /// <remarks>It allocates nothing, because the heap may be exhausted.</remarks>
+    public void Clear()
+    {
+        foreach (var graph in _all) _library?.Release(graph);
+        _all.Clear();
+        (_graphs, _collections, _holding, _lag) = (NoGraphs, null, [], 0);
+    }
 
     private static byte[] NameOf(int database, ReadOnlySpan<byte> key) => [(byte)(database >> 8), (byte)database, .. key];
 
@@ -91,13 +103,5 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
         if (tree.Count <= rules.ScannedMax) return null;
         if (known is not null && known.Space.Equals(source.Space) && known.TryFollow(tree)) return known;
         return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _library);
-    }
-
-    private void Publish(
-        List<TreeGraph> all, Dictionary<object, TreeGraph> graphs, Dictionary<byte[], TreeGraph>? collections, GraphSource[] holding)
-    {
-        foreach (var unused in _all.Except(all)) _library?.Release(unused);
-        (_all, _graphs, _collections, _holding) = (all, graphs, collections, holding);
-        Volatile.Write(ref _lag, all.Sum(static graph => graph.Lag));
     }
 }

@@ -28,7 +28,8 @@ internal static class GraphFile
     public static GraphSummary SummaryOf(HnswGraph graph)
     {
         var live = graph.Nodes.Where(static node => node is { IsDead: false }).ToList();
-        return new(OptionsOf(graph), [.. Enumerable.Range(0, Samples).Select(i => live[(int)((long)live.Count * i / Samples)]!.Hash)]);
+        var samples = Enumerable.Range(0, Samples).Select(i => live[(int)((long)live.Count * i / Samples)]!.Hash);
+        return new GraphSummary(OptionsOf(graph), graph.Count, [.. samples]);
     }
 
     public static void Write(HnswGraph graph, GraphSummary summary, Stream output)
@@ -56,7 +57,8 @@ internal static class GraphFile
     public static GraphSummary? ReadSummary(Stream input)
     {
         var header = new ulong[HeaderWords];
-        return TryRead<ulong>(input, header) && header[0] == Magic ? new GraphSummary(header[1], header[FixedWords..]) : null;
+        var isKnown = TryRead<ulong>(input, header) && header[0] == Magic;
+        return isKnown ? new GraphSummary(header[1], (long)header[2], header[FixedWords..]) : null;
     }
 
     /// <summary>Fills an empty graph with dead nodes that have no vectors. Returns false if the file is damaged.</summary>
@@ -104,4 +106,4 @@ internal static class GraphFile
 /// <summary>What is needed to tell whether a saved graph fits a tree.</summary>
 /// <param name="Options">See <see cref="GraphFile.OptionsOf"/>.</param>
 /// <param name="Samples">The hashes of some of its vectors.</param>
-internal sealed record GraphSummary(ulong Options, ulong[] Samples);
+internal sealed record GraphSummary(ulong Options, long Nodes, ulong[] Samples);

@@ -41,11 +41,12 @@ internal sealed class GraphLibrary(IGraphFiles files)
         return samples.Count == 0 ? null : new GraphMatch(empty, tree, samples);
     }
 
-    /// <summary>Reads the graph that fits best, as <see cref="GraphFile.TryRead"/> does; null if none fits or it is damaged.</summary>
+    /// <summary>Reads the graph with the most of a tree's vectors (<see cref="GraphFile.TryRead"/>); null if there is none.</summary>
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
         var best = Saved.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
-            .OrderBy(saved => match.ShareOf(saved.Summary)).ThenBy(static saved => saved.Owner is null).LastOrDefault();
+            .OrderBy(saved => match.ShareOf(saved.Summary) * saved.Summary.Nodes).ThenBy(static saved => saved.Owner is null)
+            .LastOrDefault();
         if (best is null) return null;
         var graph = match.Empty.NewEmpty();
         if (files.Read(best.Name, input => GraphFile.TryRead(input, graph) ? graph : null) is null)
@@ -69,7 +70,11 @@ internal sealed class GraphLibrary(IGraphFiles files)
     }
 
     /// <summary>Notes that a graph is no longer in use. Its file stays for a while.</summary>
-    public void Release(TreeGraph owner) => Saved.Find(saved => saved.Owner == owner)?.Owner = null;
+    public void Release(TreeGraph owner)
+    {
+        foreach (var saved in Saved)
+            if (saved.Owner == owner) saved.Owner = null;
+    }
 
     /// <summary>Deletes the files that have long been unused.</summary>
     /// <param name="now">The time in milliseconds.</param>

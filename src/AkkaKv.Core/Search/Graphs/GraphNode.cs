@@ -10,6 +10,8 @@ internal readonly record struct StoredVector(byte[] Page, int Start, int Offset)
 {
     public ReadOnlySpan<byte> Key => State.Collections.Page.KeyAt(Page, Start);
 
+    public TreeCursor Element => TreeCursor.InOnlyPage(default, Page, Start);
+
     /// <summary>Returns the vectors of an element.</summary>
     public static IEnumerable<StoredVector> AllOf(TreeCursor element, IVectorSpace space)
     {
@@ -31,32 +33,30 @@ internal readonly record struct NearNode(int Id, double Distance);
 /// <param name="Links">The ids of the neighbours in each layer, see <see cref="HnswGraph.LinksOf"/>.</param>
 internal sealed record GraphNode(ulong Hash, int[] Links)
 {
-    private const int Removed = -1;
+    private const int NoElement = -1;
+
+    private static readonly ImmutableSortedSet<StoredVector> NoOthers = ImmutableSortedSet.Create<StoredVector>(
+        Comparer<StoredVector>.Create(static (one, other) => one.Key.SequenceCompareTo(other.Key)));
 
     /// <summary>
-    /// The vector, in the page of one of its elements. It has no page in a node from a file, until an element with the vector is found.
+    /// The vector, in the page of one of its elements. A dead node has a copy of it instead, because the page may be much larger. A node
+    /// from a file has neither, until an element with the vector is found.
     /// </summary>
-    public StoredVector Vector { get; init; } = new([], Removed, 0);
+    public StoredVector Vector { get; init; } = new([], NoElement, 0);
 
-    /// <summary>The keys of the other elements with this vector; null if there is none.</summary>
-    public ImmutableSortedSet<byte[]>? OtherKeys { get; init; }
-
-    /// <summary>True while the element of <see cref="Vector"/> exists.</summary>
-    public bool HasElement => Vector.Start != Removed;
+    /// <summary>The other elements with this vector.</summary>
+    public ImmutableSortedSet<StoredVector> Others { get; private init; } = NoOthers;
 
     /// <summary>True if no element has the vector. Searches pass through the node until <see cref="GraphRepair"/> removes it.</summary>
-    public bool IsDead => !HasElement && OtherKeys is null;
-
-    private static ImmutableSortedSet<byte[]> NoKeys { get; } = ImmutableSortedSet.Create(State.KeyComparer.Sorter);
+    public bool IsDead => Vector.Start == NoElement;
 
     /// <summary>Adds an element, or follows one to a new page, so that the old page can be freed.</summary>
-    public GraphNode With(StoredVector element) => !HasElement || element.Key.SequenceEqual(Vector.Key)
-        ? WithoutOther(element.Key) with { Vector = element }
-        : this with { OtherKeys = (OtherKeys ?? NoKeys).Add(element.Key.ToArray()) };
+    public GraphNode With(StoredVector element) => IsDead || element.Key.SequenceEqual(Vector.Key)
+        ? this with { Vector = element }
+        : this with { Others = Others.Remove(element).Add(element) };
 
-    public GraphNode Without(ReadOnlySpan<byte> key) =>
-        HasElement && key.SequenceEqual(Vector.Key) ? this with { Vector = Vector with { Start = Removed } } : WithoutOther(key);
-
-    private GraphNode WithoutOther(ReadOnlySpan<byte> key) =>
-        OtherKeys?.Remove(key.ToArray()) is { } rest ? this with { OtherKeys = rest.IsEmpty ? null : rest } : this;
+    public GraphNode Without(StoredVector element, IVectorSpace space) =>
+        IsDead || !element.Key.SequenceEqual(Vector.Key) ? this with { Others = Others.Remove(element) }
+        : Others.IsEmpty ? this with { Vector = new StoredVector(element.In(space).ToArray(), NoElement, 0) }
+        : this with { Vector = Others.Min, Others = Others.Remove(Others.Min) };
 }

@@ -1,5 +1,7 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Search;
 
@@ -13,7 +15,12 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
     /// <summary>The key of a collection; null for an index.</summary>
     public byte[]? Key => Identity as byte[];
 
+    /// <summary>The group of the commands that write the collection or the documents.</summary>
+    private string Group { get; init; } = "";
+
     private IReadOnlyList<byte[]> Prefixes { get; init; } = [];
+
+    private byte[]? HashField { get; init; }
 
     /// <summary>Returns the sources of a state. For any thread: the result is only a hint, so it needs no validation.</summary>
     public static IEnumerable<GraphSource> AllOf(KeyValueState state)
@@ -21,10 +28,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
         foreach (var (_, index, _) in state.Indexes.Catalog.All)
         {
             foreach (var field in index.IsBuilt ? index.Definition.Fields : [])
-            {
-                if (field.Vector is { Algorithm: VectorAlgorithm.Hnsw } space)
-                    yield return new GraphSource(field, space, index.Published?.Content[field]) { Prefixes = index.Definition.Prefixes };
-            }
+                if (field.Vector?.Algorithm == VectorAlgorithm.Hnsw) yield return Of(index, field);
         }
 
         for (var database = 0; database < Limits.DatabasesMax; database++)
@@ -32,17 +36,29 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
             foreach (var key in state.TableOf(database)?.VectorKeys.All ?? Enumerable.Empty<byte[]>())
             {
                 if (state.Peek(key, database) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
-                yield return new GraphSource(key, vectors.Space, item.Ownership.TryPin() ? item.Elements : null) { Database = database };
+                Tree? tree = item.Ownership.TryPin() ? item.Elements : null;
+                yield return new GraphSource(key, vectors.Space, tree) { Database = database, Group = vectors.Group };
             }
         }
     }
 
-    /// <summary>Returns true if a write to a key may add vectors to the tree.</summary>
-    public bool Covers(int database, ReadOnlySpan<byte> key)
+    /// <summary>Returns true if a valid command is one of those that load vectors, and names a key of the tree. A script is none.</summary>
+    public bool MayGrowBy(CommandSpec command, RequestArguments arguments, int database)
     {
-        if (database != Database) return false;
-        foreach (var prefix in Prefixes)
-            if (key.StartsWith(prefix)) return true;
-        return Key is not null && key.SequenceEqual(Key);
+        if (database != Database || command.Group != Group || !command.Is(CommandFlags.DenyOutOfMemory)) return false;
+        var key = arguments[command.Keys.FirstIn(arguments)];
+        if (Key is not null) return key.SequenceEqual(Key);
+
+        var (isCovered, namesField) = (false, HashField is null);
+        foreach (var prefix in Prefixes) isCovered |= key.StartsWith(prefix);
+        for (var i = 2; i < arguments.Count && !namesField; i++) namesField = arguments[i].SequenceEqual(HashField);
+        return isCovered && namesField;
     }
+
+    private static GraphSource Of(LiveIndex index, IndexField field) => new(field, field.Vector!, index.Published?.Content[field])
+    {
+        Group = field.Path.Json is null ? "hash" : "json",
+        Prefixes = index.Definition.Prefixes,
+        HashField = field.Path.Json is null ? field.Path.Text : null,
+    };
 }

@@ -32,7 +32,7 @@ internal sealed class GraphVersion(HnswGraph graph, Tree tree, IReadOnlyList<Ele
 
     public long PendingCount => Volatile.Read(ref _pendingCount);
 
-    /// <summary>The ranges that the graph may still lack.</summary>
+    /// <summary>The ranges that the graph may lack now, however late they are enumerated.</summary>
     public IEnumerable<ElementRange> Pending => PendingCount == 0 ? [] : PendingFrom(Volatile.Read(ref _next));
 
     /// <summary>Records that the first pending element is in the graph.</summary>

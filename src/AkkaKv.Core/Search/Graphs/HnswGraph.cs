@@ -95,7 +95,7 @@ internal sealed class HnswGraph(IVectorSpace space, KeyHash hash)
     /// <summary>Takes an element from the node of its vector.</summary>
     public void Detach(StoredVector element)
     {
-        if (_ids.TryGetValue(HashOf(element.In(space)), out var id)) Set(id, _nodes[id]!.Without(element.Key));
+        if (_ids.TryGetValue(HashOf(element.In(space)), out var id)) Set(id, _nodes[id]!.Without(element, space));
     }
 
     /// <summary>Adds a node without links for a new vector, and returns its id.</summary>

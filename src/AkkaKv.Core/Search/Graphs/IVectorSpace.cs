@@ -26,4 +26,7 @@ internal interface IVectorSpace
 internal interface IVectorCollection
 {
     IVectorSpace Space { get; }
+
+    /// <summary>The group of the collection's commands.</summary>
+    string Group { get; }
 }

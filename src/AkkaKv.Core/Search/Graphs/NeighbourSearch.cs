@@ -27,6 +27,9 @@ internal sealed class NeighbourSearch
     private readonly WorkBudget _budget;
     private readonly SortedSet<Neighbour> _best = [];
 
+    /// <summary>The keys of the offered elements that have several vectors. The search may find each of those.</summary>
+    private readonly SortedSet<Neighbour> _measured = [];
+
     /// <summary>An element that is further away is no result.</summary>
     private double _bound;
 
@@ -46,9 +49,10 @@ internal sealed class NeighbourSearch
         var isWorthIt = (double)VisitsPerResult * breadth * all / passing <= visits && version.PendingCount <= passing / 2;
         if (!isWorthIt || !version.Graph.Space.Equals(query.Space) || !SharesPages(tree, version.Tree)) return null;
 
-        var search = new NeighbourSearch(tree, query, graph.Rules, budget);
+        // An element that is added during the search may escape it, so it must count as pending.
+        var (search, pending) = (new NeighbourSearch(tree, query, graph.Rules, budget), version.Pending);
         if (!search.TrySearch(version.Graph, (int)breadth, visits)) return null;
-        search.ScanPending(version);
+        search.ScanPending(version.Tree, pending);
         search.ScanNewer(version.Tree);
 
         // A pass that has begun meanwhile may have removed elements that this version of the tree still has.
@@ -79,27 +83,25 @@ internal sealed class NeighbourSearch
 
     private bool Admits(GraphNode node)
     {
-        if (node.OtherKeys is not null || !node.HasElement || _query.Filter is null) return !node.IsDead;
+        if (_query.Filter is null || node.IsDead || !node.Others.IsEmpty) return !node.IsDead;
         var (page, element) = (node.Vector.Page, Page.Read(node.Vector.Page, node.Vector.Start));
         return _query.Filter(page.AsSpan(element.Key..element.Value), page.AsSpan(element.Value..element.End));
     }
 
     private void OfferElementsOf(GraphNode node, double distance)
     {
-        if (node.HasElement) OfferIfPresent(TreeCursor.InOnlyPage(default, node.Vector.Page, node.Vector.Start));
-        foreach (var key in node.OtherKeys ?? Enumerable.Empty<byte[]>())
-        {
-            if ((_best.Count == _query.Count && distance >= _bound) || !_budget.Visit(IndexReader.SeekCost)) break;
-            if (_tree.Find(key) is { IsFound: true } element) Offer(element);
-        }
+        if (!node.IsDead) OfferIfPresent(node.Vector.Element);
+        if (node.Others.IsEmpty) return;
+        foreach (var other in node.Others.TakeWhile(_ => (_best.Count < _query.Count || distance < _bound) && !_budget.IsExhausted))
+            OfferIfPresent(other.Element);
     }
 
-    private void ScanPending(GraphVersion version)
+    private void ScanPending(Tree tree, IEnumerable<ElementRange> pending)
     {
-        foreach (var range in _rules.ScansPending ? version.Pending : [])
+        foreach (var range in _rules.ScansPending ? pending : [])
         {
             if (!ChargeForScan(range)) return;
-            var cursor = version.Tree.At(range.Index);
+            var cursor = tree.At(range.Index);
             for (var left = range.Count; left > 0; left--, cursor.MoveNext())
                 if (DistanceOf(cursor.Value) <= _bound) OfferIfPresent(cursor);
         }
@@ -129,6 +131,8 @@ internal sealed class NeighbourSearch
     /// <summary>An element may be offered repeatedly.</summary>
     private void Offer(in TreeCursor element)
     {
+        var hasSeveral = _query.Space.VectorsIn(element.Value).Length > _query.Space.VectorBytes;
+        if (hasSeveral && !(_measured.Add(new Neighbour(element.KeyMemory, default, 0)) && _budget.Allocate(ResultBytes))) return;
         var distance = DistanceOf(element.Value);
         if (!(distance <= _bound) || _query.Filter?.Invoke(element.Key, element.Value) == false) return;
         if (_best.Count < _query.Count && !_budget.Allocate(ResultBytes)) return;

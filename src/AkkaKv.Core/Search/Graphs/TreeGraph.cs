@@ -15,20 +15,32 @@ internal sealed class TreeGraph
     /// <summary>The graph is repaired when one in this many nodes is dead, and saved when one in twice as many is new.</summary>
     private const int ChangeDivisor = 8;
 
+    /// <summary>A pass may hold this much of a tree's removed elements, or one in <see cref="ChangeDivisor"/> of its bytes.</summary>
+    private const long RetainedBytesMin = 4 * 1024 * 1024;
+
+    /// <summary>Work with longer vectors counts several times, so that all graphs get about the same share of the time.</summary>
+    private const int OrdinaryVectorBytes = 2048;
+
     private readonly GraphLibrary? _library;
     private HnswGraph _graph;
     private IEnumerator<int>? _pass;
+
+    /// <summary>The size of the tree that the pass follows.</summary>
+    private long _passBytes;
+
+    /// <summary>The work that the pass may still do; negative if it has done more than its share.</summary>
+    private long _credit;
     private volatile GraphVersion? _version;
     private Tree _latest;
 
-    /// <summary>The elements that have been written, and the <see cref="GraphWork"/> that has been done, since the pass began.</summary>
+    /// <summary>The vectors that have been written, and the <see cref="GraphWork"/> that has been done, since the pass began.</summary>
     private (long Written, long Work) _race;
     private long _unsaved;
 
     public TreeGraph(HnswGraph empty, Tree tree, GraphRules rules, GraphLibrary? library)
     {
         (_graph, _latest, Rules, _library) = (empty, tree, rules, library);
-        _pass = Open(tree).GetEnumerator();
+        (_pass, _passBytes) = (Open(tree), tree.Bytes);
     }
 
     public GraphRules Rules { get; }
@@ -51,27 +63,33 @@ internal sealed class TreeGraph
     public static IEnumerable<TreeCursor> Sample(Tree tree) =>
         Enumerable.Range(0, tree.IsEmpty ? 0 : Samples).Select(i => tree.At(tree.Count * ((2 * i) + 1) / (2 * Samples)));
 
-    /// <summary>Notes a version of the tree for the next pass. Returns false if it is so different that it needs a new graph.</summary>
+    /// <summary>
+    /// Notes a version of the tree for the next pass. Returns false if the graph must be replaced: if the tree is a different one,
+    /// or has shrunk so much that the pass would hold memory which counts as free.
+    /// </summary>
     public bool TryFollow(Tree tree)
     {
         if (tree.Root == _latest.Root) return true;
-        if (!Sample(_latest).Any(element => IsIn(tree, element))) return false;
-        _race.Written += TreeDiff.FindChanges(_latest, tree).Count(static change => !change.IsRemoved);
+        var isShrunk = _pass is not null && _passBytes - tree.Bytes > Math.Max(RetainedBytesMin, _passBytes / ChangeDivisor);
+        if (isShrunk || !Sample(_latest).Any(element => IsIn(tree, element))) return false;
+        foreach (var change in TreeDiff.FindChanges(_latest, tree))
+            _race.Written += Space.VectorsIn(change.Value.Span).Length / Space.VectorBytes;
         _latest = tree;
         return true;
     }
 
-    /// <summary>Does about this much <see cref="GraphWork"/>. Returns false if there was none.</summary>
+    /// <summary>Does about this much <see cref="GraphWork"/>, or less with long vectors. Returns false if there was none.</summary>
     public bool Step(int work)
     {
         if (_pass is null && _latest.Root == _version!.Tree.Root) return false;
-        _pass ??= Follow(_version!.Tree, _latest).GetEnumerator();
-        for (; work > 0 && _pass.MoveNext(); work -= _pass.Current) _race.Work += _pass.Current;
-        if (work > 0) _pass = null;
+        if (_pass is null) (_pass, _passBytes) = (Follow(_version!.Tree, _latest), _latest.Bytes);
+        var weight = 1 + (Space.VectorBytes / OrdinaryVectorBytes);
+        for (_credit += work; _credit > 0 && _pass.MoveNext(); _credit -= weight * _pass.Current) _race.Work += _pass.Current;
+        if (_credit > 0) (_pass, _credit) = (null, 0);
         return true;
     }
 
-    private IEnumerable<int> Open(Tree tree)
+    private IEnumerator<int> Open(Tree tree)
     {
         List<ElementRange> pending = [new(0, tree.Count)];
         var match = _library?.NewMatch(_graph, tree);
@@ -105,7 +123,7 @@ internal sealed class TreeGraph
         }
     }
 
-    private IEnumerable<int> Follow(Tree old, Tree tree)
+    private IEnumerator<int> Follow(Tree old, Tree tree)
     {
         var gaps = TreeDiff.FindGaps(old, tree).ToList();
         _version = new GraphVersion(_graph, tree, gaps.ConvertAll(static gap => new ElementRange(gap.Index, gap.Count)));
@@ -118,6 +136,7 @@ internal sealed class TreeGraph
             yield return GraphWork.Lookup;
         }
 
+        old = default; // The rest of the pass may take long, and must not keep the removed elements in memory.
         if (_graph.DeadCount > _graph.Count / ChangeDivisor)
         {
             _unsaved += _graph.DeadCount;

@@ -14,9 +14,11 @@ internal sealed class VectorKeys
     /// <summary>Records a write. An item is null if the key is absent.</summary>
     public void OnChange(Item? old, Item? item)
     {
-        if (IsListed(old) != IsListed(item)) _all = IsListed(item) ? _all.Add(item!.Key.ToArray()) : _all.Remove(old!.Key.ToArray());
+        // The old item cannot tell whether it was listed, because a write in place has changed its count.
+        if ((AsVectors(item) ?? AsVectors(old))?.KeyArray is not { } key) return;
+        var isLarge = AsVectors(item)?.ElementCount > GraphRules.ScannedElementsMax;
+        if (isLarge != _all.Contains(key)) _all = isLarge ? _all.Add([.. key]) : _all.Remove(key);
     }
 
-    private static bool IsListed(Item? item) =>
-        item is CollectionItem { Index: IVectorCollection, ElementCount: > GraphRules.ScannedElementsMax };
+    private static CollectionItem? AsVectors(Item? item) => item is CollectionItem { Index: IVectorCollection } vectors ? vectors : null;
 }
