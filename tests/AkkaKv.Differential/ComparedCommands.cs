@@ -18,7 +18,8 @@ internal static class ComparedCommands
     public static HashSet<string> InCategory(Connection server, string category) =>
         [.. server.Send("ACL", "CAT", category).Items!.Select(name => name.Text.Replace('|', ' ').ToUpperInvariant())];
 
-    /// <summary>Returns false for a container of subcommands, and for help.</summary>
+    /// <summary>Returns false for a container of subcommands, for help, and for cursors, whose ids each server chooses.</summary>
     public static bool IsComparable(string name) =>
-        name is not ("OBJECT" or "XGROUP" or "XINFO") && !name.EndsWith(" HELP", StringComparison.Ordinal);
+        !Step.IsContainer(name) && name is not ("FT.CURSOR READ" or "FT.CURSOR DEL")
+        && !name.EndsWith(" HELP", StringComparison.Ordinal);
 }

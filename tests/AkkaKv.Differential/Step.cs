@@ -14,8 +14,7 @@ internal sealed record Step(IReadOnlyList<string> Arguments, Via Via = Via.Direc
     private const string Script = "return redis.pcall(unpack(ARGV))";
 
     /// <summary>The command in upper case, with its subcommand if it has one.</summary>
-    public string Name { get; } =
-        string.Join(' ', Arguments.Take(Arguments[0] is "XGROUP" or "XINFO" or "OBJECT" ? 2 : 1)).ToUpperInvariant();
+    public string Name { get; } = string.Join(' ', Arguments.Take(IsContainer(Arguments[0]) ? 2 : 1)).ToUpperInvariant();
 
     public IReadOnlyList<IReadOnlyList<string>> Requests => Via switch
     {
@@ -35,6 +34,8 @@ internal sealed record Step(IReadOnlyList<string> Arguments, Via Via = Via.Direc
         "SMEMBERS" or "SSCAN" or "SORT" or "SORT_RO" or "HKEYS" or "HVALS" or "HGETALL" or "HSCAN" => 1,
         _ => 0,
     });
+
+    public static bool IsContainer(string name) => name is "OBJECT" or "XGROUP" or "XINFO" or "JSON.DEBUG" or "FT.CURSOR";
 
     public bool Has(params string[] options) => Arguments.Skip(1).Intersect(options, StringComparer.OrdinalIgnoreCase).Any();
 
