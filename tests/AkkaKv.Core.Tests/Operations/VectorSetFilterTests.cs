@@ -47,16 +47,63 @@ public sealed class VectorSetFilterTests
     [Fact]
     public void Size_depth_and_work_are_limited()
     {
-        static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
         var budget = new WorkBudget(elementsMax: 100_000, long.MaxValue);
 
         Assert.True(Accepts(Repeat("1**", FilterParser.DepthMax) + "1", Attributes));
         Assert.True(Accepts(Repeat(".n == 4 or ", 5000) + "1", Attributes));
         Assert.Contains("1024 levels deep", ErrorOf(Repeat("(", FilterParser.DepthMax + 1)), StringComparison.Ordinal);
         Assert.Contains("1048576 bytes", ErrorOf(Repeat(" ", FilterParser.BytesMax + 1)), StringComparison.Ordinal);
-        Assert.Null(FilterParser.Parse(TestLog.Bytes(Repeat(".n + ", 1000) + "1"), budget, out var filter));
-        Assert.False(filter!.Accepts(TestLog.Bytes(Repeat(" ", 10_000) + Attributes)));
+        Assert.Null(FilterParser.Parse(TestLog.Bytes(Repeat("2 in .n or ", 1000) + "1"), budget, out var filter));
+        Assert.False(filter!.Accepts(TestLog.Bytes("{\"n\":[" + Repeat(" ", 10_000) + "1]}")));
         Assert.True(budget.IsExhausted);
+    }
+
+    [Theory]
+    [InlineData(".a ** ")]
+    [InlineData("(.a in .list) ** ")]
+    public void Escaped_strings_take_memory_once_for_all_selectors_and_members(string term)
+    {
+        var (text, budget) = ("\"\\n" + Repeat("x", 10_000) + "\"", WorkBudget.Unlimited());
+        var attributes = TestLog.Bytes($"{{\"a\":{text},\"list\":[{text}]}}");
+        Assert.Null(FilterParser.Parse(TestLog.Bytes(Repeat(term, 50) + "1"), budget, out var filter));
+        var (charged, allocated) = (budget.MemoryBytes, GC.GetAllocatedBytesForCurrentThread());
+
+        for (var i = 0; i < 5; i++) filter!.Accepts(attributes);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocated, 0, 10 * attributes.Length);
+        Assert.Equal(attributes.Length, budget.MemoryBytes - charged);
+    }
+
+    [Fact]
+    public void Escaped_strings_do_not_overwrite_each_other() =>
+        Assert.True(Accepts(".a != .b and .a in .list and .b == 'y/'", """{"a":"x\/","b":"y\/","list":["z\/","x\/"]}"""));
+
+    [Fact]
+    public void Work_is_that_of_the_bytes_read_once_for_each_name()
+    {
+        var (body, filter) = (Repeat("x", 8000), Repeat(".y == 0 or ", 8) + "0");
+
+        Assert.InRange(WorkOf(filter, $"{{\"y\":1,\"body\":\"{body}\"}}"), 1, 100);
+        Assert.InRange(WorkOf(filter, $"{{\"body\":\"{body}\",\"y\":1}}"), 1000, 1100);
+        Assert.InRange(WorkOf(filter, $"{{\"body\":\"{body}"), 1000, 1100);
+    }
+
+    [Fact]
+    public void Long_list_is_not_read_for_each_member() =>
+        Assert.InRange(WorkOf($".n in [{string.Join(',', Enumerable.Range(10, 8000))}]", Attributes), 1, 50);
+
+    [Fact]
+    public void List_contains_what_equals_one_of_its_items()
+    {
+        string[] scalars = ["0", "-0", "5", "-2.5", "1e999", "''", "'5'", "'5.0'", "'-0'", "'inf'", "'nan'", "'hello'", "'hell'", "'a/b'"];
+        string[] parts = [.. scalars, "null", "(0/0)", "[1]", ".list", ".s", ".digits", ".slash"];
+        var random = new Random(1);
+        for (var i = 0; i < 2000; i++)
+        {
+            var (part, items) = (random.Pick(parts), random.GetItems(scalars, random.Next(8)));
+            var expected = items.Any(item => Accepts($"{part} == {item}", Attributes));
+            Assert.Equal(expected, Accepts($"{part} in [{string.Join(',', items)}]", Attributes));
+        }
     }
 
     [Fact]
@@ -81,6 +128,18 @@ public sealed class VectorSetFilterTests
             (1, var at) => text.Insert(at, new string(random.GetItems<char>("\"'\\[]{}(),:.-e\0\u00FF", 1))),
             _ => text,
         };
+    }
+
+    private static string Repeat(string text, int count) => string.Concat(Enumerable.Repeat(text, count));
+
+    /// <summary>Returns the work that a filter takes for attributes, without that of parsing it.</summary>
+    private static long WorkOf(string expression, string attributes)
+    {
+        var budget = WorkBudget.Unlimited();
+        Assert.Null(FilterParser.Parse(TestLog.Bytes(expression), budget, out var filter));
+        var before = budget.Elements;
+        filter!.Accepts(TestLog.Bytes(attributes));
+        return budget.Elements - before;
     }
 
     private static string? ErrorOf(string expression) => FilterParser.Parse(TestLog.Bytes(expression), WorkBudget.Unlimited(), out _);

@@ -69,6 +69,22 @@ public sealed class VectorSetTests
     public void Invalid_arguments_are_refused(string command, string error) => Assert.Equal(error, Transcript.Validate(command));
 
     [Fact]
+    public void Every_write_that_can_add_data_is_refused_while_memory_is_full() => Assert.IsType<VRem>(Assert.Single(
+        OperationTable.All,
+        static operation => operation is VectorSetOperation and not VectorSetRead && !operation.Is(CommandFlags.DenyOutOfMemory)));
+
+    [Fact]
+    public void Member_whose_decoded_length_overflows_can_be_the_query()
+    {
+        _log.Do("VADD", "s", "VALUES", "2", "3", "4", "a");
+        _log.Do("VADD", "s", "VALUES", "2", "3.041e38", "1.523e38", "huge");
+        var set = SetOf(_log);
+
+        Assert.Equal(float.PositiveInfinity, SetFormat.NormOf(set.MemberAt(set.Find("huge"u8)).Decode()));
+        Assert.Equal(_log.Do("VSIM", "s", "VALUES", "2", "2", "1"), _log.Do("VSIM", "s", "ELE", "huge"));
+    }
+
+    [Fact]
     public void Attributes_are_counted_through_every_change()
     {
         string[] commands =

@@ -44,9 +44,12 @@ internal readonly ref struct Member
     /// Returns the vector as VEMB shows it: with its original length, unless it is binary. A component that is not finite, which a set from
     /// Redis may have, becomes 0.
     /// </summary>
-    public float[] Decode()
+    public float[] Decode() => Decode(_format.Quantization == Quantization.Binary ? 1 : Norm);
+
+    /// <summary>Like <see cref="Decode()"/>, but with another length.</summary>
+    public float[] Decode(float norm)
     {
-        var (vector, norm) = (new float[_format.Dimensions], _format.Quantization == Quantization.Binary ? 1 : Norm);
+        var vector = new float[_format.Dimensions];
         for (var i = 0; i < vector.Length; i++)
             vector[i] = _format.ComponentOf(Value, i) * norm is var component && float.IsFinite(component) ? component : 0;
         return vector;

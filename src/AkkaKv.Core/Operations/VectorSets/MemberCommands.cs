@@ -14,10 +14,10 @@ internal sealed class VRem() : VectorSetOperation(671, "VREM key element", "Remo
     }
 }
 
-/// <summary>As in Redis, the command is allowed while memory is full, because it also removes attributes.</summary>
+/// <summary>Unlike in Redis, the command is refused while memory is full, because attributes can have any size.</summary>
 internal sealed class VSetAttr() : VectorSetOperation(
     672, "VSETATTR key element attributes", "Sets the JSON attributes of an element of a vector set, or removes them if they are empty.",
-    CommandFlags.WriteOnly | CommandFlags.Fast | CommandFlags.DenyDiskFull)
+    CommandFlags.WriteOnly | CommandFlags.Fast | CommandFlags.DenyOutOfMemory)
 {
     protected override string? Run(ref Execution x, WorkBudget budget)
     {

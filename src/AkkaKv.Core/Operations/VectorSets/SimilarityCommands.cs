@@ -52,6 +52,10 @@ internal sealed class VSim() : VectorSetRead(
             var cursor = set.Find(arguments[at + 1]);
             if (!cursor.IsFound) return "ERR element not found in set";
             if (VectorArgument.Charge(budget, set.Format.Dimensions)) vector = set.MemberAt(cursor).Decode();
+
+            // Quantization can lengthen a vector beyond what a float holds. Only its direction matters here.
+            if (!float.IsFinite(SetFormat.NormOf(vector)) && VectorArgument.Charge(budget, vector.Length))
+                vector = set.MemberAt(cursor).Decode(norm: 1);
             at += 2;
             return null;
         }

@@ -2,17 +2,14 @@ using AkkaKv.Core.Search.Expressions;
 
 namespace AkkaKv.Core.Operations.VectorSets.Filtering;
 
-/// <summary>A parsed FILTER, for one command. A value that is no number counts as the number that it spells, or else as 0.</summary>
+/// <summary>A parsed FILTER, for one command.</summary>
 /// <param name="steps">The tokens in postfix order.</param>
+/// <param name="names">The distinct names that the selectors read.</param>
 /// <param name="depth">The most values that are on the stack at once.</param>
-internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget budget)
+internal sealed class AttributeFilter(FilterToken[] steps, byte[][] names, int depth, WorkBudget budget)
 {
-    /// <summary>A longer text does not count as a number in Redis.</summary>
-    private const int NumberBytesMax = 255;
-
-    /// <summary>Reading attributes takes one element of work for this many bytes.</summary>
-    private const int BytesPerElement = 8;
-
+    private readonly FilterValue[] _selected = new FilterValue[names.Length];
+    private readonly UnescapeBuffer _strings = new(budget);
     private readonly FilterValue[] _stack = new FilterValue[depth];
     private readonly Evaluation _evaluation = new(budget);
 
@@ -20,23 +17,24 @@ internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget
     public bool Accepts(ReadOnlySpan<byte> attributes)
     {
         if (attributes.IsEmpty || !budget.Visit(steps.Length)) return false;
+        for (var i = 0; i < names.Length; i++)
+        {
+            if (new AttributeReader(attributes, _strings, budget).Find(names[i]) is not { } value) return false;
+            _selected[i] = value;
+        }
+
         var top = -1;
         foreach (ref readonly var step in steps.AsSpan())
         {
             if (step.Kind == FilterTokenKind.Constant) _stack[++top] = step.Value;
             else if (step.Kind == FilterTokenKind.Not) _stack[top] = FilterValue.Of(!_stack[top].IsTrue);
             else if (step.IsBinary) _stack[--top] = Apply(step.Kind, _stack[top], _stack[top + 1], attributes);
-            else if (Select(step.Value, attributes) is { } value) _stack[++top] = value;
-            else return false;
+            else _stack[++top] = _selected[step.NameIndex];
             if (budget.IsExhausted) return false;
         }
 
         return _stack[0].IsTrue;
     }
-
-    /// <summary>The charge also pays for searching an array once.</summary>
-    private FilterValue? Select(in FilterValue name, ReadOnlySpan<byte> attributes) =>
-        budget.Visit(attributes.Length / BytesPerElement) ? new AttributeReader(attributes, budget).Find(name.TextIn(default)) : null;
 
     private FilterValue Apply(FilterTokenKind operation, in FilterValue left, in FilterValue right, ReadOnlySpan<byte> attributes) =>
         operation switch
@@ -46,7 +44,7 @@ internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget
             FilterTokenKind.Equal => FilterValue.Of(AreEqual(left, right, attributes)),
             FilterTokenKind.NotEqual => FilterValue.Of(!AreEqual(left, right, attributes)),
             FilterTokenKind.In => FilterValue.Of(IsIn(left, right, attributes)),
-            _ => Calculate(operation, NumberOf(left, attributes), NumberOf(right, attributes)),
+            _ => Calculate(operation, left.NumberIn(attributes, budget), right.NumberIn(attributes, budget)),
         };
 
     private FilterValue Calculate(FilterTokenKind operation, double left, double right) => operation switch
@@ -67,7 +65,7 @@ internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget
     {
         if (left.Kind == FilterValueKind.Null || right.Kind == FilterValueKind.Null) return left.Kind == right.Kind;
         if (left.Kind != FilterValueKind.Text || right.Kind != FilterValueKind.Text)
-            return NumberOf(left, attributes) == NumberOf(right, attributes);
+            return left.NumberIn(attributes, budget) == right.NumberIn(attributes, budget);
         return left.Length == right.Length && budget.Compare(left.Length)
             && left.TextIn(attributes).SequenceEqual(right.TextIn(attributes));
     }
@@ -75,14 +73,10 @@ internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget
     /// <summary>Returns true for an item of a list or an array, and for a part of a text.</summary>
     private bool IsIn(in FilterValue part, in FilterValue whole, ReadOnlySpan<byte> attributes)
     {
-        if (whole.Content is List<FilterValue> items)
+        if (whole.Content is ConstantList list) return list.Contains(part, attributes);
+        if (whole.Kind == FilterValueKind.Array)
         {
-            for (var i = 0; i < items.Count && budget.Visit(1); i++)
-                if (AreEqual(part, items[i], attributes)) return true;
-        }
-        else if (whole.Kind == FilterValueKind.Array)
-        {
-            for (var array = new AttributeReader(attributes, budget, whole.Start); array.ReadItem() is { } item;)
+            for (var array = new AttributeReader(attributes, _strings, budget, whole.Start); array.ReadItem() is { } item;)
                 if (AreEqual(part, item, attributes)) return true;
         }
 
@@ -91,10 +85,4 @@ internal sealed class AttributeFilter(FilterToken[] steps, int depth, WorkBudget
             && budget.Compare((whole.Length - part.Length + 1L) * part.Length)
             && whole.TextIn(attributes).IndexOf(part.TextIn(attributes)) >= 0;
     }
-
-    private double NumberOf(in FilterValue value, ReadOnlySpan<byte> attributes) =>
-        value.Kind != FilterValueKind.Text ? value.Number
-        : value.Length <= NumberBytesMax && budget.Visit(Evaluation.ConversionCost + (value.Length / BytesPerElement))
-            && FloatText.TryParseBound(value.TextIn(attributes), out var number) ? number
-        : 0;
 }

@@ -5,8 +5,11 @@ namespace AkkaKv.Core.Operations.VectorSets.Filtering;
 /// skips, so attributes that are not valid JSON may still match.
 /// </summary>
 /// <param name="at">The offset at which reading begins.</param>
-internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget budget, int at = 0)
+internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, UnescapeBuffer strings, WorkBudget budget, int at = 0)
 {
+    /// <summary>Reading attributes takes one element of work for this many bytes.</summary>
+    public const int BytesPerElement = 8;
+
     /// <summary>The cost of reading a number or copying a string, in elements.</summary>
     private const int ValueWork = 4;
 
@@ -25,7 +28,15 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget bu
     }
 
     /// <summary>Returns the value of the first member with a name; null if there is none, or if it is an object or invalid.</summary>
-    public FilterValue? Find(ReadOnlySpan<byte> name)
+    public FilterValue? Find(ReadOnlySpan<byte> name) => Charged(start: at, ReadMember(name));
+
+    /// <summary>Reads the next item of an array, from its start or after an item. Returns null at the end, or if it is invalid.</summary>
+    public FilterValue? ReadItem() => Charged(start: at, TryTake('[') || TryTake(',') ? ReadValue() : null);
+
+    /// <summary>Charges for the bytes that were read to get a value.</summary>
+    private readonly FilterValue? Charged(int start, FilterValue? value) => budget.Visit((at - start) / BytesPerElement) ? value : null;
+
+    private FilterValue? ReadMember(ReadOnlySpan<byte> name)
     {
         if (!TryTake('{')) return null;
         while (Peek() == '"' && Skip() is [_, .. var candidate, _] && TryTake(':'))
@@ -36,9 +47,6 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget bu
 
         return null;
     }
-
-    /// <summary>Reads the next item of an array, from its start or after an item. Returns null at the end, or if it is invalid.</summary>
-    public FilterValue? ReadItem() => TryTake('[') || TryTake(',') ? ReadValue() : null;
 
     private FilterValue? ReadArray()
     {
@@ -59,7 +67,7 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget bu
         if (text.IsEmpty || !budget.Visit(ValueWork)) return null;
         return (char)text[0] switch
         {
-            '"' when text.Contains((byte)'\\') => Unescape(text[1..^1]),
+            '"' when text.Contains((byte)'\\') => strings.Unescape(_text, at - text.Length + 1, text.Length - 2),
             '"' => new FilterValue(FilterValueKind.Text, Start: at - text.Length + 1, Length: text.Length - 2),
             '[' => new FilterValue(FilterValueKind.Array, Start: at - text.Length),
             't' or 'f' => FilterValue.Of(text[0] == 't'),
@@ -83,7 +91,9 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget bu
             'n' => LengthOfWord(rest, "null"u8),
             _ => rest.Length - rest.TrimStart("0123456789+-.eE"u8).Length,
         };
-        at += Math.Max(0, length);
+
+        // The search for an end that is missing has read everything.
+        at += length < 0 ? rest.Length : length;
         return rest[..Math.Max(0, length)];
     }
 
@@ -104,21 +114,6 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, WorkBudget bu
         }
 
         return -1;
-    }
-
-    /// <summary>As in Redis, the escape of a code point is not decoded: only its backslash is removed.</summary>
-    private readonly FilterValue? Unescape(ReadOnlySpan<byte> escaped)
-    {
-        if (!budget.Scan(escaped.Length)) return null;
-        var (text, length) = (new byte[escaped.Length], 0);
-        for (var i = 0; i < escaped.Length; i++)
-        {
-            text[length++] = escaped[i] != '\\' ? escaped[i]
-                : "nrtbf"u8.IndexOf(escaped[++i]) is >= 0 and var control ? "\n\r\t\b\f"u8[control]
-                : escaped[i];
-        }
-
-        return FilterValue.Of(text, length);
     }
 
     /// <summary>Skips whitespace, and returns the next character; 0 at the end.</summary>

@@ -26,6 +26,10 @@ internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)
     ];
 
     private readonly ReadOnlySpan<byte> _text = text;
+    private readonly Dictionary<string, int> _nameIndexes = new(StringComparer.Ordinal);
+
+    /// <summary>The distinct names of the selectors, in the order of their first use.</summary>
+    public List<byte[]> Names { get; } = [];
 
     public int Position { get; private set; }
 
@@ -54,16 +58,24 @@ internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)
 
     private FilterToken? Read(char first, bool followsOperand)
     {
-        if (first == '.')
-        {
-            Position++;
-            var name = Take(NameBytes);
-            return new FilterToken(FilterTokenKind.Selector, FilterValue.Of(name.ToArray(), name.Length));
-        }
-
+        if (first == '.') return ReadSelector();
         var isNegative = !followsOperand && Rest is [(byte)'-', >= (byte)'0' and <= (byte)'9', ..];
         if (!isNegative && OperatorBytes.Contains((byte)first)) return ReadOperator();
         return (first == '[' ? ReadList() : ReadScalar()) is { } value ? new FilterToken(FilterTokenKind.Constant, value) : null;
+    }
+
+    private FilterToken? ReadSelector()
+    {
+        Position++;
+        var name = Take(NameBytes);
+        var key = Encoding.ASCII.GetString(name);
+        if (_nameIndexes.TryAdd(key, Names.Count))
+        {
+            if (!budget.Allocate(TokenBytes + (name.Length * sizeof(char)))) return null;
+            Names.Add(name.ToArray());
+        }
+
+        return new FilterToken(FilterTokenKind.Selector, NameIndex: _nameIndexes[key]);
     }
 
     private FilterToken? ReadOperator()
@@ -93,7 +105,7 @@ internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)
         {
             var length = AttributeReader.LengthOfString(rest);
             Position = length < 0 ? _text.Length : Position + length;
-            return length < 0 ? null : FilterValue.Of(rest[1..(length - 1)].ToArray(), length - 2);
+            return length < 0 ? null : FilterValue.Of(rest[1..(length - 1)].ToArray());
         }
 
         if (rest[0] != '-' && !char.IsAsciiDigit((char)rest[0])) return null;
@@ -121,7 +133,7 @@ internal ref struct FilterLexer(ReadOnlySpan<byte> text, WorkBudget budget)
         }
 
         Position++;
-        return new FilterValue(FilterValueKind.List, Content: items);
+        return budget.Allocate(TokenBytes) ? new FilterValue(FilterValueKind.List, Content: new ConstantList(items, budget)) : null;
     }
 
     private ReadOnlySpan<byte> Take(SearchValues<byte> allowed)

@@ -43,7 +43,7 @@ internal static class FilterParser
 
         Complete(precedenceMin: 1);
         if (!followsOperand || waiting.Count > 0) return SyntaxError(text);
-        filter = new AttributeFilter([.. steps], depth + 1, budget);
+        filter = new AttributeFilter([.. steps], [.. lexer.Names], depth + 1, budget);
         return null;
 
         void Complete(int precedenceMin)

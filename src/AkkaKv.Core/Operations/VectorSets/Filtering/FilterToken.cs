@@ -26,8 +26,9 @@ internal enum FilterTokenKind : byte
 }
 
 /// <summary>A token of a filter, and a step of its evaluation.</summary>
-/// <param name="Value">The constant, or the name that a selector reads.</param>
-internal readonly record struct FilterToken(FilterTokenKind Kind, FilterValue Value = default)
+/// <param name="Value">The constant.</param>
+/// <param name="NameIndex">The index in <see cref="FilterLexer.Names"/> of the name that a selector reads.</param>
+internal readonly record struct FilterToken(FilterTokenKind Kind, FilterValue Value = default, int NameIndex = 0)
 {
     public bool IsBinary => Kind >= FilterTokenKind.Or;
 

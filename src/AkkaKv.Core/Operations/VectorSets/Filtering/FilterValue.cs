@@ -1,3 +1,5 @@
+using AkkaKv.Core.Search.Expressions;
+
 namespace AkkaKv.Core.Operations.VectorSets.Filtering;
 
 internal enum FilterValueKind : byte
@@ -14,9 +16,12 @@ internal enum FilterValueKind : byte
 }
 
 /// <summary>A value in a filter. It refers to the attributes by position, so that testing a member allocates nothing.</summary>
-/// <param name="Content">The bytes of a text or the items of a list; null for a text or an array that is a part of the attributes.</param>
+/// <param name="Content">The bytes that hold a text, or a <see cref="ConstantList"/>; null for a part of the attributes.</param>
 internal readonly record struct FilterValue(FilterValueKind Kind, double Number = 0, object? Content = null, int Start = 0, int Length = 0)
 {
+    /// <summary>A longer text does not count as a number in Redis.</summary>
+    private const int NumberBytesMax = 255;
+
     public bool IsTrue => Kind switch
     {
         FilterValueKind.Null or FilterValueKind.Number => Number != 0,
@@ -28,8 +33,15 @@ internal readonly record struct FilterValue(FilterValueKind Kind, double Number 
 
     public static FilterValue Of(bool isTrue) => Of(isTrue ? 1 : 0);
 
-    public static FilterValue Of(byte[] text, int length) => new(FilterValueKind.Text, Content: text, Length: length);
+    public static FilterValue Of(byte[] text) => new(FilterValueKind.Text, Content: text, Length: text.Length);
 
     /// <summary>Returns the bytes of a text.</summary>
     public ReadOnlySpan<byte> TextIn(ReadOnlySpan<byte> attributes) => (Content is byte[] own ? own : attributes).Slice(Start, Length);
+
+    /// <summary>A value that is no number counts as the number that it spells, or else as 0.</summary>
+    public double NumberIn(ReadOnlySpan<byte> attributes, WorkBudget budget) =>
+        Kind != FilterValueKind.Text ? Number
+        : Length <= NumberBytesMax && budget.Visit(Evaluation.ConversionCost + (Length / AttributeReader.BytesPerElement))
+            && FloatText.TryParseBound(TextIn(attributes), out var number) ? number
+        : 0;
 }
