@@ -158,7 +158,7 @@ internal sealed class ShardDefine() : ShardOperation(
         {
             var own = old.Find(name.Span);
             var entry = value.Span;
-            if (kind == DefinitionKind.IndexRemoval) table = own.IsFound ? table.Remove(name.Span) : table;
+            if (kind == DefinitionKind.IndexRemoval) table = table.Find(name.Span).IsFound ? table.Remove(name.Span) : table;
             else if (own.IsFound && new IndexEntry(own.Value).DefinesSame(new IndexEntry(entry))) table = table.Put(name.Span, own.Value);
             else table = table.Put(name.Span, new IndexEntry(entry) is { IsAlias: false } index ? x.NewIndexEntry(index.Content) : entry);
         }

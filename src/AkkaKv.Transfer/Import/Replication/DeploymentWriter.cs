@@ -77,18 +77,30 @@ internal sealed class DeploymentWriter : IDisposable
                 $"The source drops index {Arg.Quote(index.Span)} with its documents, which a deployment of shards cannot do.");
         }
 
-        // The flush of a shard keeps the indexes.
         if (!change.DropsIndexes)
+        {
             Execute(change.Command);
-        foreach (var name in change.DropsIndexes ? _definitions!.ExecuteIdempotent(RetryTimeout, Arg.Command("FT._LIST")).Items : [])
+            return;
+        }
+
+        // The flush of a shard keeps the indexes.
+        foreach (var name in Execute(Arg.Command("FT._LIST")).Items)
             Execute(Arg.Command("FT.DROPINDEX", name.Bytes));
     }
 
-    private void Execute(ReadOnlyMemory<byte>[] command)
+    private RespValue Execute(ReadOnlyMemory<byte>[] command)
     {
         var reply = _definitions!.ExecuteIdempotent(RetryTimeout, command);
         var isRepetition = Array.Exists(Repetitions, text => reply.Text.StartsWith(text, StringComparison.Ordinal));
         if (reply.IsError && !reply.IsAcceptedChange() && !isRepetition)
             throw new IOException($"The target refused a {Arg.Upper(command[0])} command: {reply.Text}");
+        if (reply.IsError && isRepetition)
+        {
+            _warnings.AddAboutIndex(
+                $"{Arg.Upper(command[0])} {Arg.Quote(command[1].Span)} got '{reply.Text}'. Unless the command was repeated after a "
+                + "failover, the target has another definition than the source; compare their FT.INFO.");
+        }
+
+        return reply;
     }
 }
