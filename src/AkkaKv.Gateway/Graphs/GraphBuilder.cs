@@ -6,7 +6,7 @@ using AkkaKv.Core.Search;
 namespace AkkaKv.Gateway.Graphs;
 
 /// <summary>
-/// Runs the thread that keeps a server's vector graphs up to date (rule R36). The thread exists only while there are graphs or their files.
+/// Runs the thread that keeps a server's vector graphs up to date (rule R35). The thread exists only while there are graphs or their files.
 /// The gateway's actor calls the methods.
 /// </summary>
 internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)

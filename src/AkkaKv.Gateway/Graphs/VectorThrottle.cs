@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Gateway.Graphs;
 
 /// <summary>
-/// Holds back one client's writes of vectors while this server's graph is far behind them (rule R36), so that queries stay fast. No other
+/// Holds back one client's writes of vectors while this server's graph is far behind them (rule R35), so that queries stay fast. No other
 /// write waits, and neither does any client of another server.
 /// </summary>
 internal sealed class VectorThrottle

@@ -67,6 +67,20 @@ public sealed class VectorSetGraphTests
         }
     }
 
+    [Fact]
+    public void Graph_begins_only_after_the_replay_of_the_log()
+    {
+        Add(from: 0, count: 1100, "BIN");
+        var state = _store.Log.State;
+        state.MarkAllPending(state.ReplayedUpTo = new LogIndex(state.AppliedIndex.Value + 1));
+        CatchUp();
+        Assert.Equal(0, _graphs.Count);
+
+        state.ReplayedUpTo = state.AppliedIndex;
+        CatchUp();
+        Assert.Equal(1, _graphs.Count);
+    }
+
     private string NewVector() => "FP32 floats:" + string.Join(',', Enumerable.Range(0, 12).Select(_ => _random.Next(-99, 100)));
 
     private void Add(int from, int count, string quantization)

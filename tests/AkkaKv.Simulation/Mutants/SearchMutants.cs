@@ -4,7 +4,7 @@ using AkkaKv.Simulation.World;
 
 namespace AkkaKv.Simulation.Mutants;
 
-/// <summary>Mutants of search indexes and vector graphs (rules R34 and R36). The reference state has none of them.</summary>
+/// <summary>Mutants of search indexes and vector graphs (rules R34 and R35). The reference state has none of them.</summary>
 internal static class SearchMutants
 {
     private const string WrongResult = "R34: wrong (count|keys|distance)";

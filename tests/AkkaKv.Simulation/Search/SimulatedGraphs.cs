@@ -4,7 +4,7 @@ using AkkaKv.Simulation.World;
 namespace AkkaKv.Simulation.Search;
 
 /// <summary>
-/// Rule R36: the vector graphs of the servers, which lag behind their trees or run ahead of a query. A graph of a dozen nodes is complete,
+/// Rule R35: the vector graphs of the servers, which lag behind their trees or run ahead of a query. A graph of a dozen nodes is complete,
 /// so a query that uses it must still equal a scan.
 /// </summary>
 internal sealed class SimulatedGraphs(SimulatedCluster cluster)

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// The graphs of one server (rule R36). They are no part of the state: a query is right with any graph or none, and only its speed and
+/// The graphs of one server (rule R35). They are no part of the state: a query is right with any graph or none, and only its speed and
 /// its recall depend on them. One thread of the host calls <see cref="Refresh"/> and <see cref="Step"/>; the rest is for any thread.
 /// </summary>
 /// <param name="files">Null to save no graphs.</param>
@@ -100,7 +100,9 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
     {
         var known = _graphs.GetValueOrDefault(source.Identity);
         if (source.Tree is not { } tree) return known;
-        if (tree.Count <= rules.ScannedMax) return null;
+
+        // A tree that a replay has only begun to fill would not be recognized as that of its saved graph.
+        if (tree.Count <= rules.ScannedMax || (known is null && state.IsReplaying)) return null;
         if (known is not null && known.Space.Equals(source.Space) && known.TryFollow(tree)) return known;
         return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _library);
     }

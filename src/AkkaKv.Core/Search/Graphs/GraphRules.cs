@@ -1,7 +1,7 @@
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// The sizes at which graphs are built and saved, and the rules that keep their lag from showing (rule R36). Tests use small sizes, and the
+/// The sizes at which graphs are built and saved, and the rules that keep their lag from showing (rule R35). Tests use small sizes, and the
 /// simulation switches the rules off one at a time. The product always uses <see cref="Default"/>.
 /// </summary>
 internal sealed record GraphRules

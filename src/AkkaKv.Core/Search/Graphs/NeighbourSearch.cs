@@ -4,7 +4,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// Searches one version of a tree with a graph that may be behind it or ahead of it (rule R36). The graph only proposes candidates, which
+/// Searches one version of a tree with a graph that may be behind it or ahead of it (rule R35). The graph only proposes candidates, which
 /// are looked up in the tree, and the elements that the graph may lack are scanned. Used by one thread, whichever that is.
 /// </summary>
 internal sealed class NeighbourSearch

@@ -3,7 +3,7 @@ using AkkaKv.Core.State.Collections;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// Keeps a graph in step with the versions of a persistent tree (rule R36). No write tells it anything: in each pass it compares the latest
+/// Keeps a graph in step with the versions of a persistent tree (rule R35). No write tells it anything: in each pass it compares the latest
 /// version with the previous one, which takes time only for the pages that differ. Rollbacks, expiry and slot moves are thus no special
 /// cases. Used by the thread that changes graphs, apart from the members that say otherwise.
 /// </summary>
