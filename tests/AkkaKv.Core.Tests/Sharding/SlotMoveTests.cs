@@ -51,6 +51,29 @@ public sealed class SlotMoveTests : IDisposable
     }
 
     [Fact]
+    public void Indexed_keys_are_moved_and_deleted_a_few_at_a_time()
+    {
+        Restart(MoveLimits.Default with { IndexBytes = 10_000, IndexPause = TimeSpan.FromMilliseconds(2) });
+        Assert.Equal("OK", _shards[0].Do("FT.CREATE docs SCHEMA t TEXT".Split(' ')));
+        for (var i = 0; i < 200; i++)
+            _shards[0].Do("HSET", $"doc:{i}", "t", string.Join(' ', Enumerable.Range(40 * i, 40).Select(static word => $"w{word}")));
+        var (contents, keys, staged, deleted) = (_shards.Contents(), _shards[0].State.Count, 0L, 0L);
+        _shards.Do<ShardRebalance>(0);
+
+        _shards.RunUntil(() =>
+        {
+            staged = Math.Max(staged, _shards[1].State.Staging.Area?.Databases.Count ?? 0);
+            (deleted, keys) = (Math.Max(deleted, keys - _shards[0].State.Count), _shards[0].State.Count);
+            return _shards.IsSettled;
+        });
+
+        Assert.InRange(staged, 2, 20);
+        Assert.InRange(deleted, 2, 20);
+        Assert.Equal(contents, _shards.Contents());
+        Assert.Equal(200, Enumerable.Range(0, 3).Sum(shard => _shards[shard].State.Count));
+    }
+
+    [Fact]
     public void Move_of_long_values_is_limited_by_their_bytes()
     {
         Restart(MoveLimits.Default with { Bytes = 200_000 });

@@ -110,8 +110,12 @@ internal sealed class ShardDefer() : ExportOperation(479, "DEFER move", "Sets a 
     }
 }
 
-/// <summary>Replies with the next cursor. The cursor wraps around, and any value is a valid start.</summary>
-internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Deletes some keys of released slots.", CommandFlags.Composed)
+/// <summary>
+/// Replies with the next cursor. The cursor wraps around, and any value is a valid start. From feature level 6, the command stops once it
+/// has deleted about the given number of keys. Only a shard with search indexes, which need that level, gives one.
+/// </summary>
+internal sealed class ShardPurge() : ShardOperation(
+    485, "PURGE cursor [keys]", "Deletes some keys of released slots.", CommandFlags.Composed)
 {
     /// <summary>The cursor at which a pass over all databases ends.</summary>
     public const int Cursors = Limits.DatabasesMax * KeyTable.PartitionCount;
@@ -121,17 +125,30 @@ internal sealed class ShardPurge() : ShardOperation(485, "PURGE cursor", "Delete
 
     private protected override string? Run(ref Execution x, ShardState shard)
     {
+        if (x.Count > 3 && x.Rules.Level < FeatureLevel.V6) return Errors.WrongNumberOfArguments(Name);
+        var (keysLeft, visits) = (x.Count > 3 ? x.Integer(3) : VisitsMax, 0);
         var (databases, items) = (x.Log.Databases, new List<Item>());
         var (database, partition) = Math.DivRem(x.Integer(2) % Cursors, KeyTable.PartitionCount);
         var next = 0L;
         if (databases.Find((int)database) is { } keyspace && keyspace.Table.CountIn(shard.Leftover) > 0)
         {
-            next = keyspace.Table.Scan(partition, VisitsMax, timestamp: 0, items);
-            foreach (var item in items)
-                if (shard.IsLeftover(item.Key)) keyspace.Drop(item);
+            next = partition;
+            do
+            {
+                items.Clear();
+                next = keyspace.Table.Scan(next, (int)Math.Min(keysLeft, VisitsMax - visits), timestamp: 0, items);
+                visits += items.Count;
+                foreach (var item in items)
+                {
+                    if (!shard.IsLeftover(item.Key)) continue;
+                    keyspace.Drop(item);
+                    keysLeft--;
+                }
+            }
+            while (next != 0 && keysLeft > 0 && visits < VisitsMax);
         }
 
-        x.Budget.ChargeElements(items.Count + shard.Leftover.Count);
+        x.Budget.ChargeElements(visits + shard.Leftover.Count);
         var occupied = databases.OccupiedIn(shard.Leftover);
         if (occupied.Count < shard.Leftover.Count) x.Log.Shard = shard with { Leftover = occupied };
         x.Reply.Integer(((next == 0 ? database + 1 : database) * KeyTable.PartitionCount) + next);

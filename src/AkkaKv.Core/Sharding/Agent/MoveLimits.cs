@@ -14,6 +14,15 @@ internal sealed record MoveLimits
     /// <summary>The approximate bytes of one move, by the average size of the shard's keys. Inserting them copies most values.</summary>
     public long Bytes { get; init; } = 32 * 1024 * 1024;
 
+    /// <summary>
+    /// The approximate memory in search indexes of the keys that are moved or deleted at a time. Indexing this much takes some tens of
+    /// milliseconds, for which writes and queries wait. The target admits the keys without this memory.
+    /// </summary>
+    public long IndexBytes { get; init; } = 128 * 1024;
+
+    /// <summary>The pause after <see cref="IndexBytes"/>, in which the indexes become current and answer queries.</summary>
+    public TimeSpan IndexPause { get; init; } = TimeSpan.FromMilliseconds(100);
+
     /// <summary>One scan indexes the shard's keys divided by this number. A larger index needs more memory, and saves scans.</summary>
     public int IndexDivisor { get; init; } = 8;
 

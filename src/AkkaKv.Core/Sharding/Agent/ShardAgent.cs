@@ -28,7 +28,7 @@ internal sealed class ShardAgent : IDisposable
         [
             new(_context.Repeat(_ => UpdateListing())),
             new(_sender.Run()),
-            new(_context.Repeat(Purge)),
+            new(Purge(limits)),
             new(new StalledCopyCleaner(_context).Run()),
             new(_definitions.Observe()),
         ];
@@ -74,18 +74,34 @@ internal sealed class ShardAgent : IDisposable
         return ShardLeave.IsDue(shard) ? new(shard.Id, ShardOperation.Request<ShardLeave>()) : null;
     }
 
+    /// <summary>Deletes released keys, with the pauses that search indexes need.</summary>
+    private IEnumerable<Suspension> Purge(MoveLimits limits)
+    {
+        foreach (var wait in _context.Repeat(previous => NextPurge(previous, limits)))
+        {
+            var (load, keys) = wait.Effect is null ? default : (new IndexingLoad(_context.Inputs.State, limits), CountLeftover());
+            yield return wait;
+            if (load.KeysMax is not null) yield return _context.Sleep(load.PauseAfter(keys - CountLeftover()));
+        }
+
+        long CountLeftover() => _context.Inputs.State.CountIn(_context.Shard.Leftover);
+    }
+
     /// <summary>
     /// A pass over all keys deletes the released ones. While more slots are leaving, it waits until it is worth its cost, unless the plan
     /// brings some of them back.
     /// </summary>
-    private ShardCall? Purge(ShardCall? previous)
+    private ShardCall? NextPurge(ShardCall? previous, MoveLimits limits)
     {
         var (shard, state) = (_context.Shard, _context.Inputs.State);
         if (shard.Leftover.IsEmpty) return null;
         var cursor = (previous?.Reply!.Integer ?? 0) % ShardPurge.Cursors;
         var isDue = cursor > 0 || shard.Leaving.IsEmpty || state.CountIn(shard.Leftover) * PurgeDivisor >= state.Count
             || !shard.Leftover.Intersect(shard.Directory.Plan.Goal.SlotsOf(shard.Id)).IsEmpty;
-        return isDue ? new(shard.Id, ShardOperation.Request<ShardPurge>(cursor)) : null;
+        if (!isDue) return null;
+        return new IndexingLoad(state, limits).KeysMax is { } keys
+            ? new(shard.Id, ShardOperation.Request<ShardPurge>(cursor, keys))
+            : new(shard.Id, ShardOperation.Request<ShardPurge>(cursor));
     }
 
     /// <summary>Sends the directory to another shard until that has logged the current revision.</summary>

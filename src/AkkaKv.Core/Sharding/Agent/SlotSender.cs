@@ -42,7 +42,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
             if (attempt is not { HasFailed: true })
             {
                 failures = 0;
-                yield return attempt is null && !isUnsettled ? Suspension.Idle : context.Sleep(TimeSpan.Zero);
+                yield return attempt is null && !isUnsettled ? Suspension.Idle : context.Sleep(batch?.Pause ?? TimeSpan.Zero);
                 continue;
             }
 
@@ -88,7 +88,9 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
 
         var state = context.Inputs.State;
         var keysByBytes = limits.Bytes / Math.Max(1, state.DataBytes / Math.Max(1, state.Count));
-        return new Batch(target, First(slots.Intersect(_index.Unclaimed), Math.Min(_keysMax, keysByBytes)));
+        var load = new IndexingLoad(state, limits);
+        slots = First(slots.Intersect(_index.Unclaimed), Math.Min(Math.Min(_keysMax, keysByBytes), load.KeysMax ?? long.MaxValue));
+        return new Batch(target, slots, load.PauseAfter(state.CountIn(slots)));
     }
 
     /// <summary>Returns the first slots that together have at most this many keys, but at least one slot.</summary>
@@ -96,7 +98,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         SlotSet.Of(slots.TakeWhile((slot, position) => (keys -= context.Inputs.State.CountIn(slot)) >= 0 || position == 0));
 
     /// <summary>The slots of one move.</summary>
-    private sealed record Batch(int Target, SlotSet Slots)
+    /// <param name="Pause">The time that the target gets to index the keys before the next move.</param>
+    private sealed record Batch(int Target, SlotSet Slots, TimeSpan Pause)
     {
         private MovePlan? _confirmedBy;
 
