@@ -174,6 +174,9 @@ internal sealed class GatewayContext
     /// </summary>
     public ConcurrencyLimiter LargeReads { get; } = new(1);
 
+    /// <summary>Admits the queries whose parts have found no room. A permit lasts for one round and the merge.</summary>
+    public ConcurrencyLimiter LargeQueries { get; } = new(1);
+
     /// <summary>The listening port, once the gateway is bound.</summary>
     public int Port { get; set; }
 

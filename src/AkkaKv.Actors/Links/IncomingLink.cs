@@ -4,7 +4,7 @@ using AkkaKv.Core.Sharding;
 
 namespace AkkaKv.Actors;
 
-/// <summary>Serves the requests of one admitted link concurrently, so that a slow one delays no other.</summary>
+/// <summary>Serves the requests of one admitted link concurrently, so that a slow one delays no other. Only queries queue.</summary>
 internal sealed class IncomingLink : IDisposable
 {
     /// <summary>The most bytes of requests in progress. Further requests are refused as unavailable.</summary>
@@ -20,6 +20,10 @@ internal sealed class IncomingLink : IDisposable
     private readonly ILinkHandler _handler;
     private readonly ILoggingAdapter _log;
     private readonly RequestTicker _heartbeats;
+
+    /// <summary>A permit lasts until the part is written. Each link has its own, so a frozen sender delays no other.</summary>
+    private readonly SemaphoreSlim _parts = new(LinkFrame.ConcurrentPartsMax);
+    private volatile bool _isClosed;
     private long _pendingBytes;
 
     public IncomingLink(LinkChannel channel, IReplicaView view, ILinkHandler handler, ILoggingAdapter log)
@@ -55,15 +59,22 @@ internal sealed class IncomingLink : IDisposable
         }
     }
 
-    public void Dispose() => _heartbeats.Dispose();
+    public void Dispose()
+    {
+        _isClosed = true;
+        _heartbeats.Dispose();
+    }
 
     private async Task ReplyAsync(int id, LinkFrame request)
     {
         var bytes = request.Payload.Length + RequestOverheadBytes;
         Interlocked.Add(ref _pendingBytes, bytes);
+        var isPart = request.AsksForPart;
+        if (isPart) await _parts.WaitAsync().ConfigureAwait(false);
         try
         {
-            await _channel.WriteAsync(id, await ExecuteAsync(request).ConfigureAwait(false)).ConfigureAwait(false);
+            var reply = isPart && _isClosed ? Unavailable : await ExecuteAsync(request).ConfigureAwait(false);
+            await _channel.WriteAsync(id, reply).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -71,6 +82,7 @@ internal sealed class IncomingLink : IDisposable
             _channel.Dispose();
         }
 
+        if (isPart) _parts.Release();
         Interlocked.Add(ref _pendingBytes, -bytes);
         _heartbeats.OnEnded();
     }

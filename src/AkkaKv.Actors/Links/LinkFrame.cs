@@ -29,7 +29,15 @@ internal enum LinkFrameKind : byte
 }
 
 /// <summary>A request or a reply on a link.</summary>
-internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byte> Payload = default);
+internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byte> Payload = default)
+{
+    /// <summary>How many parts of queries a server, and each of its links, works on at once. Each may take 64 MiB several times.</summary>
+    public static int ConcurrentPartsMax { get; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
+
+    /// <summary>True for a request for the part of a query, as <see cref="ShardLinks.Query"/> encodes it.</summary>
+    public bool AsksForPart =>
+        Kind == LinkFrameKind.Command && Payload.Span[(Payload.Span.IndexOf((byte)'\n') + 1)..].StartsWith("$8\r\nFT._PART\r\n"u8);
+}
 
 /// <summary>Executes the requests of other shards on this server. Called on any thread.</summary>
 internal interface ILinkHandler

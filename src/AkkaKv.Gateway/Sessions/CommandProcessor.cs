@@ -175,6 +175,8 @@ internal sealed class CommandProcessor : IDisposable
                 return ProcessorStep.Continue;
             case Continuation.AfterForwarding:
                 return _forwarded!.TryWriteReply() ? _current.Complete(isTimed: true) : Reroute(RoutingFlags.Forwarded);
+            case Continuation.AfterQueryPermit:
+                return _reads.Sharded!.CheckQueueTime(_loop.Now, !Waits.IsDraining) is { } error ? _current.Fail(error) : BeginRound();
             case Continuation.AfterShards:
                 return _reads.Sharded!.Parts.IsComplete ? ProcessorStep.Continue : WaitForShards(_reads.Sharded);
             default:
@@ -452,6 +454,11 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep AskShards()
     {
         Waits.ReleaseShared();
+        return _reads.Sharded!.TryAdmit(_loop.Now) ? BeginRound() : Waits.Suspend(Continuation.AfterQueryPermit);
+    }
+
+    private ProcessorStep BeginRound()
+    {
         _reads.Sharded!.Ask(Requests.Arguments);
         return Waits.Suspend(Continuation.AfterShards);
     }

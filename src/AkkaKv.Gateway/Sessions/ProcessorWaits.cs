@@ -20,6 +20,7 @@ internal enum Continuation : byte
     AfterPermit,
     AfterSlowRead,
     AfterForwarding,
+    AfterQueryPermit,
     AfterShards,
 
     // On the thread pool:

@@ -192,6 +192,7 @@ internal sealed class ReadExecutor : IDisposable
     {
         _permit.Release();
         _largePermit.Release();
+        Sharded?.ReleasePermit();
     }
 
     /// <summary>Returns the limits of a large read, which are lower in a full heap.</summary>

@@ -11,11 +11,27 @@ namespace AkkaKv.Gateway.Shards;
 /// One client's query while it asks the shards: sends the rounds of a <see cref="PartCollector"/>. Replies arrive on any thread, while the
 /// client is suspended. Otherwise it is used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
+/// <remarks>
+/// The size of a result is unknown until it arrives, so a query first asks without a permit. If its parts find no room, it drops them and
+/// starts over in the queue of <see cref="GatewayContext.LargeQueries"/>.
+/// </remarks>
 internal sealed class ShardedQuery(CommandContext context) : IDisposable
 {
     private const string BusyError = "TRYAGAIN the results of other queries take all of this server's max-command-memory";
 
+    /// <summary>A query of up to this size may use all memory for parts, so that it does not queue behind large ones.</summary>
+    private const int SmallBytesMax = 64 * 1024;
+
+    /// <summary>Other queries without the permit share this fraction of that memory. The rest is for the one that has it.</summary>
+    private const int SharedFraction = 4;
+
+    /// <summary>A query that has queued for longer fails when its turn comes, so that a slow shard cannot make the queue grow.</summary>
+    private const int QueuedMillisecondsMax = 30_000;
+
     private readonly Lock _lock = new();
+    private readonly Permit _permit = new(context.Gateway.LargeQueries, context.Client.Connection);
+    private bool _needsPermit;
+    private long _queuedAt;
     private int _pending;
     private long _heldBytes;
     private bool _isEnded;
@@ -26,10 +42,22 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     /// <summary>What the next round goes by. It may be outdated, because every shard checks the index and its slots.</summary>
     public (ShardState Shard, ListedIndex Index) Target { get; set; }
 
-    public PartCollector Parts { get; } = new();
+    public PartCollector Parts { get; private set; } = new();
 
     /// <summary>The error for the client if <see cref="NextRound"/> returns null.</summary>
     public string Error => _memoryError ?? Parts.Error;
+
+    /// <summary>Returns false if the client must suspend before <see cref="Ask"/>. It then holds the permit when it is resumed.</summary>
+    public bool TryAdmit(long now)
+    {
+        _queuedAt = now;
+        return !_needsPermit || _permit.TryAcquire();
+    }
+
+    /// <summary>Returns the error for a query that has waited too long for the permit; otherwise null.</summary>
+    public string? CheckQueueTime(long now, bool mayWait) => mayWait && now - _queuedAt < QueuedMillisecondsMax ? null : BusyError;
+
+    public void ReleasePermit() => _permit.Release();
 
     /// <summary>Begins a round. The connection gets <see cref="ClientSignals.Resume"/> when all shards have replied or failed.</summary>
     public void Ask(RequestArguments command)
@@ -46,7 +74,15 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     }
 
     /// <inheritdoc cref="PartCollector.NextRound"/>
-    public long? NextRound(long now) => _memoryError is null ? Parts.NextRound(now, context.Gateway.Settings.RequestTimeout) : null;
+    public long? NextRound(long now)
+    {
+        if (_memoryError is null)
+            return Parts.NextRound(now, context.Gateway.Settings.RequestTimeout);
+        if (_needsPermit || _memoryError != BusyError)
+            return null;
+        (_needsPermit, _memoryError) = (true, null);
+        return now;
+    }
 
     /// <summary>Releases the memory of the parts, and ignores those that are still on their way.</summary>
     public void Dispose()
@@ -56,6 +92,8 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
             _isEnded = true;
             Hold(0);
         }
+
+        ReleasePermit();
     }
 
     private void Receive(int shard, RespValue? reply)
@@ -64,17 +102,24 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
         {
             if (_isEnded)
                 return;
-            var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), context.Gateway.LargeReadBytesMax);
-            if (Hold(needed) <= limit)
-                Parts.Add(shard, reply);
-            else
-                _memoryError ??= needed > limit ? LargeCommandBudget.MemoryError : BusyError;
-            Hold(Parts.Bytes);
+            if (_memoryError is null)
+                Add(shard, reply);
             if (--_pending > 0)
                 return;
         }
 
         context.Client.Connection.Signal(ClientSignals.Resume);
+    }
+
+    /// <summary>Keeps a part if there is room for it, and otherwise drops all parts.</summary>
+    private void Add(int shard, RespValue? reply)
+    {
+        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), context.Gateway.LargeReadBytesMax);
+        if (Hold(needed) <= (_needsPermit || needed <= SmallBytesMax ? limit : limit / SharedFraction))
+            Parts.Add(shard, reply);
+        else
+            (Parts, _memoryError) = (new PartCollector(), needed > limit ? LargeCommandBudget.MemoryError : BusyError);
+        Hold(Parts.Bytes);
     }
 
     /// <summary>Sets this query's share of the memory of all parts at this server, and returns that memory.</summary>

@@ -1,4 +1,6 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
+using System.Text;
 using Akka.Actor;
 using AkkaKv.Actors;
 using AkkaKv.Core;
@@ -15,8 +17,15 @@ using AkkaKv.Resp;
 namespace AkkaKv.Hosting;
 
 /// <summary>Validates what arrives over links, and passes it to this server's replica or gateway.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to dispose.")]
 internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, GatewayClient commands, TimeSpan requestTimeout) : ILinkHandler
 {
+    /// <summary>The longest wait of a query for one of <see cref="_parts"/>. The asking server may then try another server.</summary>
+    private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Bounds the memory of the parts that are being computed and copied. No holder waits for another shard.</summary>
+    private readonly SemaphoreSlim _parts = new(LinkFrame.ConcurrentPartsMax);
+
     /// <summary>The replica's actor. It is set before the server is ready.</summary>
     public IActorRef Replica { get; set; } = ActorRefs.Nobody;
 
@@ -48,16 +57,23 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         ReadOnlyMemory<byte>[] arguments = [.. parsed.Items.Skip(1).Select(static argument => argument.Bytes)];
         if (!IsForGateway(new OwnedRequest(name.Text, arguments).Arguments))
             return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
+        var isPart = new LinkFrame(LinkFrameKind.Command, request).AsksForPart;
+        if (isPart && !await _parts.WaitAsync(QueueTimeout).ConfigureAwait(false)) return new LinkFrame(LinkFrameKind.Unavailable);
         try
         {
-            using var writer = new ReplyWriter(256);
-            Write(await commands.ExecuteAsync(name.Text, arguments, CancellationToken.None).ConfigureAwait(false), writer);
-            return new LinkFrame(LinkFrameKind.Done, writer.Written.ToArray());
+            // Without a leader, each part in turn would hold its permit for the request timeout.
+            if (isPart && !view.Status.Ready) return new LinkFrame(LinkFrameKind.Unavailable);
+            var reply = await commands.ExecuteAsync(name.Text, arguments, CancellationToken.None).ConfigureAwait(false);
+            return new LinkFrame(LinkFrameKind.Done, Encode(reply));
         }
         catch (KeyValueStoreException failure)
         {
             // Another server of this shard may be able to execute the command.
             return failure.IsTransient ? new LinkFrame(LinkFrameKind.Unavailable) : Error(failure.Message);
+        }
+        finally
+        {
+            if (isPart) _parts.Release();
         }
     }
 
@@ -80,6 +96,16 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     private static bool IsForGateway(RequestArguments arguments) =>
         OperationTable.Find(arguments) is { IsInternal: false } operation and not IBlockingCommand && operation.Accepts(arguments.Count)
         && (operation is FtPart || new RequestSlots(operation.Keys, arguments).GetEnumerator().MoveNext());
+
+    private static byte[] Encode(RespValue reply)
+    {
+        // A part is one long string, which a writer would copy twice.
+        if (reply.Kind == RespKind.BulkString)
+            return [.. Encoding.ASCII.GetBytes($"${reply.Bytes.Length}\r\n"), .. reply.Bytes.Span, .. "\r\n"u8];
+        using var writer = new ReplyWriter(256);
+        Write(reply, writer);
+        return writer.Written.ToArray();
+    }
 
     private static void Write(RespValue reply, ReplyWriter writer)
     {

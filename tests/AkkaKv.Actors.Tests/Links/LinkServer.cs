@@ -111,7 +111,12 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
         return new LinkFrame(LinkFrameKind.Done, reply.Written.ToArray());
     }
 
-    public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request) => throw new NotSupportedException();
+    /// <summary>Records the request, and waits for <see cref="Gate"/>.</summary>
+    public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request)
+    {
+        Submitted.Enqueue(request.ToArray());
+        return Gate.Task.ContinueWith(static _ => new LinkFrame(LinkFrameKind.Done), TaskScheduler.Default);
+    }
 
     public Task DeliverAsync(ReadOnlyMemory<byte> messages)
     {

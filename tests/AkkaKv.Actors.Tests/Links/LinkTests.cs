@@ -75,6 +75,26 @@ public sealed class LinkTests : IDisposable
     }
 
     [Fact]
+    public async Task Queries_beyond_the_limit_queue_and_delay_no_call()
+    {
+        using var client = await OpenAsync();
+        using var channel = new LinkChannel(client.GetStream());
+        var count = LinkFrame.ConcurrentPartsMax + 3;
+
+        for (var id = 1; id <= count; id++)
+            await channel.WriteAsync(id, new LinkFrame(LinkFrameKind.Command, "*1\r\n$8\r\nFT._PART\r\n"u8.ToArray()));
+        await channel.WriteAsync(count + 1, CallOf("fast"));
+        for (var replies = 0; replies <= count;)
+        {
+            var (_, kind, length) = await channel.ReadHeaderAsync().WaitAsync(StreamServer.Timeout);
+            await channel.ReadPayloadAsync(length);
+            if (kind != LinkFrameKind.Done || ++replies > 1) continue;
+            Assert.Equal(LinkFrame.ConcurrentPartsMax + 1, _receiver.Submitted.Count);
+            _receiver.Gate.SetResult();
+        }
+    }
+
+    [Fact]
     public async Task Frame_above_the_limit_ends_the_link()
     {
         using var client = await OpenAsync();

@@ -21,6 +21,9 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     private volatile Task _gate = Task.CompletedTask;
     private int _queries;
 
+    /// <summary>The number of the only request that waits for the gate; null if all to shard 1 do.</summary>
+    private int? _gatedQuery;
+
     public ShardedSearchTests()
     {
         _fixture = new GatewayFixture(settings => settings with { ShardLinks = this, RequestTimeout = TimeSpan.FromMilliseconds(20) });
@@ -83,6 +86,28 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     }
 
     [Fact]
+    public void Large_query_without_room_queues_and_small_ones_pass_it()
+    {
+        SendAway();
+        _client.Do("HSET", "b", "text", new string('x', 100_000));
+        _fixture.Context.AddPartBytes(_fixture.Context.LargeReadBytesMax / 2);
+        var gate = new TaskCompletionSource();
+        var (other, small) = (_fixture.Connect(), _fixture.Connect());
+
+        // The first query keeps the permit while shard 1 delays its second round.
+        (_gatedQuery, _gate) = (4, gate.Task);
+        _client.Send("FT.SEARCH i *\r\n");
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _queries) == 4, RawClient.Timeout));
+        other.Send("FT.SEARCH i *\r\n");
+        Assert.True(SpinWait.SpinUntil(() => Volatile.Read(ref _queries) >= 6, RawClient.Timeout));
+        Assert.Equal(("[1, b]", 8), (small.Do(Search.Split(' ')), _queries));
+        gate.SetResult();
+
+        Assert.All([_client, other], static client => Assert.Equal("b", client.Read().Items[1].Text));
+        Assert.Equal(10, _queries);
+    }
+
+    [Fact]
     public void Client_that_leaves_holds_no_parts()
     {
         SendAway();
@@ -123,11 +148,12 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
 
     void IShardLinks.Query(int shard, OwnedRequest request, Action<RespValue?> onReply)
     {
-        Interlocked.Increment(ref _queries);
+        var number = Interlocked.Increment(ref _queries);
+        var gate = number == (_gatedQuery ?? number) ? _gate : Task.CompletedTask;
         if (shard == 0)
             _ = Task.Run(() => onReply(ExecuteInProcess(request)));
         else
-            _ = _gate.ContinueWith(_ => onReply(_isDown ? null : EmptyPart()), TaskContinuationOptions.ExecuteSynchronously);
+            _ = gate.ContinueWith(_ => onReply(_isDown ? null : EmptyPart()), TaskContinuationOptions.ExecuteSynchronously);
     }
 
     void IShardLinks.Call(int shard, OwnedRequest request, Action<RespValue?> onReply) => onReply(null);
