@@ -37,7 +37,9 @@ public sealed class DeploymentScheduleTests
     public void Documents_filters_and_sketches_survive_moves_in_every_schedule()
     {
         var (coverage, patches) = (default(DeploymentCoverage), new List<ItemType>());
-        for (var seed = 6UL; seed < 6 + (ulong)LongRun.Count(8, 24); seed++)
+
+        // Few schedules patch a given type, so more are run until each type has been patched.
+        for (var seed = 6UL; seed < 6 + (ulong)LongRun.Count(8, 24) || (seed < 60 && LacksType(patches, ofModules: true)); seed++)
         {
             var deployment = new SimulatedDeployment(seed, DeploymentMutant.None with { UsesModuleTypes = true });
             if (DeploymentSchedules.Run(deployment) is { } failure)
@@ -120,13 +122,12 @@ public sealed class DeploymentScheduleTests
         Assert.Equal((first.Trace.Hash, first.Timeline.Steps), (second.Trace.Hash, second.Timeline.Steps));
     }
 
-    private static void AssertPatchesOfEveryType(List<ItemType> patches, bool ofModules)
-    {
-        var types = Enum.GetValues<ItemType>().Where(type => DataTypeTable.Find(type, Rules.Current) is ModuleType == ofModules);
-        Assert.True(
-            patches.Count > 50 && !types.Except(patches).Any(),
-            $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
-    }
+    private static bool LacksType(List<ItemType> patches, bool ofModules) =>
+        Enum.GetValues<ItemType>().Except(patches).Any(type => DataTypeTable.Find(type, Rules.Current) is ModuleType == ofModules);
+
+    private static void AssertPatchesOfEveryType(List<ItemType> patches, bool ofModules) => Assert.True(
+        patches.Count > 50 && !LacksType(patches, ofModules),
+        $"Too few patches: {string.Join(", ", patches.CountBy(static type => type))}");
 
     private static void RunScenario(ulong seed, DeploymentPlan plan, Action<SimulatedDeployment> scenario)
     {
