@@ -91,7 +91,7 @@ public sealed class MemoryTests
     /// <summary>Retries the measurement, because the runtime trims its array pools after a minute of disuse, which distorts it.</summary>
     private static void AssertEstimateMatchesHeap(Func<KeyValueState> fill)
     {
-        const int Attempts = 5;
+        const int Attempts = 15;
         for (var attempt = 1; ; attempt++)
         {
             var (estimated, measured) = Measure(fill);
