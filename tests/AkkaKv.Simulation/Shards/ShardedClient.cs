@@ -47,7 +47,7 @@ internal sealed class ShardedClient(SimulatedDeployment deployment, int number, 
         "CMS.INITBYDIM $M 1024 2; CMS.INCRBY $M ? ?",
         "TOPK.RESERVE $T 3 256 2 0.9; TOPK.INCRBY $T ? ? ? ?",
         "TDIGEST.CREATE $D; TDIGEST.ADD $D ? ? ?",
-        "VADD $V VALUES 2 ? ? ? SETATTR %; VADD $V VALUES 2 ? ? a SETATTR %; VSETATTR $V a ?; VREM $V ?",
+        "VADD $V VALUES 2 ? ? a SETATTR !; VADD $V VALUES 2 ? ? b SETATTR %; VADD $V VALUES 2 ? ? c; VSETATTR $V c ?; VREM $V a",
     ];
 
     public SimulatedSlotRouter Router { get; } = new(deployment, random.Fork());
