@@ -46,7 +46,8 @@ internal sealed class NeighbourSearch
         if (graph?.Version is not { } version || passing <= graph.Rules.ScannedMax || query.Count == 0) return null;
         var breadth = Math.Max(query.Breadth, query.Radius is null ? query.Count : 0);
         var visits = Math.Max(VisitsMin, passing / VisitsDivisor);
-        var isWorthIt = (double)VisitsPerResult * breadth * all / passing <= visits && version.PendingCount <= passing / 2;
+        var isWorthIt = (double)VisitsPerResult * breadth * all / passing <= visits
+            && version.PendingCount <= Math.Max(passing / 2, GraphRules.ScannedElementsMax);
         if (!isWorthIt || !version.Graph.Space.Equals(query.Space) || !SharesPages(tree, version.Tree)) return null;
 
         // An element that is added during the search may escape it, so it must count as pending.
