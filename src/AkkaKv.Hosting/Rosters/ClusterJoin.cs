@@ -90,7 +90,7 @@ internal sealed class ClusterJoin
 
     /// <summary>
     /// Looks for the cluster while the server runs unjoined. Completes when the server must be restarted with a roster, which may give it
-    /// another ordinal and address. It never completes if the cluster has the configured servers.
+    /// another ordinal and address. It never completes if the server has become a member as it was configured.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The server cannot join; the message names the cause.</exception>
     public async Task WaitForRosterAsync(KeyValueStore store, CancellationToken cancellation)
@@ -98,14 +98,15 @@ internal sealed class ClusterJoin
         while (store.View.Status.Stage != StoreStage.Initialized)
         {
             var (admitting, other) = await AskAsync(hasJoined: false, cancellation).ConfigureAwait(false);
-            if (admitting?.Roster is not null) return;
+            if (admitting?.Roster is not null && store.View.Status.Mode != StoreMode.Voter) return;
             if (admitting is null && other is not null) store.OnClaim(other);
             store.OnJoinProblem(Problem);
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
         }
 
-        // A peer may have announced the roster first.
-        if (store.View.Status.Roster is not { IsLogged: true }) await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
+        // A peer may have announced the roster first. A voter is a member already, whose cluster has changed since the last look.
+        if (store.View.Status is not { Roster.IsLogged: true, Mode: StoreMode.Blank })
+            await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(false);
     }
 
     private async Task<JoinResult> TryEnterAsync(Roster? stored, CancellationToken cancellation)

@@ -28,6 +28,9 @@ internal sealed class ServerRunner
     private readonly ILogger _log;
     private volatile ReplicaView? _view;
 
+    /// <summary>The cluster address that this process has found free.</summary>
+    private string? _checkedAddress;
+
     private ServerRunner(RecentEvents events, ILoggerFactory loggers) =>
         (_events, _loggers, _log) = (events, loggers, loggers.CreateLogger("AkkaKv.Server"));
 
@@ -132,7 +135,11 @@ internal sealed class ServerRunner
     private async Task RunActorsAsync(KeyValueStore store, bool isUnjoined, Task until)
     {
         store.PortGuard.Enforce();
-        ClusterActors.RequireClusterPort(store.Options);
+
+        // After a restart, the earlier actor system may still be leaving. The membership then waits for the port.
+        if (_checkedAddress != store.Options.Self.ClusterAddress)
+            ClusterActors.RequireClusterPort(store.Options);
+        _checkedAddress = store.Options.Self.ClusterAddress;
         var systems = new ActorSystemFactory(store, _loggers);
         var local = systems.CreateLocal();
         var actors = ServerActors.Start(store, local);
@@ -159,7 +166,7 @@ internal sealed class ServerRunner
     }
 
     private static bool IsConfiguredMember(ReplicaStatus status) =>
-        status is { Stage: StoreStage.Initializing or StoreStage.Initialized, Roster.IsLogged: false };
+        status is { Stage: StoreStage.Initializing or StoreStage.Initialized } and ({ Roster.IsLogged: false } or { Mode: StoreMode.Voter });
 
     /// <summary>A name may not resolve yet during boot. Supervisors retry after a runtime failure, but not after exit code 2.</summary>
     /// <exception cref="IOException">The server's own host name does not resolve.</exception>

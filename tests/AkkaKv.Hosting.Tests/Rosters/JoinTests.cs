@@ -12,6 +12,22 @@ public sealed class JoinTests
     private static readonly byte[] Value = [1, 2, 3];
 
     [Fact]
+    public async Task First_server_needs_no_restart_if_its_cluster_grows_before_it_stops_looking_for_one()
+    {
+        await using var cluster = new ChangingCluster();
+        var options = (cluster.Settings with { Servers = [cluster.First] }).For(1);
+        await cluster.StartAsync(options);
+        await cluster.RequestAsync(1, Voter(cluster.First), Voter(NewEndpoint(2)));
+        await Wait.UntilAsync(() => cluster[1].View.Status.Roster is { IsLogged: true });
+        using var stop = new CancellationTokenSource();
+
+        var restart = new ClusterJoin(options, Through(cluster.First)).WaitForRosterAsync(cluster[1], stop.Token);
+        await stop.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => restart);
+    }
+
+    [Fact]
     public async Task Joined_server_replaces_the_first_one_and_restarts_from_its_directory()
     {
         await using var cluster = new ChangingCluster();
