@@ -66,7 +66,12 @@ public sealed class AkkaKvLease : Lease
     }
 
     /// <inheritdoc/>
-    public override Task<bool> Release() => Enqueue("release", ReleaseAsync);
+    public override Task<bool> Release()
+    {
+        var release = Enqueue("release", ReleaseAsync);
+        _leases.OnReleasing(release);
+        return release;
+    }
 
     private async Task<bool> AcquireAsync(CancellationToken timeout)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using Akka;
 using Akka.Actor;
 using AkkaKv.Client;
 using AkkaKv.Hosting;
@@ -10,6 +11,8 @@ namespace AkkaKv.Coordination;
 /// <summary>What the leases of one actor system have in common: their stores, and the fencing tokens of their actors.</summary>
 internal sealed class SystemLeases(ExtendedActorSystem system) : IExtension
 {
+    private readonly ConcurrentDictionary<Task, bool> _releases = new();
+
     /// <summary>By lease name, the token of the last acquisition. It outlasts the loss or release of the lease, as an actor may.</summary>
     private readonly ConcurrentDictionary<string, long> _lastTokens = new();
 
@@ -25,6 +28,13 @@ internal sealed class SystemLeases(ExtendedActorSystem system) : IExtension
         ActorSystemStores.Get(system).For(connectionString, configure),
         connectionString is null ? _userActorsStopped : system.WhenTerminated);
 
+    /// <summary>Delays a coordinated shutdown until the release has ended, for at most the timeout of its phase.</summary>
+    public void OnReleasing(Task release)
+    {
+        _releases[release] = true;
+        release.ContinueWith(ended => _releases.TryRemove(ended, out _), TaskScheduler.Default);
+    }
+
     public void OnAcquired(string leaseName, long token) => _lastTokens[leaseName] = token;
 
     /// <summary>
@@ -33,6 +43,13 @@ internal sealed class SystemLeases(ExtendedActorSystem system) : IExtension
     /// </summary>
     /// <exception cref="InvalidOperationException">No lease protects the actor.</exception>
     public long TokenOf(IActorRef actor) => _actorTokens.GetValue(actor, key => new StrongBox<long>(FindToken(key.Path))).Value;
+
+    /// <summary>A singleton's manager does not wait for its release. If that is lost, the successor waits until the lease expires.</summary>
+    private async Task<Done> AwaitReleasesAsync()
+    {
+        await Task.WhenAll(_releases.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return Done.Instance;
+    }
 
     private long FindToken(ActorPath actor)
     {
@@ -54,6 +71,12 @@ internal sealed class SystemLeases(ExtendedActorSystem system) : IExtension
 
     private sealed class Provider : ExtensionIdProvider<SystemLeases>
     {
-        public override SystemLeases CreateExtension(ExtendedActorSystem system) => new(system);
+        public override SystemLeases CreateExtension(ExtendedActorSystem system)
+        {
+            var leases = new SystemLeases(system);
+            CoordinatedShutdown.Get(system).AddTask(
+                CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "akkakv-release-leases", leases.AwaitReleasesAsync);
+            return leases;
+        }
     }
 }

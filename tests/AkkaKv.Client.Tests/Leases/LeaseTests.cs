@@ -90,6 +90,28 @@ public sealed class LeaseTests(SeparateStore separate)
     }
 
     [Fact]
+    public async Task Shutdown_waits_for_a_release_that_is_under_way()
+    {
+        using var server = new MockServer();
+        var options = new AkkaKvLeaseOptions { ConnectionString = server.Address, OperationTimeout = Wait.Timeout };
+        await using var node = await TestNode.StartAsync(akka => akka
+            .AddHocon("akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout = 2m", HoconAddMode.Prepend)
+            .WithAkkaKvLease(options));
+        var lease = LeaseOf(node, "released", "me");
+        Assert.True(await lease.Acquire());
+        server.Reply = "-TRYAGAIN there is no leader";
+
+        var release = lease.Release();
+        var shutdown = CoordinatedShutdown.Get(node.System).Run(CoordinatedShutdown.ClrExitReason.Instance);
+        var requests = server.Requests;
+        await Wait.UntilAsync(() => server.Requests > requests + 5 || shutdown.IsCompleted);
+        server.Reply = ":1";
+
+        Assert.True(await release);
+        await shutdown;
+    }
+
+    [Fact]
     public void Second_set_of_options_must_equal_the_first()
     {
         var akka = new AkkaConfigurationBuilder(new ServiceCollection(), TestNode.SystemName);
