@@ -69,7 +69,7 @@ internal sealed class IncomingLink : IDisposable
     {
         var bytes = request.Payload.Length + RequestOverheadBytes;
         Interlocked.Add(ref _pendingBytes, bytes);
-        var isPart = request.AsksForPart;
+        var isPart = request.Kind == LinkFrameKind.Query;
         if (isPart) await _parts.WaitAsync().ConfigureAwait(false);
         try
         {
@@ -95,6 +95,8 @@ internal sealed class IncomingLink : IDisposable
                 return await _handler.SubmitAsync(request.Payload).ConfigureAwait(false);
             case LinkFrameKind.Command:
                 return await _handler.ExecuteAsync(request.Payload).ConfigureAwait(false);
+            case LinkFrameKind.Query:
+                return await _handler.QueryAsync(request.Payload).ConfigureAwait(false);
             case LinkFrameKind.Publication:
                 await Task.Run(() => _handler.DeliverAsync(request.Payload)).ConfigureAwait(false);
                 return new LinkFrame(LinkFrameKind.Done);

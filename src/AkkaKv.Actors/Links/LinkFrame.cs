@@ -15,7 +15,10 @@ internal enum LinkFrameKind : byte
     /// <summary>A request in RESP for the receiver's gateway, such as a command of a lock. Release 0.2.0 replies as unavailable.</summary>
     Command = 4,
 
-    /// <summary>The request was executed. For a call or a command, the payload is its reply in RESP2.</summary>
+    /// <summary>A request in RESP for the receiver's part of a search. Release 0.2.0 replies as unavailable.</summary>
+    Query = 5,
+
+    /// <summary>The request was executed. For a call, a command or a query, the payload is its reply in RESP2.</summary>
     Done = 16,
 
     /// <summary>The request was not executed, and another server may be able to execute it.</summary>
@@ -33,10 +36,6 @@ internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byt
 {
     /// <summary>How many parts of queries a server, and each of its links, works on at once. Each may take 64 MiB several times.</summary>
     public static int ConcurrentPartsMax { get; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
-
-    /// <summary>True for a request for the part of a query, as <see cref="ShardLinks.Query"/> encodes it.</summary>
-    public bool AsksForPart =>
-        Kind == LinkFrameKind.Command && Payload.Span[(Payload.Span.IndexOf((byte)'\n') + 1)..].StartsWith("$8\r\nFT._PART\r\n"u8);
 }
 
 /// <summary>Executes the requests of other shards on this server. Called on any thread.</summary>
@@ -47,6 +46,9 @@ internal interface ILinkHandler
 
     /// <summary>Executes a request in RESP as a client's, and returns the reply frame. The bytes have not been validated.</summary>
     Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request);
+
+    /// <summary>Like <see cref="ExecuteAsync"/>, for the part of a search. It waits while many others run.</summary>
+    Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request);
 
     /// <summary>Delivers published messages to the subscribers of this shard. The bytes have not been validated.</summary>
     Task DeliverAsync(ReadOnlyMemory<byte> messages);

@@ -94,8 +94,8 @@ internal sealed class ShardLinks(
         var encoded = new ArrayBufferWriter<byte>();
         RequestWriter.Write(encoded, [.. Enumerable.Range(0, request.Arguments.Count).Select(index => request[index])]);
         if (encoded.WrittenCount > LinkChannel.PayloadBytesMax) return TooLong;
-        var query = new LinkFrame(LinkFrameKind.Command, encoded.WrittenMemory);
-        if (shard == view.State.Shard?.Id) return PayloadOf(await local.ExecuteAsync(query.Payload).ConfigureAwait(false));
+        var query = new LinkFrame(LinkFrameKind.Query, encoded.WrittenMemory);
+        if (shard == view.State.Shard?.Id) return PayloadOf(await local.QueryAsync(query.Payload).ConfigureAwait(false));
         return await _queryRoutes.GetOrAdd(shard, CreateRoute).SendAsync(query, isRepeatable: true).ConfigureAwait(false);
     }
 

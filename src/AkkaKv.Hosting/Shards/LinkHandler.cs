@@ -50,30 +50,22 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     }
 
     /// <inheritdoc/>
-    public async Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request)
+    public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request) => SendToGatewayAsync(request, IsCommandOnKeys);
+
+    /// <inheritdoc/>
+    public async Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request)
     {
-        if (new ReplyReader().Read(request.Span, out var parsed, out _) != OperationStatus.Done || parsed!.Items is not [var name, ..])
-            return Error("ERR the command from another shard is malformed");
-        ReadOnlyMemory<byte>[] arguments = [.. parsed.Items.Skip(1).Select(static argument => argument.Bytes)];
-        if (!IsForGateway(new OwnedRequest(name.Text, arguments).Arguments))
-            return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
-        var isPart = new LinkFrame(LinkFrameKind.Command, request).AsksForPart;
-        if (isPart && !await _parts.WaitAsync(QueueTimeout).ConfigureAwait(false)) return new LinkFrame(LinkFrameKind.Unavailable);
+        if (!await _parts.WaitAsync(QueueTimeout).ConfigureAwait(false)) return new LinkFrame(LinkFrameKind.Unavailable);
         try
         {
             // Without a leader, each part in turn would hold its permit for the request timeout.
-            if (isPart && !view.Status.Ready) return new LinkFrame(LinkFrameKind.Unavailable);
-            var reply = await commands.ExecuteAsync(name.Text, arguments, CancellationToken.None).ConfigureAwait(false);
-            return new LinkFrame(LinkFrameKind.Done, Encode(reply));
-        }
-        catch (KeyValueStoreException failure)
-        {
-            // Another server of this shard may be able to execute the command.
-            return failure.IsTransient ? new LinkFrame(LinkFrameKind.Unavailable) : Error(failure.Message);
+            return view.Status.Ready
+                ? await SendToGatewayAsync(request, static (operation, _) => operation is FtPart).ConfigureAwait(false)
+                : new LinkFrame(LinkFrameKind.Unavailable);
         }
         finally
         {
-            if (isPart) _parts.Release();
+            _parts.Release();
         }
     }
 
@@ -92,10 +84,9 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         return operation.Validate(command.Arguments, Limits.KeyBytesMax, Limits.ValueBytesMax, rules);
     }
 
-    /// <summary>Returns true for a data command that names a key and cannot block, and for the part of a query.</summary>
-    private static bool IsForGateway(RequestArguments arguments) =>
-        OperationTable.Find(arguments) is { IsInternal: false } operation and not IBlockingCommand && operation.Accepts(arguments.Count)
-        && (operation is FtPart || new RequestSlots(operation.Keys, arguments).GetEnumerator().MoveNext());
+    /// <summary>Returns true for a data command that names a key and cannot block.</summary>
+    private static bool IsCommandOnKeys(Operation operation, OwnedRequest request) =>
+        operation is not IBlockingCommand && new RequestSlots(operation.Keys, request.Arguments).GetEnumerator().MoveNext();
 
     private static byte[] Encode(RespValue reply)
     {
@@ -136,6 +127,30 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
         using var writer = new ReplyWriter(256);
         writer.Error(error);
         return new LinkFrame(LinkFrameKind.Done, writer.Written.ToArray());
+    }
+
+    private async Task<LinkFrame> SendToGatewayAsync(ReadOnlyMemory<byte> bytes, Func<Operation, OwnedRequest, bool> isAllowed)
+    {
+        if (new ReplyReader().Read(bytes.Span, out var parsed, out _) != OperationStatus.Done || parsed!.Items is not [var name, ..])
+            return Error("ERR the command from another shard is malformed");
+        ReadOnlyMemory<byte>[] arguments = [.. parsed.Items.Skip(1).Select(static argument => argument.Bytes)];
+        var request = new OwnedRequest(name.Text, arguments);
+        if (OperationTable.Find(request.Arguments) is not { IsInternal: false } operation || !operation.Accepts(request.Arguments.Count)
+            || !isAllowed(operation, request))
+        {
+            return Error($"ERR '{Errors.Quote(name.Bytes.Span)}' cannot be sent to another shard");
+        }
+
+        try
+        {
+            var reply = await commands.ExecuteAsync(name.Text, arguments, CancellationToken.None).ConfigureAwait(false);
+            return new LinkFrame(LinkFrameKind.Done, Encode(reply));
+        }
+        catch (KeyValueStoreException failure)
+        {
+            // Another server of this shard may be able to execute the command.
+            return failure.IsTransient ? new LinkFrame(LinkFrameKind.Unavailable) : Error(failure.Message);
+        }
     }
 
     private async Task<ClientReply> SendToReplicaAsync(ReadOnlyMemory<byte> command)

@@ -118,6 +118,8 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
         return Gate.Task.ContinueWith(static _ => new LinkFrame(LinkFrameKind.Done), TaskScheduler.Default);
     }
 
+    public Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request) => ExecuteAsync(request);
+
     public Task DeliverAsync(ReadOnlyMemory<byte> messages)
     {
         Delivered.Enqueue(messages);

@@ -82,7 +82,7 @@ public sealed class LinkTests : IDisposable
         var count = LinkFrame.ConcurrentPartsMax + 3;
 
         for (var id = 1; id <= count; id++)
-            await channel.WriteAsync(id, new LinkFrame(LinkFrameKind.Command, "*1\r\n$8\r\nFT._PART\r\n"u8.ToArray()));
+            await channel.WriteAsync(id, new LinkFrame(LinkFrameKind.Query));
         await channel.WriteAsync(count + 1, CallOf("fast"));
         for (var replies = 0; replies <= count;)
         {
