@@ -25,7 +25,7 @@ internal sealed class GraphFixture(int seed) : IGraphFiles
 
     public TreeGraph Graph { get; private set; } = null!;
 
-    public GraphLibrary Library { get; private set; } = null!;
+    public SavedGraphs Saved { get; private set; } = null!;
 
     public byte[] NewVector()
     {
@@ -48,8 +48,8 @@ internal sealed class GraphFixture(int seed) : IGraphFiles
     /// <summary>Begins a graph as a server does that has just started.</summary>
     public void Open()
     {
-        Library = new GraphLibrary(this);
-        Graph = new TreeGraph(new HnswGraph(Format, new KeyHash(ClusterId.None)), Tree, new() { UnsavedMin = 100 }, Library);
+        Saved = new SavedGraphs(this);
+        Graph = new TreeGraph(new HnswGraph(Format, new KeyHash(ClusterId.None)), Tree, new() { UnsavedMin = 100 }, Saved);
     }
 
     /// <summary>Brings the graph up to date, and returns the work as a number of insertions.</summary>

@@ -177,8 +177,8 @@ public sealed class GraphTests
 
         Assert.InRange(_fixture.CatchUp(), 100, 800);
         Assert.InRange(_fixture.Recall(), 0.97, 1);
-        _fixture.Library.Expire(now: 0, mayBeNeeded: false);
-        _fixture.Library.Expire(GraphLibrary.UnusedMillisecondsMax, mayBeNeeded: false);
+        _fixture.Saved.Expire(now: 0, mayBeNeeded: false);
+        _fixture.Saved.Expire(SavedGraphs.UnusedMillisecondsMax, mayBeNeeded: false);
         Assert.Single(_fixture.Files);
     }
 
@@ -217,13 +217,13 @@ public sealed class GraphTests
     public void File_that_no_graph_uses_is_deleted_after_a_while()
     {
         Build(1200);
-        _fixture.Library.Release(_fixture.Graph);
-        const long Later = GraphLibrary.UnusedMillisecondsMax;
+        _fixture.Saved.Release(_fixture.Graph);
+        const long Later = SavedGraphs.UnusedMillisecondsMax;
 
-        _fixture.Library.Expire(now: 0, mayBeNeeded: true);
-        _fixture.Library.Expire(Later, mayBeNeeded: false);
+        _fixture.Saved.Expire(now: 0, mayBeNeeded: true);
+        _fixture.Saved.Expire(Later, mayBeNeeded: false);
         Assert.Single(_fixture.Files);
-        _fixture.Library.Expire(2 * Later, mayBeNeeded: false);
+        _fixture.Saved.Expire(2 * Later, mayBeNeeded: false);
         Assert.Empty(_fixture.Files);
     }
 

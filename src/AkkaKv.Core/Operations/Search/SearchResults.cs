@@ -1,7 +1,6 @@
-using System.Globalization;
-using System.Text;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Search.Aggregation;
+using AkkaKv.Core.Search.Expressions;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Operations.Search;
@@ -50,10 +49,6 @@ internal sealed class SearchResults
     /// <summary>Without SORTBY, the nearest documents come first.</summary>
     public ISortKey? SortKey { get; }
 
-    /// <summary>Redis shows 12 digits.</summary>
-    public static byte[] Format(double number) => Encoding.ASCII.GetBytes(
-        double.IsInfinity(number) ? (number > 0 ? "inf" : "-inf") : number.ToString("g12", CultureInfo.InvariantCulture));
-
     /// <summary>Sorts the documents that match, and returns a range of them.</summary>
     /// <param name="distances">Null unless the rows need their <see cref="SearchRow.Distance"/>.</param>
     public List<SearchRow> RowsOf(List<long> ids, RowRange range, VectorDistances? distances = null)
@@ -67,7 +62,7 @@ internal sealed class SearchResults
         foreach (var hit in ranking.Top(_reader, ids, count == 0 ? 0 : first + count).Skip(first))
         {
             if (!_reader.Budget.Allocate(RowBytes)) break;
-            rows.Add(RowOf(hit, scores?.Of(hit.Id) ?? 0) with { Distance = distances?.Of(_reader, hit.Id, isCharged: true) ?? 0 });
+            rows.Add(RowOf(hit, scores?.Of(hit.Id) ?? 0, distances));
         }
 
         return rows;
@@ -85,7 +80,7 @@ internal sealed class SearchResults
         return isPossible && DocumentPath.Parse(identifier, definition.KeyType, _reader.Budget, out var path) is null ? path : null;
     }
 
-    private SearchRow RowOf(Hit hit, double score)
+    private SearchRow RowOf(Hit hit, double score, VectorDistances? nearest)
     {
         var (budget, listsMatches, fields) = (_reader.Budget, _options.Query.Dialect >= 3, new List<NamedValue>());
         CollectionItem? document = null;
@@ -93,7 +88,7 @@ internal sealed class SearchResults
         {
             var (name, distances, path) = _columns[i];
             ReadOnlyMemory<byte>? value = null;
-            if (distances?.Of(_reader, hit.Id, isCharged: true) is { } distance) value = Format(distance);
+            if (distances?.Of(_reader, hit.Id, isCharged: true) is { } distance) value = Value.FormatRounded(distance);
             var exists = path is null
                 ? value is not null
                 : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
@@ -120,6 +115,7 @@ internal sealed class SearchResults
             Score = score,
             Payload = payload,
             SortKey = _options.WithSortKeys ? SortKeyOf(hit) : null,
+            Distance = nearest?.Of(_reader, hit.Id, isCharged: true) ?? 0,
         };
     }
 
@@ -142,6 +138,6 @@ internal sealed class SearchResults
         if (hit.Value is not { } value || _options.SortBy is null) return null;
         var isString = value.Text is not null
             || (_sortField is { Path.Json: null } field && !field.Is(FieldOptions.Sortable) && _options.Returned is null);
-        return (byte[])[(byte)(isString ? '$' : '#'), .. value.Text ?? Format(value.Number)];
+        return (byte[])[(byte)(isString ? '$' : '#'), .. value.Text ?? Value.FormatRounded(value.Number)];
     }
 }

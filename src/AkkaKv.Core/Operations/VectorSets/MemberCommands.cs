@@ -31,7 +31,7 @@ internal sealed class VSetAttr() : VectorSetOperation(
 }
 
 internal sealed class VGetAttr() : VectorSetRead(
-    673, "VGETATTR key element", "Returns the JSON attributes of an element of a vector set.", Looks)
+    673, "VGETATTR key element", "Returns the JSON attributes of an element of a vector set.", FastRead)
 {
     protected override string? Run(ref Execution x, VectorSetValue set, WorkBudget budget)
     {
@@ -52,7 +52,7 @@ internal sealed class VIsMember() : VectorSetRead(
 }
 
 internal sealed class VEmb() : VectorSetRead(
-    675, "VEMB key element [RAW]", "Returns the vector of an element, as far as its quantization has kept it.", Looks)
+    675, "VEMB key element [RAW]", "Returns the vector of an element, as far as its quantization has kept it.", FastRead)
 {
     /// <summary>The cost of formatting a component, in elements.</summary>
     private const int ComponentWork = 8;

@@ -5,7 +5,7 @@ using AkkaKv.Resp;
 namespace AkkaKv.Core.Operations.VectorSets;
 
 internal sealed class VCard() : VectorSetRead(
-    676, "VCARD key", "Returns the number of elements in a vector set.", Looks | CommandFlags.ReturnsSize)
+    676, "VCARD key", "Returns the number of elements in a vector set.", FastRead | CommandFlags.ReturnsSize)
 {
     protected override string? Run(ref Execution x, VectorSetValue set, WorkBudget budget)
     {
@@ -15,7 +15,7 @@ internal sealed class VCard() : VectorSetRead(
 }
 
 internal sealed class VDim() : VectorSetRead(
-    677, "VDIM key", "Returns the number of dimensions of the vectors in a set.", Looks | CommandFlags.ReturnsSize)
+    677, "VDIM key", "Returns the number of dimensions of the vectors in a set.", FastRead | CommandFlags.ReturnsSize)
 {
     protected override string? Run(ref Execution x, VectorSetValue set, WorkBudget budget)
     {
@@ -26,7 +26,7 @@ internal sealed class VDim() : VectorSetRead(
 }
 
 /// <summary>The figures of the graph describe the single layer that VLINKS and DUMP report.</summary>
-internal sealed class VInfo() : VectorSetRead(678, "VINFO key", "Returns the parameters and the size of a vector set.", Looks)
+internal sealed class VInfo() : VectorSetRead(678, "VINFO key", "Returns the parameters and the size of a vector set.", FastRead)
 {
     protected override string? Run(ref Execution x, VectorSetValue set, WorkBudget budget)
     {

@@ -38,8 +38,6 @@ internal sealed record SetHeader : ICollectionIndex, IVectorCollection
 
     IVectorSpace IVectorCollection.Space => Format;
 
-    string IVectorCollection.Group => VectorSetType.Group;
-
     private static ReadOnlySpan<byte> Key => [0, 0, 0, 0];
 
     public static bool IsValid(SetFormat format, long inputDimensions) =>

@@ -7,7 +7,7 @@ internal abstract class VectorSetOperation(int code, string line, string summary
     : BudgetedOperation(code, VectorSetType.Group, line, summary, flags, KeySpec.One)
 {
     /// <summary>The flags of a read of the header or of one member.</summary>
-    protected const CommandFlags Looks = CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost;
+    protected const CommandFlags FastRead = CommandFlags.ReadOnly | CommandFlags.Fast | CommandFlags.ConstantCost;
 
     /// <summary>Redis publishes no keyspace events for these commands.</summary>
     private protected override KeyEvents EventKind => KeyEvents.None;

@@ -81,12 +81,16 @@ internal readonly struct Value
     }
 
     /// <summary>As in Redis, a 64-bit integer has all its digits, and any other number 12.</summary>
-    public static byte[] Format(double number) => Encoding.ASCII.GetBytes(number switch
+    public static byte[] Format(double number) => number is >= long.MinValue and < long.MaxValue && double.IsInteger(number)
+        ? Encoding.ASCII.GetBytes(((long)number).ToString(CultureInfo.InvariantCulture))
+        : FormatRounded(number);
+
+    /// <summary>Returns 12 digits, also of an integer.</summary>
+    public static byte[] FormatRounded(double number) => Encoding.ASCII.GetBytes(number switch
     {
         double.NaN => "nan",
         double.PositiveInfinity => "inf",
         double.NegativeInfinity => "-inf",
-        >= long.MinValue and < long.MaxValue when double.IsInteger(number) => ((long)number).ToString(CultureInfo.InvariantCulture),
         _ => number.ToString("g12", CultureInfo.InvariantCulture),
     });
 }

@@ -13,7 +13,7 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
 {
     private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
 
-    private readonly GraphLibrary? _library = files is null ? null : new GraphLibrary(files);
+    private readonly SavedGraphs? _saved = files is null ? null : new SavedGraphs(files);
 
     /// <summary>The graphs by the identities of their sources. Replaced, never modified, like the following collections.</summary>
     private volatile Dictionary<object, TreeGraph> _graphs = NoGraphs;
@@ -34,7 +34,7 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
     public bool HoldsWrites => _holding.Length > 0;
 
     /// <summary>True if the host's thread has nothing to look after, until <see cref="HasWorkIn"/> says otherwise.</summary>
-    public bool IsEmpty => _all.Count == 0 && _library?.IsEmpty != false;
+    public bool IsEmpty => _all.Count == 0 && _saved?.IsEmpty != false;
 
     /// <summary>Returns true if a state may have a tree that needs a graph.</summary>
     public bool HasWorkIn(KeyValueState state) => GraphSource.AllOf(state).Any(source => !(source.Tree?.Count <= rules.ScannedMax));
@@ -66,11 +66,11 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
             if (graph.HoldsWrites) holding.Add(source with { Tree = null });
         }
 
-        foreach (var unused in _all.Except(all)) _library?.Release(unused);
+        foreach (var unused in _all.Except(all)) _saved?.Release(unused);
         (_all, _graphs, _collections, _holding) = (all, graphs, collections, [.. holding]);
         Volatile.Write(ref _lag, all.Sum(static graph => graph.Lag));
         var isLoading = state.IsMetadataOnly || state.IsReplaying || state.AppliedIndex == LogIndex.Zero;
-        _library?.Expire(now, mayBeNeeded: isLoading || state.Indexes.Catalog.All.Any(static listed => !listed.Index.IsBuilt));
+        _saved?.Expire(now, mayBeNeeded: isLoading || state.Indexes.Catalog.All.Any(static listed => !listed.Index.IsBuilt));
     }
 
     /// <summary>Does about this much <see cref="GraphWork"/> on the next graph that has any. Returns false if none has.</summary>
@@ -89,7 +89,7 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
     /// <remarks>It allocates nothing, because the heap may be exhausted.</remarks>
     public void Clear()
     {
-        foreach (var graph in _all) _library?.Release(graph);
+        foreach (var graph in _all) _saved?.Release(graph);
         _all.Clear();
         (_graphs, _collections, _holding, _lag) = (NoGraphs, null, [], 0);
     }
@@ -104,6 +104,6 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
         // A tree that a replay has only begun to fill would not be recognized as that of its saved graph.
         if (tree.Count <= rules.ScannedMax || (known is null && state.IsReplaying)) return null;
         if (known is not null && known.Space.Equals(source.Space) && known.TryFollow(tree)) return known;
-        return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _library);
+        return new TreeGraph(new HnswGraph(source.Space, new KeyHash(state.Cluster)), tree, rules, _saved);
     }
 }

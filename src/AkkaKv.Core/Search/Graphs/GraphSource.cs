@@ -1,3 +1,4 @@
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
@@ -15,8 +16,8 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
     /// <summary>The key of a collection; null for an index.</summary>
     public byte[]? Key => Identity as byte[];
 
-    /// <summary>The group of the commands that write the collection or the documents.</summary>
-    private string Group { get; init; } = "";
+    /// <summary>The type of the collection or of the documents.</summary>
+    private ItemType Type { get; init; }
 
     private IReadOnlyList<byte[]> Prefixes { get; init; } = [];
 
@@ -37,7 +38,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
             {
                 if (state.Peek(key, database) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
                 Tree? tree = item.Ownership.TryPin() ? item.Elements : null;
-                yield return new GraphSource(key, vectors.Space, tree) { Database = database, Group = vectors.Group };
+                yield return new GraphSource(key, vectors.Space, tree) { Database = database, Type = item.Type };
             }
         }
     }
@@ -45,7 +46,8 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
     /// <summary>Returns true if a valid command is one of those that load vectors, and names a key of the tree. A script is none.</summary>
     public bool MayGrowBy(CommandSpec command, RequestArguments arguments, int database)
     {
-        if (database != Database || command.Group != Group || !command.Is(CommandFlags.DenyOutOfMemory)) return false;
+        if (database != Database || !command.Is(CommandFlags.DenyOutOfMemory)) return false;
+        if (DataTypeTable.FindGroup(command.Group)?.Type.Code != Type) return false;
         var key = arguments[command.Keys.FirstIn(arguments)];
         if (Key is not null) return key.SequenceEqual(Key);
 
@@ -57,7 +59,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
 
     private static GraphSource Of(LiveIndex index, IndexField field) => new(field, field.Vector!, index.Published?.Content[field])
     {
-        Group = field.Path.Json is null ? "hash" : "json",
+        Type = index.Definition.KeyType,
         Prefixes = index.Definition.Prefixes,
         HashField = field.Path.Json is null ? field.Path.Text : null,
     };

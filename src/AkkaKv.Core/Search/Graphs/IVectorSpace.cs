@@ -22,11 +22,20 @@ internal interface IVectorSpace
     double Distance(ReadOnlySpan<byte> one, ReadOnlySpan<byte> other);
 }
 
+internal static class VectorSpaceExtensions
+{
+    /// <summary>Returns the distance from a vector to the nearest of several that follow each other.</summary>
+    public static double DistanceToNearest(this IVectorSpace space, ReadOnlySpan<byte> vector, ReadOnlySpan<byte> vectors)
+    {
+        var nearest = double.PositiveInfinity;
+        for (; !vectors.IsEmpty; vectors = vectors[vector.Length..])
+            nearest = Math.Min(nearest, space.Distance(vector, vectors[..vector.Length]));
+        return nearest;
+    }
+}
+
 /// <summary>The index of a collection whose elements have vectors. A large one gets a graph.</summary>
 internal interface IVectorCollection
 {
     IVectorSpace Space { get; }
-
-    /// <summary>The group of the collection's commands.</summary>
-    string Group { get; }
 }

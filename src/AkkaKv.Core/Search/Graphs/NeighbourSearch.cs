@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
 using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
@@ -28,7 +29,7 @@ internal sealed class NeighbourSearch
     private readonly SortedSet<Neighbour> _best = [];
 
     /// <summary>The keys of the offered elements that have several vectors. The search may find each of those.</summary>
-    private readonly SortedSet<Neighbour> _measured = [];
+    private readonly SortedSet<byte[]> _measured = new(KeyComparer.Sorter);
 
     /// <summary>An element that is further away is no result.</summary>
     private double _bound;
@@ -133,7 +134,7 @@ internal sealed class NeighbourSearch
     private void Offer(in TreeCursor element)
     {
         var hasSeveral = _query.Space.VectorsIn(element.Value).Length > _query.Space.VectorBytes;
-        if (hasSeveral && !(_measured.Add(new Neighbour(element.KeyMemory, default, 0)) && _budget.Allocate(ResultBytes))) return;
+        if (hasSeveral && !(_measured.Add(element.Key.ToArray()) && _budget.Allocate(ResultBytes))) return;
         var distance = DistanceOf(element.Value);
         if (!(distance <= _bound) || _query.Filter?.Invoke(element.Key, element.Value) == false) return;
         if (_best.Count < _query.Count && !_budget.Allocate(ResultBytes)) return;
@@ -142,14 +143,12 @@ internal sealed class NeighbourSearch
         if (_best.Count == _query.Count) _bound = _best.Max.Distance;
     }
 
-    /// <summary>Of several vectors, the nearest counts. Returns NaN for a value without any.</summary>
+    /// <summary>Returns NaN for a value without vectors.</summary>
     private double DistanceOf(ReadOnlySpan<byte> value)
     {
-        var (space, nearest) = (_query.Space, double.PositiveInfinity);
-        var vectors = space.VectorsIn(value);
-        if (vectors.IsEmpty || (vectors.Length > space.VectorBytes && !_budget.Compare(vectors.Length))) return double.NaN;
-        for (; !vectors.IsEmpty; vectors = vectors[space.VectorBytes..])
-            nearest = Math.Min(nearest, space.Distance(_query.Vector.Span, vectors[..space.VectorBytes]));
-        return nearest;
+        var vectors = _query.Space.VectorsIn(value);
+        return vectors.IsEmpty || (vectors.Length > _query.Space.VectorBytes && !_budget.Compare(vectors.Length))
+            ? double.NaN
+            : _query.Space.DistanceToNearest(_query.Vector.Span, vectors);
     }
 }

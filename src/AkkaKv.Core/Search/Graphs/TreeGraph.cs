@@ -12,16 +12,20 @@ internal sealed class TreeGraph
     /// <summary>The number of elements from which it concludes what two trees have in common.</summary>
     public const int Samples = 16;
 
-    /// <summary>The graph is repaired when one in this many nodes is dead, and saved when one in twice as many is new.</summary>
-    private const int ChangeDivisor = 8;
+    /// <summary>The graph is repaired when one in this many nodes is dead.</summary>
+    private const int DeadDivisor = 8;
 
-    /// <summary>A pass may hold this much of a tree's removed elements, or one in <see cref="ChangeDivisor"/> of its bytes.</summary>
+    /// <summary>The graph is saved when one in this many nodes has changed.</summary>
+    private const int UnsavedDivisor = 16;
+
+    /// <summary>A pass may hold one in this many of a tree's bytes as removed elements, or <see cref="RetainedBytesMin"/>.</summary>
+    private const int RetainedDivisor = 8;
     private const long RetainedBytesMin = 4 * 1024 * 1024;
 
     /// <summary>Work with longer vectors counts several times, so that all graphs get about the same share of the time.</summary>
     private const int OrdinaryVectorBytes = 2048;
 
-    private readonly GraphLibrary? _library;
+    private readonly SavedGraphs? _saved;
     private HnswGraph _graph;
     private IEnumerator<int>? _pass;
 
@@ -29,17 +33,17 @@ internal sealed class TreeGraph
     private long _passBytes;
 
     /// <summary>The work that the pass may still do; negative if it has done more than its share.</summary>
-    private long _credit;
+    private long _workLeft;
     private volatile GraphVersion? _version;
     private Tree _latest;
 
     /// <summary>The vectors that have been written, and the <see cref="GraphWork"/> that has been done, since the pass began.</summary>
-    private (long Written, long Work) _race;
+    private (long Written, long Work) _sincePassBegan;
     private long _unsaved;
 
-    public TreeGraph(HnswGraph empty, Tree tree, GraphRules rules, GraphLibrary? library)
+    public TreeGraph(HnswGraph empty, Tree tree, GraphRules rules, SavedGraphs? saved)
     {
-        (_graph, _latest, Rules, _library) = (empty, tree, rules, library);
+        (_graph, _latest, Rules, _saved) = (empty, tree, rules, saved);
         (_pass, _passBytes) = (Open(tree), tree.Bytes);
     }
 
@@ -54,10 +58,10 @@ internal sealed class TreeGraph
     /// True if writers should wait. They may add half as many vectors as the pass does, so that each pass is shorter than the one before,
     /// until the lag is small.
     /// </summary>
-    public bool HoldsWrites => _race.Written > Rules.LagMax + (_race.Work / (2 * GraphWork.Insertion));
+    public bool HoldsWrites => _sincePassBegan.Written > Rules.LagMax + (_sincePassBegan.Work / (2 * GraphWork.Insertion));
 
     /// <summary>About the number of elements that a query scans.</summary>
-    public long Lag => (_version?.PendingCount ?? _latest.Count) + _race.Written;
+    public long Lag => (_version?.PendingCount ?? _latest.Count) + _sincePassBegan.Written;
 
     /// <summary>Returns evenly spaced elements of a tree.</summary>
     public static IEnumerable<TreeCursor> Sample(Tree tree) =>
@@ -70,10 +74,10 @@ internal sealed class TreeGraph
     public bool TryFollow(Tree tree)
     {
         if (tree.Root == _latest.Root) return true;
-        var isShrunk = _pass is not null && _passBytes - tree.Bytes > Math.Max(RetainedBytesMin, _passBytes / ChangeDivisor);
+        var isShrunk = _pass is not null && _passBytes - tree.Bytes > Math.Max(RetainedBytesMin, _passBytes / RetainedDivisor);
         if (isShrunk || !Sample(_latest).Any(element => IsIn(tree, element))) return false;
         foreach (var change in TreeDiff.FindChanges(_latest, tree))
-            _race.Written += Space.VectorsIn(change.Value.Span).Length / Space.VectorBytes;
+            _sincePassBegan.Written += Space.VectorsIn(change.Value.Span).Length / Space.VectorBytes;
         _latest = tree;
         return true;
     }
@@ -84,20 +88,21 @@ internal sealed class TreeGraph
         if (_pass is null && _latest.Root == _version!.Tree.Root) return false;
         if (_pass is null) (_pass, _passBytes) = (Follow(_version!.Tree, _latest), _latest.Bytes);
         var weight = 1 + (Space.VectorBytes / OrdinaryVectorBytes);
-        for (_credit += work; _credit > 0 && _pass.MoveNext(); _credit -= weight * _pass.Current) _race.Work += _pass.Current;
-        if (_credit > 0) (_pass, _credit) = (null, 0);
+        for (_workLeft += work; _workLeft > 0 && _pass.MoveNext(); _workLeft -= weight * _pass.Current)
+            _sincePassBegan.Work += _pass.Current;
+        if (_workLeft > 0) (_pass, _workLeft) = (null, 0);
         return true;
     }
 
     private IEnumerator<int> Open(Tree tree)
     {
         List<ElementRange> pending = [new(0, tree.Count)];
-        var match = _library?.NewMatch(_graph, tree);
+        var match = _saved?.NewMatch(_graph, tree);
         foreach (var work in match?.Compare() ?? []) yield return work;
-        if (match is not null && _library!.Load(match, owner: this) is { } saved)
+        if (match is not null && _saved!.Load(match, owner: this) is { } loaded)
         {
-            (_graph, pending) = (saved, []);
-            foreach (var work in Attach(tree, pending).Concat(GraphRepair.Run(saved))) yield return work;
+            (_graph, pending) = (loaded, []);
+            foreach (var work in Attach(tree, pending).Concat(GraphRepair.Run(loaded))) yield return work;
         }
 
         _version = new GraphVersion(_graph, tree, pending);
@@ -127,7 +132,7 @@ internal sealed class TreeGraph
     {
         var gaps = TreeDiff.FindGaps(old, tree).ToList();
         _version = new GraphVersion(_graph, tree, gaps.ConvertAll(static gap => new ElementRange(gap.Index, gap.Count)));
-        _race = default;
+        _sincePassBegan = default;
         foreach (var element in gaps.SelectMany(gap => new ElementRange(gap.OldIndex, gap.OldCount).In(old)))
         {
             // An element that has only moved to another page stays in the graph, where running queries expect it.
@@ -137,7 +142,7 @@ internal sealed class TreeGraph
         }
 
         old = default; // The rest of the pass may take long, and must not keep the removed elements in memory.
-        if (_graph.DeadCount > _graph.Count / ChangeDivisor)
+        if (_graph.DeadCount > _graph.Count / DeadDivisor)
         {
             _unsaved += _graph.DeadCount;
             foreach (var work in GraphRepair.Run(_graph)) yield return work;
@@ -163,9 +168,9 @@ internal sealed class TreeGraph
     {
         if (_graph.TryAttach(vector)) return GraphWork.Lookup;
         GraphLinker.Connect(_graph, _graph.Add(vector));
-        if (++_unsaved >= Math.Max(Rules.UnsavedMin, _graph.Count / (2 * ChangeDivisor)))
+        if (++_unsaved >= Math.Max(Rules.UnsavedMin, _graph.Count / UnsavedDivisor))
         {
-            _library?.Save(_graph, owner: this);
+            _saved?.Save(_graph, owner: this);
             _unsaved = 0;
         }
 

@@ -38,9 +38,7 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
         if (!_isOpen) (_vectors, _isOpen) = (new IdCursor(reader.Content[indexed]), true);
         var vectors = _vectors.TryFind(id) ? _vectors.Value.Span : [];
         if (vectors.IsEmpty || (isCharged && !reader.Budget.Visit(Cost * (vectors.Length / vector.Length)))) return null;
-        var nearest = double.PositiveInfinity;
-        for (; !vectors.IsEmpty; vectors = vectors[vector.Length..])
-            nearest = Math.Min(nearest, indexed.Vector!.Distance(vector, vectors[..vector.Length]));
+        var nearest = indexed.Vector!.DistanceToNearest(vector, vectors);
         return nearest <= Radius ? nearest : null;
     }
 
@@ -56,7 +54,7 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
             Radius = count is null ? Radius : null,
             Epsilon = Epsilon ?? format.Epsilon,
             Passing = among is null ? null : Math.Min(among.Count, reader.Content[indexed].Count),
-            Filter = (key, _) => among is null ? !reader.IsExpired(DocumentId.In(key)) : among.BinarySearch(DocumentId.In(key)) >= 0,
+            Filter = (key, _) => among is null ? !reader.IsHidden(DocumentId.In(key)) : among.BinarySearch(DocumentId.In(key)) >= 0,
         };
         var found = NeighbourSearch.Run(graph, reader.Content[indexed], query, reader.Budget);
         return found is null ? null : IdLists.Normalize(found.ConvertAll(static neighbour => DocumentId.In(neighbour.Key.Span)));

@@ -60,7 +60,7 @@ internal sealed class IndexReader
 
     public KeyComparer Comparer => _snapshot.Listed!.Index.Comparer;
 
-    /// <summary>In a shard's part of a query, the documents of other hash slots count as expired (rule S8). Null for all slots.</summary>
+    /// <summary>In a shard's part of a query, the documents of other hash slots are hidden (rule S8). Null for all slots.</summary>
     public SlotSet? Slots { get; init; }
 
     /// <summary>The number of documents, without the expired ones, in all slots.</summary>
@@ -74,12 +74,13 @@ internal sealed class IndexReader
     {
         query.Bind(this);
         var isAffordable = Budget.Visit(query.CostFor(Content.Documents.Count)) && Budget.Allocate(query.Size * sizeof(long));
-        return isAffordable ? WithoutExpired(query.Filter(this, null)) : [];
+        return isAffordable ? WithoutHidden(query.Filter(this, null)) : [];
     }
 
-    public bool IsExpired(long id) => _expired.BinarySearch(id) >= 0 || (Slots is not null && !IsInSlots(id));
+    /// <summary>Returns true if a document has expired, or is not in <see cref="Slots"/>.</summary>
+    public bool IsHidden(long id) => _expired.BinarySearch(id) >= 0 || (Slots is not null && !IsInSlots(id));
 
-    public List<long> WithoutExpired(List<long> ids)
+    public List<long> WithoutHidden(List<long> ids)
     {
         var live = _expired.Count == 0 ? ids : IdLists.Except(ids, _expired);
         if (Slots is null) return live;

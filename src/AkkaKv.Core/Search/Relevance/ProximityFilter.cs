@@ -35,7 +35,7 @@ internal sealed class ProximityFilter(IndexReader reader, List<QueryNode> parts,
         for (var i = 0; i < ids.Count && reader.Budget.Visit(IndexReader.SeekCost + _positions.Length); i++)
         {
             Invariant.Holds(documents.TryFind(ids[i]));
-            if (reader.IsExpired(ids[i])) continue;
+            if (reader.IsHidden(ids[i])) continue;
             values.ReadFields(reader.Definition, reader.Load(new DocumentRecord(documents.Value.Span).Key), isSearched);
             if (reader.Budget.Visit(values.Work) && Matches(values)) matches.Add(ids[i]);
         }

@@ -22,29 +22,29 @@ internal interface IGraphFiles
 /// The saved graphs of a server. A tree finds its graph by its vectors, and not by its name, so a graph survives not only a restart, but
 /// also RENAME, COPY, FT.ALTER and the installation of a snapshot. Used by the thread that changes graphs.
 /// </summary>
-internal sealed class GraphLibrary(IGraphFiles files)
+internal sealed class SavedGraphs(IGraphFiles files)
 {
     /// <summary>A file is deleted when no graph has owned it for this many milliseconds.</summary>
     public const long UnusedMillisecondsMax = 10 * 60 * 1000;
 
     private long _lastNumber;
 
-    public bool IsEmpty => Saved.Count == 0;
+    public bool IsEmpty => All.Count == 0;
 
-    private List<SavedGraph> Saved => field ??= ReadSummaries();
+    private List<SavedGraph> All => field ??= ReadSummaries();
 
     /// <summary>Prepares the search for a tree's graph; null if no file has the options of this empty one.</summary>
     public GraphMatch? NewMatch(HnswGraph empty, Tree tree)
     {
         var options = GraphFile.OptionsOf(empty);
-        var samples = Saved.Where(saved => saved.Summary.Options == options).SelectMany(static saved => saved.Summary.Samples).ToList();
+        var samples = All.Where(saved => saved.Summary.Options == options).SelectMany(static saved => saved.Summary.Samples).ToList();
         return samples.Count == 0 ? null : new GraphMatch(empty, tree, samples);
     }
 
     /// <summary>Reads the graph with the most of a tree's vectors (<see cref="GraphFile.TryRead"/>); null if there is none.</summary>
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
-        var best = Saved.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
+        var best = All.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
             .OrderBy(saved => match.ShareOf(saved.Summary) * saved.Summary.Nodes).ThenBy(static saved => saved.Owner is null)
             .LastOrDefault();
         if (best is null) return null;
@@ -62,17 +62,17 @@ internal sealed class GraphLibrary(IGraphFiles files)
     /// <summary>Writes a new file, and then deletes the one that the graph has owned.</summary>
     public void Save(HnswGraph graph, TreeGraph owner)
     {
-        var previous = Saved.Find(saved => saved.Owner == owner);
+        var previous = All.Find(saved => saved.Owner == owner);
         var next = new SavedGraph((++_lastNumber).ToString(CultureInfo.InvariantCulture), GraphFile.SummaryOf(graph)) { Owner = owner };
         if (!files.TryWrite(next.Name, GraphFile.BytesOf(graph), output => GraphFile.Write(graph, next.Summary, output))) return;
-        Saved.Add(next);
+        All.Add(next);
         if (previous is not null) Delete(previous);
     }
 
     /// <summary>Notes that a graph is no longer in use. Its file stays for a while.</summary>
     public void Release(TreeGraph owner)
     {
-        foreach (var saved in Saved)
+        foreach (var saved in All)
             if (saved.Owner == owner) saved.Owner = null;
     }
 
@@ -81,14 +81,14 @@ internal sealed class GraphLibrary(IGraphFiles files)
     /// <param name="mayBeNeeded">True while trees may still appear that have existed before, as during the build of an index.</param>
     public void Expire(long now, bool mayBeNeeded)
     {
-        foreach (var saved in Saved) saved.UnusedSince = saved.Owner is null && !mayBeNeeded ? saved.UnusedSince ?? now : null;
-        foreach (var saved in Saved.FindAll(saved => now - saved.UnusedSince >= UnusedMillisecondsMax)) Delete(saved);
+        foreach (var saved in All) saved.UnusedSince = saved.Owner is null && !mayBeNeeded ? saved.UnusedSince ?? now : null;
+        foreach (var saved in All.FindAll(saved => now - saved.UnusedSince >= UnusedMillisecondsMax)) Delete(saved);
     }
 
     private void Delete(SavedGraph saved)
     {
         files.Delete(saved.Name);
-        Saved.Remove(saved);
+        All.Remove(saved);
     }
 
     /// <summary>Returns the files from the oldest to the newest, and deletes those that it cannot use.</summary>
