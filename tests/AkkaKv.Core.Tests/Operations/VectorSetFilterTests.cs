@@ -86,6 +86,7 @@ public sealed class VectorSetFilterTests
         Assert.InRange(WorkOf(filter, $"{{\"y\":1,\"body\":\"{body}\"}}"), 1, 100);
         Assert.InRange(WorkOf(filter, $"{{\"body\":\"{body}\",\"y\":1}}"), 1000, 1100);
         Assert.InRange(WorkOf(filter, $"{{\"body\":\"{body}"), 1000, 1100);
+        Assert.InRange(WorkOf(filter, $"{{\"y\":0.{Repeat("1", 8000)}}}"), 9000, 9100);
     }
 
     [Fact]

@@ -29,6 +29,32 @@ public sealed class IndexingChargeTests
         Assert.Equal(("1", "1"), (Run(hashes, Increments + Query), Run(json, JsonIncrements + Query)));
     }
 
+    [Theory]
+    [InlineData("SCHEMA w NUMERIC", "0.", '1')]
+    [InlineData("SCORE_FIELD w SCHEMA t TAG", "0.", '1')]
+    [InlineData("SCHEMA w GEO", "1,", ' ')]
+    public void Script_pays_for_parsing_long_numbers(string schema, string start, char filler)
+    {
+        const string Script = "for i = 1, 500 do redis.call('HINCRBY', 'k', 'n', 1) redis.call('FT.SEARCH', 'i', '*', 'LIMIT', 0, 0) end";
+        var store = new SearchStore($"FT.CREATE i {schema} n NUMERIC");
+        store.Do(["HSET", "k", "w", start + "1", "blob", new string(' ', 60_000)]);
+        Assert.Equal("1", Run(store, Script + Query));
+
+        store.Do(["HSET", "k", "w", start + new string(filler, 60_000) + "1", "blob", ""]);
+
+        Assert.Equal(TestLog.TooLarge, Run(store, Script + Query));
+    }
+
+    [Fact]
+    public void Query_pays_for_each_use_of_a_long_number()
+    {
+        var store = new SearchStore(Create);
+        const string Script = "return redis.call('FT.SEARCH', 'i', ('@n:[$p $p] '):rep(20), 'PARAMS', 2, 'p', ARGV[1], 'DIALECT', 2)";
+        string Search(int digits) => store.Log.Do("EVAL", Script, "0", "0." + new string('1', digits));
+
+        Assert.Equal(("[0]", TestLog.TooLarge), (Search(10), Search(60_000)));
+    }
+
     [Fact]
     public void Repeated_writes_of_a_small_document_count_again_only_after_a_query()
     {

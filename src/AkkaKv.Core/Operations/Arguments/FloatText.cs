@@ -19,6 +19,9 @@ internal static class FloatText
     /// <summary>The characters that C's parsers skip before a number.</summary>
     public static ReadOnlySpan<byte> Whitespace => " \t\n\v\f\r"u8;
 
+    /// <summary>Returns what a long text adds to the cost of parsing, in elements. Many digits need slow, exact arithmetic.</summary>
+    public static int CostOf(ReadOnlySpan<byte> text) => text.Length > ExactDigits ? text.Length : 0;
+
     /// <summary>Parses a decimal or hexadecimal number, or <c>inf</c>, with an optional sign. NaN and an overflow are refused.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value) => TryParse(text, mayOverflow: false, out value);
 

@@ -87,8 +87,8 @@ internal sealed class DocumentValues
             var (field, isPresent) = (definition.Fields[i], false);
             var problem = !isWanted(field) ? null
                 : field.Path.Json is { } path ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
-                : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), out isPresent);
-            if (budget.IsExhausted) problem = "its path visits too many values";
+                : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), budget, out isPresent);
+            if (budget.IsExhausted) problem = "reading its values takes too much work";
             _fields.Add((_values.WrittenCount, isPresent));
             if (problem is not null) return $"field '{Errors.Quote(field.Name)}': {problem}";
         }
@@ -106,9 +106,15 @@ internal sealed class DocumentValues
 
     private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget) =>
         definition.ScoreField is { } path && DocumentParts.TryGet(document, path, listsMatches: false, budget, out var text)
-        && !budget.IsExhausted && FloatText.TryParse(text.GetValueOrDefault().Span, out var score) && double.IsFinite(score)
+        && TryParseNumber(text.GetValueOrDefault().Span, budget, out var score) && double.IsFinite(score)
             ? score
             : definition.Score;
+
+    private static bool TryParseNumber(ReadOnlySpan<byte> text, WorkBudget budget, out double number)
+    {
+        number = 0;
+        return budget.Visit(FloatText.CostOf(text)) && FloatText.TryParse(text, out number);
+    }
 
     /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>
     public static bool TryParsePoint(ReadOnlySpan<byte> text, out Coordinates point)
@@ -121,14 +127,14 @@ internal sealed class DocumentValues
         return point.IsValid;
     }
 
-    private string? ReadHash(IndexField field, HashValue hash, out bool isPresent)
+    private string? ReadHash(IndexField field, HashValue hash, WorkBudget budget, out bool isPresent)
     {
         var cursor = hash.Find(field.Path.Text);
         isPresent = cursor.IsFound;
         if (!isPresent) return null;
         if (field.Kind == FieldKind.Numeric)
-            return FloatText.TryParse(cursor.Value, out var number) ? Add(number) : "Invalid numeric value";
-        if (field.Vector is not { } format) return AddString(field, cursor.Value);
+            return TryParseNumber(cursor.Value, budget, out var number) ? Add(number) : "Invalid numeric value";
+        if (field.Vector is not { } format) return AddString(field, cursor.Value, budget);
         if (cursor.Value.Length != format.BlobBytes) return $"the vector has {cursor.Value.Length} bytes instead of {format.BlobBytes}";
         return EndVector(format, format.TryConvert(cursor.Value, _values.GetSpan(format.StoredBytes)[..format.StoredBytes]));
     }
@@ -154,9 +160,9 @@ internal sealed class DocumentValues
     {
         (_, JsonKind.Null) => null,
         (FieldKind.Numeric, JsonKind.Number) => document.Budget.Visit(JsonNumber.Cost) ? Add(node.Number.Real) : null,
-        (FieldKind.Tag, JsonKind.Boolean) => AddString(field, node.Text),
+        (FieldKind.Tag, JsonKind.Boolean) => AddString(field, node.Text, document.Budget),
         (FieldKind.Tag or FieldKind.Text or FieldKind.Geo, JsonKind.String) =>
-            AddString(field, JsonString.ContentOf(node.Text, document.Budget)),
+            AddString(field, JsonString.ContentOf(node.Text, document.Budget), document.Budget),
         (FieldKind.Vector, JsonKind.Array) => AddVector(field.Vector!, document, node),
         _ => $"Invalid JSON type: {node.TypeName}",
     };
@@ -184,10 +190,10 @@ internal sealed class DocumentValues
         return CheckRoom(0);
     }
 
-    private string? AddString(IndexField field, ReadOnlySpan<byte> text)
+    private string? AddString(IndexField field, ReadOnlySpan<byte> text, WorkBudget budget)
     {
         if (field.Kind == FieldKind.Geo)
-            return TryParsePoint(text, out var point) ? Add((ulong)point.ToScore()) : "Invalid geo string";
+            return budget.Visit(text.Length) && TryParsePoint(text, out var point) ? Add((ulong)point.ToScore()) : "Invalid geo string";
         if (CheckRoom(text.Length) is { } problem) return problem;
         _values.WriteCounted(text);
         return null;

@@ -107,9 +107,12 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
         return [];
     }
 
-    /// <summary>Takes a parameter, or the characters up to the next space or bracket.</summary>
-    public ReadOnlySpan<byte> TakeValue() =>
-        PeekValue() == '$' ? TakeParameter() : Take(Rest.IndexOfAny(ValueEnds) is >= 0 and var length ? length : Rest.Length);
+    /// <summary>Takes a parameter, or the characters up to the next space or bracket. Charges for parsing that as a number.</summary>
+    public ReadOnlySpan<byte> TakeValue()
+    {
+        var value = PeekValue() == '$' ? TakeParameter() : Take(Rest.IndexOfAny(ValueEnds) is >= 0 and var length ? length : Rest.Length);
+        return budget.Visit(FloatText.CostOf(value)) ? value : [];
+    }
 
     /// <summary>Takes a number or a parameter that holds one. A parameter may have a sign before it.</summary>
     public double TakeNumber()

@@ -73,7 +73,7 @@ internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, UnescapeBuffe
             't' or 'f' => FilterValue.Of(text[0] == 't'),
             'n' => new FilterValue(FilterValueKind.Null),
             '{' or '.' => null,
-            _ => FloatText.TryParseBound(text, out var number) ? FilterValue.Of(number) : null,
+            _ => budget.Visit(FloatText.CostOf(text)) && FloatText.TryParseBound(text, out var number) ? FilterValue.Of(number) : null,
         };
     }
 

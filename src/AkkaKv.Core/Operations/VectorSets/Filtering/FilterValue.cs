@@ -41,7 +41,7 @@ internal readonly record struct FilterValue(FilterValueKind Kind, double Number 
     /// <summary>A value that is no number counts as the number that it spells, or else as 0.</summary>
     public double NumberIn(ReadOnlySpan<byte> attributes, WorkBudget budget) =>
         Kind != FilterValueKind.Text ? Number
-        : Length <= NumberBytesMax && budget.Visit(Evaluation.ConversionCost + (Length / AttributeReader.BytesPerElement))
+        : Length <= NumberBytesMax && budget.Visit(Evaluation.ConversionCost + FloatText.CostOf(TextIn(attributes)))
             && FloatText.TryParseBound(TextIn(attributes), out var number) ? number
         : 0;
 }
