@@ -21,8 +21,8 @@ internal sealed class IncomingLink : IDisposable
     private readonly ILoggingAdapter _log;
     private readonly RequestTicker _heartbeats;
 
-    /// <summary>A permit lasts until the part is written. Each link has its own, so a frozen sender delays no other.</summary>
-    private readonly SemaphoreSlim _parts = new(LinkFrame.ConcurrentPartsMax);
+    /// <summary>A query's turn lasts until its reply is written. Each link has its own queue, so a frozen sender delays no other.</summary>
+    private readonly QueryQueue _queries = new();
     private volatile bool _isClosed;
     private long _pendingBytes;
 
@@ -69,11 +69,11 @@ internal sealed class IncomingLink : IDisposable
     {
         var bytes = request.Payload.Length + RequestOverheadBytes;
         Interlocked.Add(ref _pendingBytes, bytes);
-        var isPart = request.Kind == LinkFrameKind.Query;
-        if (isPart) await _parts.WaitAsync().ConfigureAwait(false);
+        var isQuery = request.Kind is LinkFrameKind.Query or LinkFrameKind.QuickQuery;
+        var hasTurn = isQuery && await _queries.TryEnterAsync(request).ConfigureAwait(false);
         try
         {
-            var reply = isPart && _isClosed ? Unavailable : await ExecuteAsync(request).ConfigureAwait(false);
+            var reply = isQuery && (!hasTurn || _isClosed) ? QueryQueue.Busy : await ExecuteAsync(request).ConfigureAwait(false);
             await _channel.WriteAsync(id, reply).ConfigureAwait(false);
         }
         catch (Exception failure)
@@ -82,7 +82,7 @@ internal sealed class IncomingLink : IDisposable
             _channel.Dispose();
         }
 
-        if (isPart) _parts.Release();
+        if (hasTurn) _queries.Leave(request);
         Interlocked.Add(ref _pendingBytes, -bytes);
         _heartbeats.OnEnded();
     }
@@ -95,8 +95,8 @@ internal sealed class IncomingLink : IDisposable
                 return await _handler.SubmitAsync(request.Payload).ConfigureAwait(false);
             case LinkFrameKind.Command:
                 return await _handler.ExecuteAsync(request.Payload).ConfigureAwait(false);
-            case LinkFrameKind.Query:
-                return await _handler.QueryAsync(request.Payload).ConfigureAwait(false);
+            case LinkFrameKind.Query or LinkFrameKind.QuickQuery:
+                return await _handler.QueryAsync(request).ConfigureAwait(false);
             case LinkFrameKind.Publication:
                 await Task.Run(() => _handler.DeliverAsync(request.Payload)).ConfigureAwait(false);
                 return new LinkFrame(LinkFrameKind.Done);

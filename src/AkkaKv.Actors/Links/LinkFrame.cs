@@ -18,6 +18,9 @@ internal enum LinkFrameKind : byte
     /// <summary>A request in RESP for the receiver's part of a search. Release 0.2.0 replies as unavailable.</summary>
     Query = 5,
 
+    /// <summary>A query that is limited to little time and memory, and therefore does not queue behind others.</summary>
+    QuickQuery = 6,
+
     /// <summary>The request was executed. For a call, a command or a query, the payload is its reply in RESP2.</summary>
     Done = 16,
 
@@ -32,11 +35,7 @@ internal enum LinkFrameKind : byte
 }
 
 /// <summary>A request or a reply on a link.</summary>
-internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byte> Payload = default)
-{
-    /// <summary>How many parts of queries a server, and each of its links, works on at once. Each may take 64 MiB several times.</summary>
-    public static int ConcurrentPartsMax { get; } = Math.Clamp(Environment.ProcessorCount / 2, 2, 8);
-}
+internal readonly record struct LinkFrame(LinkFrameKind Kind, ReadOnlyMemory<byte> Payload = default);
 
 /// <summary>Executes the requests of other shards on this server. Called on any thread.</summary>
 internal interface ILinkHandler
@@ -47,8 +46,8 @@ internal interface ILinkHandler
     /// <summary>Executes a request in RESP as a client's, and returns the reply frame. The bytes have not been validated.</summary>
     Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request);
 
-    /// <summary>Like <see cref="ExecuteAsync"/>, for the part of a search. It waits while many others run.</summary>
-    Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request);
+    /// <summary>Like <see cref="ExecuteAsync"/>, for a query of either kind. It waits while many others run.</summary>
+    Task<LinkFrame> QueryAsync(LinkFrame query);
 
     /// <summary>Delivers published messages to the subscribers of this shard. The bytes have not been validated.</summary>
     Task DeliverAsync(ReadOnlyMemory<byte> messages);

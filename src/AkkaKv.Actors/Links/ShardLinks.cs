@@ -1,8 +1,10 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using System.Text;
 using Akka.Event;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
@@ -16,6 +18,8 @@ internal sealed class ShardLinks(
     IReplicaView view, ILinkHandler local, LinkConnector connector, TimeSpan requestTimeout, ILoggingAdapter log) : IShardLinks
 {
     private static readonly byte[] TooLong = [.. "-ERR the command is too long to be sent to another shard\r\n"u8];
+
+    private static readonly byte[] SlowReply = Encoding.ASCII.GetBytes($"-{FtPart.Slow}\r\n");
 
     private readonly ConcurrentDictionary<int, ShardRoute> _routes = new();
     private readonly ConcurrentDictionary<int, PublicationQueue> _publications = new();
@@ -89,13 +93,22 @@ internal sealed class ShardLinks(
         onReply(reply);
     }
 
+    /// <summary>The cost of a query is unknown beforehand. Each is tried as a quick one, so that only slow ones wait for slow ones.</summary>
     private async Task<ReadOnlyMemory<byte>?> QueryAsync(int shard, OwnedRequest request)
+    {
+        var reply = await QueryAsync(shard, LinkFrameKind.QuickQuery, FtPart.AsQuick(request)).ConfigureAwait(false);
+        return reply is { } bytes && bytes.Span.SequenceEqual(SlowReply)
+            ? await QueryAsync(shard, LinkFrameKind.Query, request).ConfigureAwait(false)
+            : reply;
+    }
+
+    private async Task<ReadOnlyMemory<byte>?> QueryAsync(int shard, LinkFrameKind kind, OwnedRequest request)
     {
         var encoded = new ArrayBufferWriter<byte>();
         RequestWriter.Write(encoded, [.. Enumerable.Range(0, request.Arguments.Count).Select(index => request[index])]);
         if (encoded.WrittenCount > LinkChannel.PayloadBytesMax) return TooLong;
-        var query = new LinkFrame(LinkFrameKind.Query, encoded.WrittenMemory);
-        if (shard == view.State.Shard?.Id) return PayloadOf(await local.QueryAsync(query.Payload).ConfigureAwait(false));
+        var query = new LinkFrame(kind, encoded.WrittenMemory);
+        if (shard == view.State.Shard?.Id) return PayloadOf(await local.QueryAsync(query).ConfigureAwait(false));
         return await _queryRoutes.GetOrAdd(shard, CreateRoute).SendAsync(query, isRepeatable: true).ConfigureAwait(false);
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Akka.Actor;
 using AkkaKv.Actors;
@@ -17,14 +16,10 @@ using AkkaKv.Resp;
 namespace AkkaKv.Hosting;
 
 /// <summary>Validates what arrives over links, and passes it to this server's replica or gateway.</summary>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, so there is nothing to dispose.")]
 internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, GatewayClient commands, TimeSpan requestTimeout) : ILinkHandler
 {
-    /// <summary>The longest wait of a query for one of <see cref="_parts"/>. The asking server may then try another server.</summary>
-    private static readonly TimeSpan QueueTimeout = TimeSpan.FromSeconds(30);
-
     /// <summary>Bounds the memory of the parts that are being computed and copied. No holder waits for another shard.</summary>
-    private readonly SemaphoreSlim _parts = new(LinkFrame.ConcurrentPartsMax);
+    private readonly QueryQueue _queries = new();
 
     /// <summary>The replica's actor. It is set before the server is ready.</summary>
     public IActorRef Replica { get; set; } = ActorRefs.Nobody;
@@ -53,19 +48,19 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request) => SendToGatewayAsync(request, IsCommandOnKeys);
 
     /// <inheritdoc/>
-    public async Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request)
+    public async Task<LinkFrame> QueryAsync(LinkFrame query)
     {
-        if (!await _parts.WaitAsync(QueueTimeout).ConfigureAwait(false)) return new LinkFrame(LinkFrameKind.Unavailable);
+        if (!await _queries.TryEnterAsync(query).ConfigureAwait(false)) return QueryQueue.Busy;
         try
         {
             // Without a leader, each part in turn would hold its permit for the request timeout.
             return view.Status.Ready
-                ? await SendToGatewayAsync(request, static (operation, _) => operation is FtPart).ConfigureAwait(false)
+                ? await SendToGatewayAsync(query.Payload, static (operation, _) => operation is FtPart).ConfigureAwait(false)
                 : new LinkFrame(LinkFrameKind.Unavailable);
         }
         finally
         {
-            _parts.Release();
+            _queries.Leave(query);
         }
     }
 
@@ -76,7 +71,7 @@ internal sealed class LinkHandler(IReplicaView view, GatewayFigures gateway, Gat
     private static string? FindProblem(ReadOnlySpan<byte> bytes, Rules rules)
     {
         if (!new OperationReader().TryRead(ref bytes, out var command) || !bytes.IsEmpty || command.Database != 0)
-            return "ERR the command from another shard is unknown or malformed";
+            return DefinitionCoordinator.UnknownCallError;
         var operation = command.Operation;
         if (!IsAllowed(operation, command.Arguments, rules)) return $"ERR '{operation.Name}' cannot be sent to another shard";
         if (operation.Level > rules.Level)

@@ -3,6 +3,7 @@ using System.Text;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
@@ -115,10 +116,17 @@ internal sealed class LinkServer : IReplicaView, ILinkHandler, IDisposable
     public Task<LinkFrame> ExecuteAsync(ReadOnlyMemory<byte> request)
     {
         Submitted.Enqueue(request.ToArray());
-        return Gate.Task.ContinueWith(static _ => new LinkFrame(LinkFrameKind.Done), TaskScheduler.Default);
+        return Gate.Task.ContinueWith(static _ => new LinkFrame(LinkFrameKind.Done, "+done\r\n"u8.ToArray()), TaskScheduler.Default);
     }
 
-    public Task<LinkFrame> QueryAsync(ReadOnlyMemory<byte> request) => ExecuteAsync(request);
+    /// <summary>A quick query ends at once. It counts as too slow if it has the argument <c>slow</c>.</summary>
+    public Task<LinkFrame> QueryAsync(LinkFrame query)
+    {
+        var reply = query.Payload.Span.IndexOf("slow"u8) >= 0 ? $"-{FtPart.Slow}" : "+quick";
+        return query.Kind == LinkFrameKind.QuickQuery
+            ? Task.FromResult(new LinkFrame(LinkFrameKind.Done, Encoding.ASCII.GetBytes($"{reply}\r\n")))
+            : ExecuteAsync(query.Payload);
+    }
 
     public Task DeliverAsync(ReadOnlyMemory<byte> messages)
     {

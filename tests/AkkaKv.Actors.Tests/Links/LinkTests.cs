@@ -1,9 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Actors.Tests.Links;
 
@@ -79,7 +81,7 @@ public sealed class LinkTests : IDisposable
     {
         using var client = await OpenAsync();
         using var channel = new LinkChannel(client.GetStream());
-        var count = LinkFrame.ConcurrentPartsMax + 3;
+        var count = QueryQueue.SlowMax + 3;
 
         for (var id = 1; id <= count; id++)
             await channel.WriteAsync(id, new LinkFrame(LinkFrameKind.Query));
@@ -89,9 +91,28 @@ public sealed class LinkTests : IDisposable
             var (_, kind, length) = await channel.ReadHeaderAsync().WaitAsync(StreamServer.Timeout);
             await channel.ReadPayloadAsync(length);
             if (kind != LinkFrameKind.Done || ++replies > 1) continue;
-            Assert.Equal(LinkFrame.ConcurrentPartsMax + 1, _receiver.Submitted.Count);
+            Assert.Equal(QueryQueue.SlowMax + 1, _receiver.Submitted.Count);
             _receiver.Gate.SetResult();
         }
+    }
+
+    [Fact]
+    public async Task Quick_query_overtakes_the_slow_ones_that_queue()
+    {
+        LinkServer.Deploy(_sender, _receiver);
+        Task<string?> QueryAsync(string text)
+        {
+            var reply = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _sender.Links.Query(1, new OwnedRequest("ft._part", Encoding.ASCII.GetBytes(text)), value => reply.SetResult(value?.Text));
+            return reply.Task.WaitAsync(StreamServer.Timeout);
+        }
+
+        var slow = Enumerable.Range(0, QueryQueue.SlowMax + 3).Select(_ => QueryAsync("slow")).ToList();
+        await Wait.UntilAsync(() => _receiver.Submitted.Count >= QueryQueue.SlowMax);
+
+        Assert.Equal("quick", await QueryAsync("point"));
+        _receiver.Gate.SetResult();
+        Assert.All(await Task.WhenAll(slow), static reply => Assert.Equal("done", reply));
     }
 
     [Fact]

@@ -179,6 +179,19 @@ public sealed partial class ShardedQueryTests : IDisposable
         Assert.Equal(_store.ReadSingle("FT.SEARCH j *"), SearchDeployment.Merge(parts, "FT.SEARCH a *"));
     }
 
+    [Fact]
+    public void Quick_part_is_the_full_one_or_says_that_it_is_slow()
+    {
+        Fill(new Random(1));
+        var request = _store.BeginRound(new PartCollector(), All).Request;
+        Assert.Equal(_store.Ask(0, request).Bytes.ToArray(), _store.Ask(0, FtPart.AsQuick(request)).Bytes.ToArray());
+
+        _store[0].Do(["HSET", "h:large", "n", "1", "blob", new string('x', 2_000_000)]);
+
+        Assert.Equal(FtPart.Slow, _store.Ask(0, FtPart.AsQuick(request)).Text);
+        Assert.InRange(_store.Ask(0, request).Bytes.Length, 2_000_000, 2_100_000);
+    }
+
     [Theory]
     [InlineData("FT.SEARCH h * SORTBY c WITHSORTKEYS LIMIT 0 1")]
     [InlineData("FT.AGGREGATE h * LOAD * APPLY split(@c) AS w LIMIT 0 1")]

@@ -1,5 +1,6 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Sharding;
@@ -33,6 +34,9 @@ public sealed class DefinitionCoordinatorTests
         /// <summary>The link reports at once that the outcome is unknown.</summary>
         Unreachable,
         Error,
+
+        /// <summary>The shard's release does not have the command.</summary>
+        Unknown,
 
         /// <summary>The shard reports the previous version.</summary>
         Behind,
@@ -92,6 +96,14 @@ public sealed class DefinitionCoordinatorTests
 
         Assert.StartsWith(prefix, $"{Execute("FT.CREATE i SCHEMA t TEXT").Reply}", StringComparison.Ordinal);
         Assert.Equal((isSent, isSent), (_calls.Contains("0 ft.create"), _calls.Contains("3 version")));
+    }
+
+    [Fact]
+    public void Change_of_an_index_names_the_upgrade_that_shard_0_needs()
+    {
+        _faults["0 ft.dropindex"] = Fault.Unknown;
+
+        Assert.EndsWith("upgrade all servers of shard 0", $"{Execute("FT.DROPINDEX i").Reply}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -191,6 +203,7 @@ public sealed class DefinitionCoordinatorTests
         {
             (Fault.Unreachable, _) => null,
             (Fault.Error, _) => new RespValue(RespKind.Error, "ERR refused"u8.ToArray(), 0, []),
+            (Fault.Unknown, _) => new RespValue(RespKind.Error, TestLog.Bytes(DefinitionCoordinator.UnknownCallError), 0, []),
             (Fault.Behind, _) => Number(Version - 1),
             (_, "version") => Number(Version),
             (_, "recipients") => new RespValue(RespKind.Array, default, 0, [Number(Version), Number(0), Number(1), Number(2), Number(3)]),

@@ -131,7 +131,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
         _client.Run("AUTH app x => OK");
 
         Assert.StartsWith("-NOPERM", Do(Search), StringComparison.Ordinal);
-        Assert.StartsWith("-ERR unknown command", Do("FT._PART i x 0-16383 FT.SEARCH i *"), StringComparison.Ordinal);
+        Assert.StartsWith("-ERR unknown command", Do("FT._PART i x 0-16383 FULL FT.SEARCH i *"), StringComparison.Ordinal);
         Assert.Equal(0, _queries);
     }
 

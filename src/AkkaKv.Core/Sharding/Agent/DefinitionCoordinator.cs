@@ -18,6 +18,9 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
     /// <summary>Begins the error for a change that has taken effect in some shards. ERR would mean that it was not executed.</summary>
     public const string AcceptedPrefix = "UNCERTAIN the change is accepted";
 
+    /// <summary>The reply of a server to a call that its release does not have.</summary>
+    public const string UnknownCallError = "ERR the command from another shard is unknown or malformed";
+
     private const string NotExecutedError =
         "NOREPLICAS shard 0, which keeps the users, functions and scripts, cannot be reached; nothing was changed";
 
@@ -76,10 +79,13 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
 
     private static RespValue Error(string text) => new(RespKind.Error, Encoding.UTF8.GetBytes(text), 0, []);
 
+    private static string LevelError(int shard) => $"ERR search indexes need feature level 6; upgrade all servers of shard {shard}";
+
     private IEnumerable<Suspension> Change(OwnedRequest request, Action<RespValue?> onDone)
     {
         // A call without a reply may still take effect. Only a change that was never sent is known to have none.
-        var createsIndex = DefinitionChanges.FindIndexChange(OperationTable.Find(request.Arguments), request.Arguments) is FtCreate;
+        var indexChange = DefinitionChanges.FindIndexChange(OperationTable.Find(request.Arguments), request.Arguments);
+        var createsIndex = indexChange is FtCreate;
         yield return Call(0, createsIndex ? Request<ShardRecipients>() : Request<ShardVersion>(), _now + timeout, out var probe);
         var refusals = new SortedList<int, string>();
         if (probe.Reply is null) refusals[0] = NotExecutedError;
@@ -95,6 +101,7 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
         // A client that is told that its index exists goes on to query it.
         yield return Call(0, request, _now + (2 * timeout), out var change);
         var (reply, missing) = (change.Reply ?? Error(UncertainError), new List<int>());
+        if (indexChange is not null && reply.Text == UnknownCallError) reply = Error(LevelError(shard: 0));
         if (!reply.IsError || (createsIndex && change.Reply is not null))
         {
             foreach (var wait in AwaitShards(timeout, skipsLate: false, missing)) yield return wait;
@@ -111,7 +118,7 @@ internal sealed class DefinitionCoordinator(TimeSpan timeout)
         yield return Call(shard, Request<ShardLevel>(), _now + timeout, out var call);
         if (call.Reply is null) refusals[shard] = $"NOREPLICAS shard {shard} cannot be reached; no index was created";
         else if (call.Reply.IsError && !call.Reply.Text.StartsWith("ERR ", StringComparison.Ordinal)) refusals[shard] = call.Reply.Text;
-        else if (call.Reply.IsError) refusals[shard] = $"ERR search indexes need feature level 6; upgrade all servers of shard {shard}";
+        else if (call.Reply.IsError) refusals[shard] = LevelError(shard);
     }
 
     private IEnumerable<Suspension> LoadScript(OwnedRequest request, Action<RespValue?> onDone)

@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Operations.Search;
 /// with those slots. Only the server of a client sends this, after it has checked the permissions, and it never enters a log.
 /// </summary>
 internal sealed class FtPart() : IndexRead(
-    652, "FT._PART index digest slots command [argument ...]", "Returns this shard's part of the result of a query.",
+    652, "FT._PART index digest slots <QUICK|FULL> command [argument ...]", "Returns this shard's part of the result of a query.",
     CommandFlags.Composed | CommandFlags.Unlisted | CommandFlags.NoScript | CommandFlags.NoMulti)
 {
     /// <summary>The error if the name stands for no index here, or for another one than at the asking server.</summary>
@@ -20,7 +20,15 @@ internal sealed class FtPart() : IndexRead(
     /// <summary>The error if the index lacks documents. The asking server waits, because only it sees its client leave.</summary>
     public const string Behind = "BEHIND the index is being built";
 
-    private const int CommandAt = 4;
+    /// <summary>The error if a request of <see cref="AsQuick"/> needs more time or memory.</summary>
+    public const string Slow = "SLOW the part exceeds the limits of a quick one";
+
+    /// <summary>The work of a quick part, in elements: about 5 ms.</summary>
+    private const int QuickElementsMax = Limits.CommandElementsMax / 4;
+
+    private const int QuickMemoryBytesMax = 4 * 1024 * 1024;
+    private const int PaceAt = 4;
+    private const int CommandAt = 5;
 
     /// <param name="command">The client's command, which may name the index by an alias.</param>
     public static OwnedRequest Request(ListedIndex index, SlotSet slots, RequestArguments command)
@@ -30,7 +38,16 @@ internal sealed class FtPart() : IndexRead(
         arguments.Add(command[1]);
         arguments.Add(DigestOf(index));
         arguments.Add(Encoding.ASCII.GetBytes(slots.ToString()));
+        arguments.Add("FULL"u8);
         for (var i = 0; i < command.Count; i++) arguments.Add(command[i]);
+        return new OwnedRequest(arguments.Arguments);
+    }
+
+    /// <summary>Returns a <see cref="Request"/> with small limits, which need not queue behind those of slow queries.</summary>
+    public static OwnedRequest AsQuick(OwnedRequest request)
+    {
+        var arguments = new OwnedArguments();
+        for (var i = 0; i < request.Arguments.Count; i++) arguments.Add(i == PaceAt ? "QUICK"u8 : request.Arguments[i]);
         return new OwnedRequest(arguments.Arguments);
     }
 
@@ -40,6 +57,14 @@ internal sealed class FtPart() : IndexRead(
     protected override string UnknownError(ReadOnlySpan<byte> name) => Differs;
 
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
+    {
+        if (!x.Arguments.Is(PaceAt, "QUICK"u8)) return ReadPart(ref x, index, budget);
+        var quick = new WorkBudget(QuickElementsMax, QuickMemoryBytesMax);
+        var error = ReadPart(ref x, index, quick);
+        return quick.IsExhausted ? Slow : error;
+    }
+
+    private static string? ReadPart(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
         var arguments = x.Arguments.From(CommandAt);
         if (OperationTable.Find(arguments) is not ShardedRead command || !command.Accepts(arguments.Count)
