@@ -85,7 +85,12 @@ internal sealed class TreeGraph
     /// <summary>Does about this much <see cref="GraphWork"/>, or less with long vectors. Returns false if there was none.</summary>
     public bool Step(int work)
     {
-        if (_pass is null && _latest.Root == _version!.Tree.Root) return false;
+        if (_pass is null && _latest.Root == _version!.Tree.Root)
+        {
+            _sincePassBegan = default; // What was written has been rolled back.
+            return false;
+        }
+
         if (_pass is null) (_pass, _passBytes) = (Follow(_version!.Tree, _latest), _latest.Bytes);
         var weight = 1 + (Space.VectorBytes / OrdinaryVectorBytes);
         for (_workLeft += work; _workLeft > 0 && _pass.MoveNext(); _workLeft -= weight * _pass.Current)
