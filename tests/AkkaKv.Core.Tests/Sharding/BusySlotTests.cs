@@ -53,6 +53,20 @@ public sealed class BusySlotTests : IDisposable
     }
 
     [Fact]
+    public void Key_of_a_type_that_the_target_lacks_is_named_and_holds_up_no_other_slot()
+    {
+        _shards.Add(TestLog.AtLevel(FeatureLevel.V5));
+        _shards.RunUntil(() => _shards.Shard(0).Directory.Assignable.Count() == 3);
+        Assert.Equal("OK", _shards[0].Do("JSON.SET", "{a}doc", "$", "1"));
+
+        _shards.Do<ShardMove>(0, $"{Slot - 9}-{Slot + 9}", 2);
+        _shards.RunUntil(() => _shards.Shard(2).Owned.Count == 18 && _shards.Shard(0).Problem != "");
+
+        Assert.Equal($"upgrade all servers of shard 2, which cannot store the type of '{{a}}doc' in slot {Slot}", _shards.Shard(0).Problem);
+        Assert.Equal("\"1\"", _shards.Route("JSON.GET {a}doc"));
+    }
+
+    [Fact]
     public void Writes_that_outrun_the_rate_are_reported_and_not_sent_faster()
     {
         var (start, step) = (_shards[0].Timestamp, 0);

@@ -1,3 +1,7 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Access;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.Tests.Routing;
 using AkkaKv.Resp;
@@ -74,6 +78,23 @@ public sealed class CursorTests : IDisposable
         Assert.False(Do(ada, $"FT.CURSOR READ i {id}").IsError);
         Do("ACL SETUSER ada resetkeys ~k1");
         Assert.Equal($"-Cursor not found, id: {id}", $"{Do(ada, $"FT.CURSOR READ i {id}")}");
+    }
+
+    [Theory]
+    [InlineData("+@search")]
+    [InlineData("+@all -@search")]
+    [InlineData("+@all -@json -@bloom -@cuckoo -@cms -@topk -@tdigest")]
+    public void User_that_is_sent_to_an_older_shard_keeps_its_permissions_for_all_commands(string rules)
+    {
+        static IEnumerable<string> AllowedFor(UserList users) => CommandCatalog.All
+            .Where(static command => CommandCatalog.SubcommandsOf(command).IsEmpty && !command.Name.EndsWith("|help", StringComparison.Ordinal))
+            .Where(command => users.Find("ada")!.Selectors[0].Commands.Last(rule => rule.Matches(command, default)).IsAllowed)
+            .Select(static command => command.Name);
+        Assert.Null(UserList.Read($"user ada on ~* {rules}", out var users));
+
+        Assert.Null(UserArgument.Decode(UserArgument.Encode(users, Rules.V5), Rules.V5, out var decoded));
+
+        Assert.Equal(AllowedFor(users), AllowedFor(decoded));
     }
 
     [Fact]

@@ -15,8 +15,12 @@ internal static class LegacyCategories
     /// <summary>Returns a user with the same permissions, whose rules name the commands of these categories instead.</summary>
     public static User Expand(User user) => user.WithCommands(static rule => !IsAdded(rule.Text)
         ? [rule]
-        : OperationTable.All.Where(command => rule.Matches(command, arguments: default))
-            .Select(command => CommandRule.Parse(rule.Text[0] + command.Name)!));
+        : CommandsOf(rule).Select(name => CommandRule.Parse(rule.Text[0] + name)!));
+
+    /// <summary>FT.CURSOR is a command of the gateway, and the only one of those in these categories.</summary>
+    private static IEnumerable<string> CommandsOf(CommandRule rule) => OperationTable.All
+        .Where(command => rule.Matches(command, arguments: default)).Select(static command => command.Name)
+        .Concat((rule.Categories & (Categories.Search | Categories.Read)) != 0 ? ["ft.cursor"] : []);
 
     private static bool IsAdded(string rule) =>
         rule is ['+' or '-', '@', ..] && CommandRule.Parse(rule) is { AppliesToAll: false } parsed && (parsed.Categories & Added) != 0;

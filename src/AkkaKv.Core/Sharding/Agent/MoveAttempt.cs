@@ -25,7 +25,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <summary>The cause of a failure for the operator; null if the cause is ordinary and passes by itself.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>The slot of a key that changes too fast to be moved.</summary>
+    /// <summary>The slot of a key that changes too fast to be moved, or whose type the target lacks.</summary>
     public int? HotSlot { get; private set; }
 
     /// <summary>True if the move has failed because the target lacks memory.</summary>
@@ -92,6 +92,8 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
             var read = new StateRead(copy.Read);
             yield return new Suspension(Deadline, read);
             if (!read.HasSucceeded || !copy.IsValid) yield return Fail();
+            if (copy.Unsupported is { Key: var key })
+                yield return FailInSlotOf(key, $"upgrade all servers of shard {target}, which cannot store the type of");
             foreach (var wait in SendKeys(copy)) yield return wait;
         }
         while (copy.HasUnreadKeys);
@@ -143,11 +145,14 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         else yield return Fail($"shard {shard} replied '{error}'");
     }
 
-    private Suspension FailWithHotKey(SlotCopy copy, string cause)
+    private Suspension FailWithHotKey(SlotCopy copy, string cause) =>
+        copy.Largest is { Key: var key } ? FailInSlotOf(key, $"{cause}; the largest is") : Fail();
+
+    /// <param name="cause">The words before the key.</param>
+    private Suspension FailInSlotOf(byte[] key, string cause)
     {
-        if (copy.Largest is not { Key: var key }) return Fail();
         HotSlot = HashSlot.Of(key);
-        return Fail($"{cause}; the largest is '{Errors.Quote(key)}' in slot {HotSlot}");
+        return Fail($"{cause} '{Errors.Quote(key)}' in slot {HotSlot}");
     }
 
     /// <summary>Ends <see cref="Run"/>: no code is executed after the result has been yielded.</summary>

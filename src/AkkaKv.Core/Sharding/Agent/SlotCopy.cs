@@ -1,4 +1,5 @@
 using System.Buffers;
+using AkkaKv.Core.DataTypes;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.State;
@@ -71,6 +72,9 @@ internal sealed class SlotCopy
     /// <summary>The key that has needed the most bytes in the current round.</summary>
     public KeyName? Largest { get; private set; }
 
+    /// <summary>A key that has been looked up, and has a type that the target's feature level lacks. The copy cannot go on.</summary>
+    public KeyName? Unsupported { get; private set; }
+
     /// <summary>The number of bytes of the stream that the target has accepted.</summary>
     public long Offset { get; private set; }
 
@@ -130,6 +134,7 @@ internal sealed class SlotCopy
     private void Enqueue(KeyValueState state, KeyName name)
     {
         var item = state.TableOf(name.Database)?.Find(name.Key, name.Hash, ItemAccess.Copy)?.Pin();
+        if (item is not null && DataTypeTable.Find(item.Type, _records.Rules) is null) Unsupported = name;
         _queue.Enqueue((name, item));
         _copiedBytes += CopiedBytesOf(item);
         _tracker.OnCopied(name);

@@ -83,12 +83,15 @@ internal sealed class DeploymentWriter : IDisposable
             return;
         }
 
-        // The flush of a shard keeps the indexes.
-        foreach (var name in Execute(Arg.Command("FT._LIST")).Items)
+        // The flush of a shard keeps the indexes. Below feature level 6, the target has none, and replies with ERR.
+        var list = _definitions!.ExecuteIdempotent(RetryTimeout, Arg.Command("FT._LIST"));
+        if (list.IsError && !list.Text.StartsWith("ERR ", StringComparison.Ordinal))
+            throw new IOException($"The target refused to list its indexes: {list.Text}");
+        foreach (var name in list.Items)
             Execute(Arg.Command("FT.DROPINDEX", name.Bytes));
     }
 
-    private RespValue Execute(ReadOnlyMemory<byte>[] command)
+    private void Execute(ReadOnlyMemory<byte>[] command)
     {
         var reply = _definitions!.ExecuteIdempotent(RetryTimeout, command);
         var isRepetition = Array.Exists(Repetitions, text => reply.Text.StartsWith(text, StringComparison.Ordinal));
@@ -100,7 +103,5 @@ internal sealed class DeploymentWriter : IDisposable
                 $"{Arg.Upper(command[0])} {Arg.Quote(command[1].Span)} got '{reply.Text}'. Unless the command was repeated after a "
                 + "failover, the target has another definition than the source; compare their FT.INFO.");
         }
-
-        return reply;
     }
 }
