@@ -11,7 +11,7 @@ public sealed class MutantTests(ITestOutputHelper output)
     public static TheoryData<string> MutantsOfRandomSchedules =>
     [
         .. from mutant in MutantCatalog.All
-           where !ScenarioTests.HasScenario(mutant) || (LongRun.IsOn && mutant.Name == StandbyMutants.NoVotes)
+           where !ScenarioTests.HasScenario(mutant) || mutant.Name == StandbyMutants.NoVotes
            select mutant.Name,
     ];
 

@@ -6,13 +6,14 @@ namespace AkkaKv.Simulation.Mutants;
 /// <summary>The rules for standby leaders (R29, R30), each broken on its own. They affect only liveness.</summary>
 internal static class StandbyMutants
 {
-    /// <summary>A random schedule needs millions of steps to catch this mutant, so only the long run adds one to its scenario.</summary>
     public const string NoVotes = "standbys get no votes";
 
     public static IEnumerable<Mutant> All =>
     [
-        Changing(NoVotes, static message =>
-            message is Message.Inspected { Election.Promised.Round: > 0 } reply ? reply with { HasActiveLeader = true } : message)
+        // Without time left, a standby would ask its own replica again at once, and the schedule would spend its steps on that.
+        Changing(NoVotes, static message => message is Message.Inspected { Election.Promised.Round: > 0 } reply
+            ? reply with { HasActiveLeader = true, Election = reply.Election with { TimeoutLeft = TimeSpan.FromMilliseconds(100) } }
+            : message)
             with { Violation = "I12" },
         Changing("replicas that are led vote for a rival", static message =>
             message is Message.Inspected reply ? reply with { HasActiveLeader = false } : message)

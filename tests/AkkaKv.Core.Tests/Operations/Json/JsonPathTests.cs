@@ -117,7 +117,7 @@ public sealed class JsonPathTests
             var budget = new WorkBudget(random.Next(4) == 0 ? random.Next(300) : 100_000, 1_000_000);
             var member = JsonPathEvaluator.FindByNames(new JsonTree(document, WorkBudget.Unlimited()), Encoding.UTF8.GetBytes(text));
             var error = JsonPathParser.Parse(Encoding.UTF8.GetBytes(text), budget, out var path);
-            Assert.True(error is null || member is null, text);
+            Assert.True(error is null || member is null || budget.IsExhausted, text);
             if (error is not null) continue;
             var matches = JsonPathEvaluator.Select(new JsonTree(document, budget), path);
             Assert.All(matches, static node => Assert.True(JsonParser.IsCompact(node.Text)));
@@ -136,7 +136,10 @@ public sealed class JsonPathTests
         {
             var source = random.Pick(["", "", "(?i)", "(?s)", "(?m)"]) + Alternatives(random, depth: 2);
             Assert.Null(PatternCompiler.Compile(Encoding.UTF8.GetBytes(source), WorkBudget.Unlimited(), out var pattern));
-            var reference = new Regex(source, RegexOptions.CultureInvariant);
+
+            // The runtime's default engine wrongly gives back nothing of a loop before \B, as in -+\B on "--b".
+            var engine = source.Contains(@"\B", StringComparison.Ordinal) ? RegexOptions.NonBacktracking : RegexOptions.None;
+            var reference = new Regex(source, RegexOptions.CultureInvariant | engine);
             for (var j = 0; j < 10; j++)
             {
                 // The runtime's $ also matches before a final line feed.
