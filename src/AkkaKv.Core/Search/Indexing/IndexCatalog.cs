@@ -56,7 +56,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
             if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
 
         var index = new LiveIndex(entry.Content.ToArray(), table, comparer, _pages);
-        ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, comparer, maintainer))).Add(index);
+        ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);
         _source = default;
