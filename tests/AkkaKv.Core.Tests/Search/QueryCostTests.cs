@@ -1,34 +1,91 @@
-using AkkaKv.Core.Operations;
-using AkkaKv.Core.Search;
-using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.State;
 
 namespace AkkaKv.Core.Tests.Search;
 
-/// <summary>Tests that queries are charged for what unusual documents make them do.</summary>
+/// <summary>In each case, a script repeats a command whose work is far above what the sizes of its input and result suggest.</summary>
 public sealed class QueryCostTests
 {
-    [Theory]
-    [InlineData("FT.SEARCH i * NOCONTENT LIMIT 0 1")]
-    [InlineData("FT.AGGREGATE i * LIMIT 0 1")]
-    public void Ordering_long_keys_is_charged_by_their_length(string query)
-    {
-        var store = new SearchStore(
-            ["FT.CREATE i SCHEMA n NUMERIC", .. Enumerable.Range(0, 20).Select(static i => $"HSET {new string('k', 30_000)}{i} n 1")]);
-        var before = store.Log.State.WorkDone;
-        store.Do(query);
+    private const string Vector = "VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2";
+    private static readonly string LongNumber = "0." + new string('1', 60_000);
 
-        Assert.InRange(store.Log.State.WorkDone - before, 20 * 30_000 / 2, 20 * 30_000 * 4);
+    [Theory]
+    [InlineData("@t:{{{0}}} @g:[1 0.99 1.1 km]")]
+    [InlineData("@t:{{{0}}} @v:[VECTOR_RANGE 1 $q]")]
+    public void Document_with_more_values_than_the_average_pays_for_them(string query)
+    {
+        var store = new SearchStore($"FT.CREATE i ON JSON SCHEMA $.t AS t TAG $.g AS g GEO $.v AS v {Vector}");
+        var (points, vectors) = (Enumerable.Range(0, 5000).Select(static i => $"\"1,1.0{i:0000}\""), Enumerable.Repeat("[9]", 20_000));
+        store.Do(["JSON.SET", "many", "$", $$"""{"t":"many","g":[{{string.Join(',', points)}}],"v":[{{string.Join(',', vectors)}}]}"""]);
+        store.Do(["JSON.SET", "one", "$", """{"t":"one","g":"2,2","v":[9]}"""]);
+        store.Do(["EVAL", "for i = 1, 2000 do redis.call('JSON.SET', i, '$', '{}') redis.call('JSON.SET', i, '$.v', '[9]') end", "0"]);
+        store.Settle();
+        string Search(string tag) => Repeat(store, 100, $"FT.SEARCH i `{string.Format(null, query, tag)}` PARAMS 2 q floats:1 DIALECT 2");
+
+        Assert.Equal(("1", TestLog.TooLarge), (Search("one"), Search("many")));
+    }
+
+    [Theory]
+    [InlineData(100, "FT.SEARCH i * LIMIT 0 0 FILTER n {0} 1")]
+    [InlineData(20, "FT.SEARCH i * LIMIT 0 100 RETURN 1 {0}")]
+    [InlineData(100, "VADD v VALUES 1 {0} element")]
+    public void Long_argument_is_paid_for_whenever_it_is_read(int times, string command)
+    {
+        var store = new SearchStore(["FT.CREATE i SCHEMA n NUMERIC", .. Enumerable.Range(0, 100).Select(static i => $"HSET {i} n 1")]);
+
+        Assert.Equal("1", Repeat(store, times, string.Format(null, command, "0.1")));
+        Assert.Equal(TestLog.TooLarge, Repeat(store, times, string.Format(null, command, LongNumber)));
+    }
+
+    [Theory]
+    [InlineData("FT.SEARCH i * NOCONTENT SORTBY {0}")]
+    [InlineData("FT.AGGREGATE i * SORTBY 1 @{0}")]
+    public void Late_field_of_a_wide_schema_pays_for_skipping_the_others(string command)
+    {
+        var fields = Enumerable.Range(0, 1024).Select(static i => $"f{i}").ToList();
+        var store = new SearchStore($"FT.CREATE i SCHEMA {string.Join(' ', fields.Select(static field => field + " NUMERIC"))}");
+        for (var i = 0; i < 100; i++) store.Do($"HSET {i} f0 1 f1023 1");
+
+        Assert.Equal("1", Repeat(store, 50, string.Format(null, command, fields[0])));
+        Assert.Equal(TestLog.TooLarge, Repeat(store, 50, string.Format(null, command, fields[^1])));
+    }
+
+    [Theory]
+    [InlineData("$..x", 0)]
+    [InlineData("$..*[?(@.x>0&&@.x<9)].x", 0)]
+    [InlineData("$..*..*..*.x", 1)]
+    public void Path_that_reads_a_document_over_and_over_does_not_index_it(string path, int failures)
+    {
+        var store = new SearchStore($"FT.CREATE i ON JSON SCHEMA {path} AS x NUMERIC");
+
+        store.Do(["JSON.SET", "k", "$", $$"""{{new string('[', 50)}}{"x":1}{{new string(']', 50)}}"""]);
+
+        Assert.Equal(failures == 0 ? "k" : "", store.Keys("*"));
+        Assert.Contains($"hash_indexing_failures, {failures}", store.Read("FT.INFO i"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Fields_of_a_wide_hash_are_charged_before_they_are_listed()
+    public void Script_pays_for_a_long_path_in_every_document()
     {
-        var store = new SearchStore($"HSET k {string.Join(' ', Enumerable.Range(0, 2_000).Select(static i => $"{i} 1"))}");
-        var (table, fields) = (store.Log.State.TableOf(0)!, new List<NamedValue>());
-        var hash = (CollectionItem)table.Find("k"u8, table.Hash("k"u8), ItemAccess.Copy)!;
+        const string Script = "for i = 1, 500 do redis.call('JSON.SET', i, '$', '[1]') end return redis.call('FT.SEARCH', 'i', '*')[1]";
+        static string Run(int terms) =>
+            new SearchStore($"FT.CREATE i ON JSON SCHEMA $[?({string.Join("||", Enumerable.Repeat("@==7", terms))})] AS n NUMERIC")
+                .Log.Do("EVAL", Script, "0");
 
-        DocumentParts.AddAll(hash, listsMatches: false, new WorkBudget(long.MaxValue, 3 * hash.Elements.Bytes), fields);
-
-        Assert.Equal(0, fields.Capacity);
+        Assert.Equal(("500", TestLog.TooLarge), (Run(terms: 5), Run(terms: 5000)));
     }
+
+    [Fact]
+    public void Script_pays_once_for_the_build_of_an_index_and_more_for_text()
+    {
+        var store = new SearchStore([.. Enumerable.Range(0, 100).Select(static i => $"HSET {i} n 1 blob {new string('x', 3000)}")]);
+        Assert.Equal("OK", store.Do("FT.CREATE i SCHEMA n NUMERIC"));
+        Assert.Equal("1", Repeat(store, 100, "FT.SEARCH i * LIMIT 0 0"));
+
+        Assert.Equal("OK", store.Do("FT.CREATE j SCHEMA blob TEXT"));
+        Assert.Equal(TestLog.TooLarge, Repeat(store, 1, "FT.SEARCH j * LIMIT 0 0"));
+    }
+
+    /// <summary>Repeats a command in a script, within the ordinary limits.</summary>
+    private static string Repeat(SearchStore store, int times, string command) =>
+        store.Log.Do(["EVAL", $"for i = 1, {times} do redis.call(unpack(ARGV)) end return 1", "0", .. SearchStore.Split(command)]);
 }

@@ -46,6 +46,13 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
         return Charge(bytes);
     }
 
+    /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
+    public WorkBudget NewStep(long elements, long memoryBytes) =>
+        new(Math.Clamp((_workMax - _work) / Limits.ElementBytes, 0, elements), memoryBytes);
+
+    /// <summary>Charges for the work of a step. That exhausts this budget if the step has ended for lack of what was left here.</summary>
+    public bool Absorb(WorkBudget step) => Visit(step.Elements + (step.IsExhausted ? 1 : 0));
+
     /// <summary>Hides where an exhausted budget ran out, for a command whose order of work differs between servers.</summary>
     public void ForgetCause()
     {

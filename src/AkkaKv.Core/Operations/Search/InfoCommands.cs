@@ -62,7 +62,8 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
         {
             PostingLists.MoveToLast(ref block);
             var tag = PostingLists.TermAt(block).ToArray();
-            if (!reader.Budget.Visit(IndexReader.SortCost) || !reader.Budget.Allocate(HeapSize.OfBytes(tag.Length))) break;
+            var isAffordable = reader.Budget.Visit(IndexReader.SortCost) && reader.Budget.Scan(tag.Length);
+            if (!isAffordable || !reader.Budget.Allocate(HeapSize.OfBytes(tag.Length))) break;
             if (!hasExpired || reader.Find(new TagNode(field, new TermPattern(PatternKind.Exact, tag))).Count > 0) tags.Add(tag);
         }
 

@@ -35,8 +35,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var (indexes, own) = (x.Log.Databases.Indexes, State.Collections.NameTree.At(cursor).ToArray());
         var entry = new IndexEntry(cursor.Value);
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
-        var build = entry.IsBuilding ? IndexReader.IndexingCost * listed.Index.BuildBytes : 0;
-        var isAffordable = build <= Limits.CommandElementsMax / 2 && budget.Visit(build) && budget.Compare(cursor.Value.Length)
+        var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
+        var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
+            && indexes.Ledger.TryPayForOpening(listed.Index, entry.IsBuilding, budget)
             && indexes.Ledger.TryPay(budget, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
@@ -45,7 +46,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 
     protected sealed override string? Run(ref Execution x, WorkBudget budget)
     {
-        var error = Execute(ref x, budget);
+        // Arguments are parsed as numbers or folded as names, which takes far longer than copying them.
+        for (var i = 1; i < x.Count; i++) budget.Visit(x[i].Length);
+        var error = budget.IsExhausted ? null : Execute(ref x, budget);
         if (x.IsInLog) budget.ForgetCause();
         return error;
     }

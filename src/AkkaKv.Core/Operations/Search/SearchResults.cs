@@ -88,7 +88,7 @@ internal sealed class SearchResults
         {
             var (name, distances, path) = _columns[i];
             ReadOnlyMemory<byte>? value = null;
-            if (distances?.Of(_reader, hit.Id, isCharged: true) is { } distance) value = Value.FormatRounded(distance);
+            if (distances?.Of(_reader, hit.Id) is { } distance) value = Value.FormatRounded(distance);
             var exists = path is null
                 ? value is not null
                 : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
@@ -115,7 +115,7 @@ internal sealed class SearchResults
             Score = score,
             Payload = payload,
             SortKey = _options.WithSortKeys ? SortKeyOf(hit) : null,
-            Distance = nearest?.Of(_reader, hit.Id, isCharged: true) ?? 0,
+            Distance = nearest?.Of(_reader, hit.Id) ?? 0,
         };
     }
 

@@ -113,10 +113,11 @@ internal sealed class DocumentRows(IndexDefinition definition, PipelineRun run, 
 
     private Value GetIndexed(Hit hit, IndexField field)
     {
-        // The values of all earlier fields are skipped.
-        if (!run.Budget.Scan(field.Ordinal) || !new DocumentRecord(hit.Record.Span).TryGet(field, out var value)) return default;
+        if (!run.Budget.Visit(DocumentRecord.CostOf(field)) || !new DocumentRecord(hit.Record.Span).TryGet(field, out var value))
+            return default;
         if (!field.HasTerms) return Value.Of(SortedSetValue.ScoreOf(IndexContent.NumberIn(value)));
-        return run.NewText(field.Is(FieldOptions.Unf) || !value.Contains((byte)0xC0) ? value : Terms.TextOf(value));
+        if (field.Is(FieldOptions.Unf) || !value.Contains((byte)0xC0)) return run.NewText(value);
+        return run.Budget.Scan(value.Length) ? run.NewText(Terms.TextOf(value)) : default;
     }
 
     private Value Get(Hit hit, DocumentPath path) =>

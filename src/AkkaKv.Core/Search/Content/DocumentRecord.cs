@@ -40,6 +40,9 @@ internal readonly ref struct DocumentRecord
         output.WriteCounted(value);
     }
 
+    /// <summary>Returns the most work of <see cref="TryGet"/>, in elements. It skips the values of all earlier fields.</summary>
+    public static int CostOf(IndexField field) => field.Ordinal / 2;
+
     public bool TryGet(IndexField field, out ReadOnlySpan<byte> value)
     {
         for (var rest = _fields; Varint.TryRead(ref rest, out var ordinal) && Varint.TryReadBytes(ref rest, out value);)

@@ -9,6 +9,19 @@ namespace AkkaKv.Core.Search;
 /// <param name="Json">The parsed path; null for a hash.</param>
 internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
 {
+    /// <summary>True if nothing but a budget bounds the work of the path: it has a filter, a descent or a list of selectors.</summary>
+    private readonly bool _isOpenEnded =
+        Json?.Steps.Exists(static step => step is { IsRecursive: true } or { Selectors: [JsonFilter] or [_, _, ..] }) == true;
+
+    /// <summary>The work that indexing the path may do for each document, in elements.</summary>
+    public int Work => _isOpenEnded ? 256 + (16 * Text.Length) : Text.Length / 8;
+
+    /// <summary>The further work that it may do for each byte of the document; 0 for a path that reads a byte a few times at most.</summary>
+    public int WorkPerByte => _isOpenEnded ? Math.Min(1024, 64 + (4 * Text.Length)) : 0;
+
+    /// <summary>Returns the most work of indexing the path in a document.</summary>
+    public long WorkMaxIn(CollectionItem document) => _isOpenEnded ? Work + (WorkPerByte * document.Elements.Bytes) : long.MaxValue;
+
     /// <summary>Returns the error reply, or null.</summary>
     public static string? Parse(ReadOnlySpan<byte> text, ItemType keyType, WorkBudget budget, out DocumentPath path)
     {

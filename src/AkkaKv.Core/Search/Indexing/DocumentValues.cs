@@ -17,6 +17,7 @@ internal sealed class DocumentValues
     /// <summary>The most bytes of one document's values. Finding the words of that much text takes about 100 ms, in one piece.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
+    private const string TooMuchWork = "reading its values takes too much work";
     private const int RetainedBytesMax = 64 * 1024;
 
     /// <summary>For each field, where its values end and whether the document has it.</summary>
@@ -86,9 +87,9 @@ internal sealed class DocumentValues
         {
             var (field, isPresent) = (definition.Fields[i], false);
             var problem = !isWanted(field) ? null
-                : field.Path.Json is { } path ? ReadJson(field, new JsonTree(document.Elements, budget), path, out isPresent)
+                : field.Path.Json is not null ? ReadJson(field, document, budget, out isPresent)
                 : ReadHash(field, document.ValueAt<HashValue>(timestamp: 0), budget, out isPresent);
-            if (budget.IsExhausted) problem = "reading its values takes too much work";
+            if (budget.IsExhausted) problem = TooMuchWork;
             _fields.Add((_values.WrittenCount, isPresent));
             if (problem is not null) return $"field '{Errors.Quote(field.Name)}': {problem}";
         }
@@ -104,11 +105,14 @@ internal sealed class DocumentValues
         return problem;
     }
 
-    private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget) =>
-        definition.ScoreField is { } path && DocumentParts.TryGet(document, path, listsMatches: false, budget, out var text)
-        && TryParseNumber(text.GetValueOrDefault().Span, budget, out var score) && double.IsFinite(score)
-            ? score
-            : definition.Score;
+    private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget)
+    {
+        if (definition.ScoreField is not { } path) return definition.Score;
+        var step = budget.NewStep(path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax);
+        var isFound = DocumentParts.TryGet(document, path, listsMatches: false, step, out var text);
+        return budget.Absorb(step) && isFound && !step.IsExhausted && TryParseNumber(text.GetValueOrDefault().Span, budget, out var score)
+            && double.IsFinite(score) ? score : definition.Score;
+    }
 
     private static bool TryParseNumber(ReadOnlySpan<byte> text, WorkBudget budget, out double number)
     {
@@ -129,6 +133,7 @@ internal sealed class DocumentValues
 
     private string? ReadHash(IndexField field, HashValue hash, WorkBudget budget, out bool isPresent)
     {
+        budget.Scan(field.Path.Text.Length);
         var cursor = hash.Find(field.Path.Text);
         isPresent = cursor.IsFound;
         if (!isPresent) return null;
@@ -139,10 +144,22 @@ internal sealed class DocumentValues
         return EndVector(format, format.TryConvert(cursor.Value, _values.GetSpan(format.StoredBytes)[..format.StoredBytes]));
     }
 
-    /// <summary>A path may match several values, and each may be an array of values. Nulls are skipped.</summary>
-    private string? ReadJson(IndexField field, JsonTree document, JsonPath path, out bool isPresent)
+    private string? ReadJson(IndexField field, CollectionItem document, WorkBudget budget, out bool isPresent)
     {
-        var matches = JsonPathEvaluator.Select(document, path);
+        if (field.Path.WorkPerByte == 0) return ReadJson(field, new JsonTree(document.Elements, budget), out isPresent);
+
+        // The path may also match one value many times.
+        var (step, start) = (budget.NewStep(field.Path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax), _values.WrittenCount);
+        var problem = ReadJson(field, new JsonTree(document.Elements, step), out isPresent);
+        var isAffordable = budget.Absorb(step) && !step.IsExhausted
+            && IndexReader.IndexingCost * (long)(_values.WrittenCount - start) <= field.Path.WorkMaxIn(document);
+        return isAffordable ? problem : TooMuchWork;
+    }
+
+    /// <summary>A path may match several values, and each may be an array of values. Nulls are skipped.</summary>
+    private string? ReadJson(IndexField field, JsonTree document, out bool isPresent)
+    {
+        var matches = JsonPathEvaluator.Select(document, field.Path.Json!);
         isPresent = matches.Count > 0;
         foreach (var match in matches)
         {

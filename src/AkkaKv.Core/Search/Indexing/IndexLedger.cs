@@ -14,6 +14,9 @@ internal sealed class IndexLedger(Databases databases)
     private const int FreeIndexes = 4;
     private const int QueueCost = 32;
 
+    /// <summary>The memory of an empty <see cref="LiveIndex"/>.</summary>
+    private const int OpenBytes = 16 * 1024;
+
     private readonly ScriptTableReference _debt = new(databases, IndexDebt.Name);
 
     /// <summary>The memory that each queried index had; null if it was too large.</summary>
@@ -102,6 +105,14 @@ internal sealed class IndexLedger(Databases databases)
         ForgetWrites();
         return true;
     }
+
+    /// <summary>
+    /// Charges the entry's first query of an index for its build, and for holding it: an index that a script has created and dropped
+    /// stays in the catalog's lists until the entry ends. Returns false if the query cannot afford that.
+    /// </summary>
+    public bool TryPayForOpening(LiveIndex index, bool isBuilding, WorkBudget budget) => _queried.ContainsKey(index)
+        || (budget.Visit(_queried.Count + (isBuilding ? IndexReader.IndexingCost * index.WorstBuildBytes : 0))
+            && budget.Allocate(OpenBytes + index.Definition.ParsedBytes));
 
     /// <summary>Returns the memory of the other indexes that the entry has queried. Its queries must not displace each other's.</summary>
     public long BytesBeside(LiveIndex index) => _queriedBytes - (_queried.GetValueOrDefault(index) ?? 0);

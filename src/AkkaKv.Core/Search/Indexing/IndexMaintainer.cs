@@ -154,8 +154,7 @@ internal sealed class IndexMaintainer
     }
 
     /// <summary>Notes a new index that counts as built, so that a query in the same entry pays for the build.</summary>
-    public void OnCreated(LiveIndex index) => Ledger.AddWork(
-        index.Weight.WorstOf(index.Table.Count, index.Table.ItemMemory.Bytes) + (KeyTable.PartitionCount / IndexReader.IndexingCost));
+    public void OnCreated(LiveIndex index) => Ledger.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public void OnChanging(LiveIndex index, Item? old, Item? item)

@@ -18,19 +18,25 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     /// <summary>Looking for a field in a document takes as long as indexing this many bytes.</summary>
     private const int FieldBytes = 8;
 
-    private readonly long _documentBytes =
-        (FieldBytes * definition.Fields.Count) + ((definition.Filter?.Work ?? 0) / IndexReader.IndexingCost);
+    private readonly long _documentBytes = (FieldBytes * definition.Fields.Count) + (definition.Prefixes.Count / 4)
+        + (((definition.Filter?.Work ?? 0) + PathsOf(definition).Sum(static path => (long)path.Work)) / IndexReader.IndexingCost);
 
     /// <summary>How often the fields read the part of a document that they read most.</summary>
     private readonly int _overlap = definition.Fields
         .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
         .Select(static part => part.Value).Append(1).Max();
 
-    private readonly int _filterReads = definition.Filter is null ? 0 : DocumentFilter.WorkPerByte / IndexReader.IndexingCost;
-    private readonly int _factor = definition.Fields.Any(static field => field.HasTerms) ? TextFactor : 1;
+    /// <summary>The work for each byte that finds values, but adds none to the index.</summary>
+    private readonly int _searchReads =
+        ((definition.Filter is null ? 0 : DocumentFilter.WorkPerByte) + PathsOf(definition).Sum(static path => path.WorkPerByte))
+        / IndexReader.IndexingCost;
+
+    /// <summary>In JSON, a field of numbers or points can have as many entries as one of words.</summary>
+    private readonly int _factor =
+        definition.Fields.Any(static field => field.HasTerms || field is { Path.Json: not null, Vector: null }) ? TextFactor : 1;
 
     /// <param name="bytes">The size of all the documents together.</param>
-    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * (_overlap + _filterReads));
+    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * (_overlap + _searchReads));
 
     /// <summary>Like <see cref="Of"/>, if all the bytes are different words.</summary>
     public long WorstOf(long documents, long bytes) => Of(documents, bytes) + (bytes * _overlap * (_factor - 1));
@@ -42,6 +48,9 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
 
     /// <summary>Returns the most work of adding or removing <see cref="DocumentValues"/> of a field. A vector is one write.</summary>
     public static long WorstOfValues(IndexField field, long bytes) => field.Kind == FieldKind.Vector ? bytes : bytes * TextFactor;
+
+    private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) =>
+        definition.Fields.Select(static field => field.Path).Concat(definition.ScoreField is { } score ? [score] : []);
 
     private static int ReadsOf(DocumentPath path) => path.Json?.Steps.Aggregate(
         1, static (reads, step) => (int)Math.Min(ReadsMax, (long)reads * step.Selectors.Length * (step.IsRecursive ? 2 : 1))) ?? 1;

@@ -55,6 +55,9 @@ internal sealed class LiveIndex
     /// <summary>The <see cref="Weight"/> of a whole build, if all keys of the table were documents.</summary>
     public long BuildBytes => Weight.Of(Table.Count, Table.ItemMemory.Bytes);
 
+    /// <summary>Like <see cref="BuildBytes"/>, if all their bytes were different words.</summary>
+    public long WorstBuildBytes => Weight.WorstOf(Table.Count, Table.ItemMemory.Bytes);
+
     public KeyTable Table { get; }
 
     public KeyComparer Comparer { get; }

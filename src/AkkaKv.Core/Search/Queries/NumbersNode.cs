@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Geo;
 using AkkaKv.Core.State.Collections;
 
@@ -41,7 +42,7 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
         {
             var documents = new IdCursor(reader.Content.Documents);
             foreach (var id in candidates)
-                if (documents.TryFind(id) && Matches(new DocumentRecord(documents.Value.Span))) ids.Add(id);
+                if (documents.TryFind(id) && Matches(new DocumentRecord(documents.Value.Span), reader.Budget)) ids.Add(id);
             return ids;
         }
 
@@ -58,11 +59,15 @@ internal abstract class NumbersNode(IndexField field, IEnumerable<(ulong Start, 
     /// <summary>Tests an encoded number. It must not accept one outside the ranges.</summary>
     protected abstract bool Accepts(ulong number);
 
-    private long ProbeCost(long candidates) => candidates * (IndexReader.SeekCost + (_valuesPerDocument * (1 + testCost)));
+    private long ProbeCost(long candidates) =>
+        candidates * (IndexReader.SeekCost + DocumentRecord.CostOf(field) + (_valuesPerDocument * (1 + testCost)));
 
-    private bool Matches(DocumentRecord record)
+    /// <summary>Charges for the values that a document has beyond the average, for which the query has paid.</summary>
+    private bool Matches(DocumentRecord record, WorkBudget budget)
     {
-        for (record.TryGet(field, out var numbers); !numbers.IsEmpty; numbers = numbers[sizeof(ulong)..])
+        record.TryGet(field, out var numbers);
+        if (!budget.Visit(Math.Max(0, (numbers.Length / sizeof(ulong)) - _valuesPerDocument) * (1 + testCost))) return false;
+        for (; !numbers.IsEmpty; numbers = numbers[sizeof(ulong)..])
             if (Accepts(IndexContent.NumberIn(numbers))) return true;
         return false;
     }

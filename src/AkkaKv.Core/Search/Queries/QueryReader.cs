@@ -102,17 +102,14 @@ internal ref struct QueryReader(ReadOnlySpan<byte> text, QueryOptions options, W
         if (!TryTakeAdjacent("$"u8)) Fail("expected a parameter, such as $name");
         var name = TakeWord("the name of a parameter");
         if (options.Parameters.TryGetValue(System.Text.Encoding.Latin1.GetString(name), out var value))
-            return budget.Allocate(2L * value.Length) ? value : [];
+            return budget.Visit(value.Length) && budget.Allocate(2L * value.Length) ? value : [];
         FailAt(start, $"No such parameter `{Errors.Quote(name)}`", "pass it with PARAMS");
         return [];
     }
 
-    /// <summary>Takes a parameter, or the characters up to the next space or bracket. Charges for parsing that as a number.</summary>
-    public ReadOnlySpan<byte> TakeValue()
-    {
-        var value = PeekValue() == '$' ? TakeParameter() : Take(Rest.IndexOfAny(ValueEnds) is >= 0 and var length ? length : Rest.Length);
-        return budget.Visit(FloatText.CostOf(value)) ? value : [];
-    }
+    /// <summary>Takes a parameter, or the characters up to the next space or bracket.</summary>
+    public ReadOnlySpan<byte> TakeValue() =>
+        PeekValue() == '$' ? TakeParameter() : Take(Rest.IndexOfAny(ValueEnds) is >= 0 and var length ? length : Rest.Length);
 
     /// <summary>Takes a number or a parameter that holds one. A parameter may have a sign before it.</summary>
     public double TakeNumber()

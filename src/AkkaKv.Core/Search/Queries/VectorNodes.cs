@@ -30,14 +30,15 @@ internal sealed class VectorDistances(IndexField indexed, byte[] vector) : ISort
     public long Cost => IndexReader.StepCost + (vector.Length / BytesPerElement);
 
     public SortValue? ValueOf(IndexReader reader, long id, DocumentRecord record) =>
-        Of(reader, id, isCharged: true) is { } distance ? new SortValue(distance) : null;
+        Of(reader, id) is { } distance ? new SortValue(distance) : null;
 
     /// <summary>Returns null if the document has no vector within the radius.</summary>
-    public double? Of(IndexReader reader, long id, bool isCharged)
+    /// <param name="paid">The number of the document's vectors for which the query has been charged.</param>
+    public double? Of(IndexReader reader, long id, long paid = 0)
     {
         if (!_isOpen) (_vectors, _isOpen) = (new IdCursor(reader.Content[indexed]), true);
         var vectors = _vectors.TryFind(id) ? _vectors.Value.Span : [];
-        if (vectors.IsEmpty || (isCharged && !reader.Budget.Visit(Cost * (vectors.Length / vector.Length)))) return null;
+        if (vectors.IsEmpty || !reader.Budget.Visit(Cost * Math.Max(0, (vectors.Length / vector.Length) - paid))) return null;
         var nearest = indexed.Vector!.DistanceToNearest(vector, vectors);
         return nearest <= Radius ? nearest : null;
     }
@@ -85,7 +86,7 @@ internal sealed class VectorRangeNode(VectorDistances distances) : QueryNode
 
     public override List<long> Filter(IndexReader reader, List<long>? candidates) => _found is not null
         ? IdLists.Intersect(_found, candidates)
-        : (candidates ?? reader.AllIds()).FindAll(id => distances.Of(reader, id, isCharged: false) is not null);
+        : (candidates ?? reader.AllIds()).FindAll(id => distances.Of(reader, id, paid: _vectorsPerDocument) is not null);
 }
 
 /// <summary>A KNN clause: of the documents that match the rest of the query, only this many nearest ones count.</summary>

@@ -23,7 +23,7 @@ internal static class DocumentParts
         {
             var field = document.ValueAt<HashValue>(timestamp: 0).Find(path.Text);
             if (field.IsFound) value = field.ValueMemory;
-            return budget.Visit(2 * FieldCost) && field.IsFound && budget.Allocate(field.Value.Length);
+            return budget.Visit(2 * FieldCost) && budget.Scan(path.Text.Length) && field.IsFound && budget.Allocate(field.Value.Length);
         }
 
         var tree = new JsonTree(document.Elements, budget);

@@ -11,7 +11,7 @@ internal sealed class FieldSortKey(IndexField field) : ISortKey
     {
         if (field.HasTerms && !field.Is(FieldOptions.Sortable))
             return DocumentParts.FirstString(reader.Load(record.Key), field.Path, reader.Budget) is { } text ? new(0, text) : null;
-        if (!record.TryGet(field, out var value)) return null;
+        if (!reader.Budget.Visit(DocumentRecord.CostOf(field)) || !record.TryGet(field, out var value)) return null;
         if (field.HasTerms) return reader.Budget.Visit(TextCost) && reader.Budget.Compare(value.Length) ? new(0, value.ToArray()) : null;
         var number = IndexContent.NumberIn(value);
         return new SortValue(field.Kind == FieldKind.Geo ? number : SortedSetValue.ScoreOf(number));

@@ -102,6 +102,7 @@ internal sealed class IndexReader
     public CollectionItem Load(ReadOnlySpan<byte> key)
     {
         var document = _snapshot.Load(key);
+        Budget.Scan(key.Length);
         Budget.Visit(LoadCost + (Math.Min(document.Elements.Bytes, Page.OnlyPageBytesMax) / Limits.ElementBytes));
         return (CollectionItem)document.AsOf(_snapshot.ExpiryTime)!;
     }

@@ -43,8 +43,14 @@ internal static class Terms
     /// <summary>Returns the text of a term, apart from its letter case.</summary>
     public static byte[] TextOf(ReadOnlySpan<byte> term)
     {
-        var text = new List<byte>();
-        foreach (var part in term.Split(Zero)) text.AddRange(part.Start.Value == 0 ? term[part] : [0, .. term[part]]);
-        return [.. text];
+        var (text, length) = (new byte[term.Length], 0);
+        for (var at = 0; at < term.Length; at++)
+        {
+            var isZero = term[at] == Zero[0] && at + 1 < term.Length && term[at + 1] == Zero[1];
+            text[length++] = isZero ? (byte)0 : term[at];
+            if (isZero) at++;
+        }
+
+        return length == text.Length ? text : text[..length];
     }
 }

@@ -59,9 +59,9 @@ internal sealed class FtPart() : IndexRead(
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
         if (!x.Arguments.Is(PaceAt, "QUICK"u8)) return ReadPart(ref x, index, budget);
-        var quick = new WorkBudget(QuickElementsMax, QuickMemoryBytesMax);
+        var quick = budget.NewStep(QuickElementsMax, QuickMemoryBytesMax);
         var error = ReadPart(ref x, index, quick);
-        return quick.IsExhausted ? Slow : error;
+        return !budget.Absorb(quick) ? null : quick.IsExhausted ? Slow : error;
     }
 
     private static string? ReadPart(ref Execution x, IndexSnapshot index, WorkBudget budget)
