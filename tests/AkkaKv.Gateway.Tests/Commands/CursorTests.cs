@@ -1,6 +1,5 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Access;
-using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands.Introspection;
 using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.Tests.Routing;
