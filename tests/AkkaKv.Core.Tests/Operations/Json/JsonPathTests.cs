@@ -136,16 +136,17 @@ public sealed class JsonPathTests
         {
             var source = random.Pick(["", "", "(?i)", "(?s)", "(?m)"]) + Alternatives(random, depth: 2);
             Assert.Null(PatternCompiler.Compile(Encoding.UTF8.GetBytes(source), WorkBudget.Unlimited(), out var pattern));
-
-            // The runtime's default engine wrongly gives back nothing of a loop before \B, as in -+\B on "--b".
-            var engine = source.Contains(@"\B", StringComparison.Ordinal) ? RegexOptions.NonBacktracking : RegexOptions.None;
-            var reference = new Regex(source, RegexOptions.CultureInvariant | engine);
+            var reference = new Regex(source, RegexOptions.CultureInvariant);
             for (var j = 0; j < 10; j++)
             {
                 // The runtime's $ also matches before a final line feed.
                 var text = new string(random.GetItems<char>("aabBéÉж1 -\n", random.Next(7))).TrimEnd('\n');
                 var isMatch = pattern!.IsMatch(Encoding.UTF8.GetBytes(text), WorkBudget.Unlimited());
-                Assert.True(reference.IsMatch(text) == isMatch, $"/{source}/ on '{text}'");
+
+                // The runtime's default engine wrongly makes some loops before a word boundary atomic, as in -+\B on "--b".
+                var expected = reference.IsMatch(text)
+                    || (isMatch && Regex.IsMatch(text, source, RegexOptions.CultureInvariant | RegexOptions.NonBacktracking));
+                Assert.True(expected == isMatch, $"/{source}/ on '{text}' gives {isMatch}");
                 matched += isMatch ? 1 : 0;
             }
         }

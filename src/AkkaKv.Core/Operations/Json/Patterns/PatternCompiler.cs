@@ -101,7 +101,8 @@ internal ref struct PatternCompiler
         _program.RemoveRange(start, body.Count);
         for (var i = 0; i < (max ?? min + 1); i++)
         {
-            if (i >= min) _program.Add(new(PatternOperation.Fork, body.Count + (max is null ? 2 : 1)));
+            // An optional copy is skipped together with all later ones, so that a character does not visit each of them.
+            if (i >= min) _program.Add(new(PatternOperation.Fork, (max - i) * (body.Count + 1) ?? body.Count + 2));
             _program.AddRange(body);
         }
 
