@@ -93,7 +93,7 @@ internal sealed class ShardLinks(
         onReply(reply);
     }
 
-    /// <summary>The cost of a query is unknown beforehand. Each is tried as a quick one, so that only slow ones wait for slow ones.</summary>
+    /// <summary>A query's cost is unknown beforehand. Each is tried as a quick one, so that only slow ones wait for each other.</summary>
     private async Task<ReadOnlyMemory<byte>?> QueryAsync(int shard, OwnedRequest request)
     {
         var reply = await QueryAsync(shard, LinkFrameKind.QuickQuery, FtPart.AsQuick(request)).ConfigureAwait(false);

@@ -44,7 +44,7 @@ internal sealed class SystemLeases(ExtendedActorSystem system) : IExtension
     /// <exception cref="InvalidOperationException">No lease protects the actor.</exception>
     public long TokenOf(IActorRef actor) => _actorTokens.GetValue(actor, key => new StrongBox<long>(FindToken(key.Path))).Value;
 
-    /// <summary>A singleton's manager does not wait for its release. If that is lost, the successor waits until the lease expires.</summary>
+    /// <summary>A singleton's manager does not await its release. If that is lost, its successor waits until the lease expires.</summary>
     private async Task<Done> AwaitReleasesAsync()
     {
         await Task.WhenAll(_releases.Keys).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -166,7 +166,8 @@ internal sealed class ServerRunner
     }
 
     private static bool IsConfiguredMember(ReplicaStatus status) =>
-        status is { Stage: StoreStage.Initializing or StoreStage.Initialized } and ({ Roster.IsLogged: false } or { Mode: StoreMode.Voter });
+        status is { Stage: StoreStage.Initializing or StoreStage.Initialized }
+            and ({ Roster.IsLogged: false } or { Mode: StoreMode.Voter });
 
     /// <summary>A name may not resolve yet during boot. Supervisors retry after a runtime failure, but not after exit code 2.</summary>
     /// <exception cref="IOException">The server's own host name does not resolve.</exception>

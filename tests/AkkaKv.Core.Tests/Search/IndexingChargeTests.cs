@@ -115,7 +115,8 @@ public sealed class IndexingChargeTests
         store.Log.Run(writer => Array.ForEach([.. Enumerable.Range(0, Copies)], i => writer.Add("COPY", "k", $"k{i}")));
 
         var each = (store.Log.State.Indexes.Debt.Owed - before) / (double)Copies;
-        Assert.Equal(1, each / (DocumentValues.BytesMax * IndexingWeight.TextFactor), tolerance: 0.05);
+        var most = (DocumentValues.BytesMax * IndexingWeight.TextFactor) + (DocumentValues.WorkMax / IndexReader.IndexingCost);
+        Assert.Equal(1, each / most, tolerance: 0.05);
     }
 
     [Fact]

@@ -63,6 +63,31 @@ public sealed class QueryCostTests
         Assert.Contains($"hash_indexing_failures, {failures}", store.Read("FT.INFO i"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("^.{1,200}$")]
+    [InlineData("[a-z]{1,64}@")]
+    public void Counted_repetition_leaves_a_small_document_in_the_index(string pattern)
+    {
+        var store = new SearchStore($"FT.CREATE i ON JSON SCHEMA $[?(@=~\"{pattern}\")] AS mail TAG");
+
+        store.Do(["JSON.SET", "k", "$", $"[\"{new string('a', 60)}@example.com\",\"{new string('b', 150)}\"]"]);
+
+        Assert.Equal("k", store.Keys("@mail:{aaa*}"));
+    }
+
+    [Fact]
+    public void Document_with_as_many_vectors_as_its_values_may_have_is_indexed()
+    {
+        var store = new SearchStore("FT.CREATE i ON JSON SCHEMA $[*].v AS v VECTOR FLAT 6 TYPE FLOAT32 DIM 768 DISTANCE_METRIC L2");
+        var chunk = $$"""{"v":[{{string.Join(',', Enumerable.Repeat("0.012345678", 768))}}]}""";
+
+        Assert.Equal("OK", store.Do("JSON.SET k $ []"));
+        for (var i = 0; i < 13; i++) store.Do(["JSON.ARRAPPEND", "k", "$", .. Enumerable.Repeat(chunk, 100)]);
+
+        Assert.Equal("[1300]", store.Do("JSON.ARRLEN k $"));
+        Assert.Equal("k", store.Keys("*"));
+    }
+
     [Fact]
     public void Script_pays_for_a_long_path_in_every_document()
     {
@@ -75,14 +100,20 @@ public sealed class QueryCostTests
     }
 
     [Fact]
-    public void Script_pays_once_for_the_build_of_an_index_and_more_for_text()
+    public void Script_pays_once_for_the_build_of_each_index()
     {
-        var store = new SearchStore([.. Enumerable.Range(0, 100).Select(static i => $"HSET {i} n 1 blob {new string('x', 3000)}")]);
-        Assert.Equal("OK", store.Do("FT.CREATE i SCHEMA n NUMERIC"));
-        Assert.Equal("1", Repeat(store, 100, "FT.SEARCH i * LIMIT 0 0"));
+        const string Script = """
+            for i = 1, ARGV[1] do
+              redis.call('FT.CREATE', 'i' .. i, 'SCHEMA', 'w', 'TEXT')
+              for _ = 1, ARGV[2] do redis.call('FT.SEARCH', 'i' .. i, '*', 'LIMIT', 0, 0) end
+            end
+            return 1
+            """;
+        static string Run(int indexes, int queries) =>
+            new SearchStore([.. Enumerable.Range(0, 100).Select(static i => $"HSET {i} w {new string('x', 3000)}")])
+                .Log.Do("EVAL", Script, "0", $"{indexes}", $"{queries}");
 
-        Assert.Equal("OK", store.Do("FT.CREATE j SCHEMA blob TEXT"));
-        Assert.Equal(TestLog.TooLarge, Repeat(store, 1, "FT.SEARCH j * LIMIT 0 0"));
+        Assert.Equal(("1", TestLog.TooLarge), (Run(indexes: 1, queries: 50), Run(indexes: 50, queries: 1)));
     }
 
     /// <summary>Repeats a command in a script, within the ordinary limits.</summary>

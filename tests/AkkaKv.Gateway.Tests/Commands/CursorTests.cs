@@ -86,7 +86,8 @@ public sealed class CursorTests : IDisposable
     public void User_that_is_sent_to_an_older_shard_keeps_its_permissions_for_all_commands(string rules)
     {
         static IEnumerable<string> AllowedFor(UserList users) => CommandCatalog.All
-            .Where(static command => CommandCatalog.SubcommandsOf(command).IsEmpty && !command.Name.EndsWith("|help", StringComparison.Ordinal))
+            .Where(static command => CommandCatalog.SubcommandsOf(command).IsEmpty)
+            .Where(static command => !command.Name.EndsWith("|help", StringComparison.Ordinal))
             .Where(command => users.Find("ada")!.Selectors[0].Commands.Last(rule => rule.Matches(command, default)).IsAllowed)
             .Select(static command => command.Name);
         Assert.Null(UserList.Read($"user ada on ~* {rules}", out var users));

@@ -14,10 +14,12 @@ internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
         Json?.Steps.Exists(static step => step is { IsRecursive: true } or { Selectors: [JsonFilter] or [_, _, ..] }) == true;
 
     /// <summary>The work that indexing the path may do for each document, in elements.</summary>
-    public int Work => _isOpenEnded ? 256 + (16 * Text.Length) : Text.Length / 8;
+    public long Work => _isOpenEnded ? 256 + (16 * Text.Length) + PatternWork : Text.Length / 8;
 
-    /// <summary>The further work that it may do for each byte of the document; 0 for a path that reads a byte a few times at most.</summary>
-    public int WorkPerByte => _isOpenEnded ? Math.Min(1024, 64 + (4 * Text.Length)) : 0;
+    /// <summary>The further work that it may do for each byte of the document; 0 for a path that reads it about once.</summary>
+    public long WorkPerByte => _isOpenEnded ? Math.Min(1024, 64 + (4 * Text.Length)) + PatternWork : 0;
+
+    private long PatternWork => 4 * Json!.PatternLength;
 
     /// <summary>Returns the most work of indexing the path in a document.</summary>
     public long WorkMaxIn(CollectionItem document) => _isOpenEnded ? Work + (WorkPerByte * document.Elements.Bytes) : long.MaxValue;

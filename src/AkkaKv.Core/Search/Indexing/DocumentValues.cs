@@ -17,6 +17,9 @@ internal sealed class DocumentValues
     /// <summary>The most bytes of one document's values. Finding the words of that much text takes about 100 ms, in one piece.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
+    /// <summary>The most work of reading one document, in elements. It suffices for <see cref="BytesMax"/> of vectors in JSON.</summary>
+    public const int WorkMax = 12 * Limits.CommandElementsMax;
+
     private const string TooMuchWork = "reading its values takes too much work";
     private const int RetainedBytesMax = 64 * 1024;
 
@@ -78,7 +81,7 @@ internal sealed class DocumentValues
     {
         Clear();
         (IsFilteredOut, Score) = (false, 0);
-        return new WorkBudget(Limits.CommandElementsMax, Limits.OrdinaryMemoryBytesMax);
+        return new WorkBudget(WorkMax, Limits.OrdinaryMemoryBytesMax);
     }
 
     private string? AddFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted, WorkBudget budget)

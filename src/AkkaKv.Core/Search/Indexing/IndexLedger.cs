@@ -107,12 +107,15 @@ internal sealed class IndexLedger(Databases databases)
     }
 
     /// <summary>
-    /// Charges the entry's first query of an index for its build, and for holding it: an index that a script has created and dropped
-    /// stays in the catalog's lists until the entry ends. Returns false if the query cannot afford that.
+    /// Adds the build of an index to the work of the entry's first query of it, and charges for holding it: an index that a script has
+    /// created and dropped stays in the catalog's lists until the entry ends. Returns false if the query cannot afford that.
     /// </summary>
-    public bool TryPayForOpening(LiveIndex index, bool isBuilding, WorkBudget budget) => _queried.ContainsKey(index)
-        || (budget.Visit(_queried.Count + (isBuilding ? IndexReader.IndexingCost * index.WorstBuildBytes : 0))
-            && budget.Allocate(OpenBytes + index.Definition.ParsedBytes));
+    public bool TryOpen(LiveIndex index, bool isBuilding, WorkBudget budget)
+    {
+        if (_queried.ContainsKey(index)) return true;
+        if (isBuilding) AddWork(index.WorstBuildBytes);
+        return budget.Visit(_queried.Count) && budget.Allocate(OpenBytes + index.Definition.ParsedBytes);
+    }
 
     /// <summary>Returns the memory of the other indexes that the entry has queried. Its queries must not displace each other's.</summary>
     public long BytesBeside(LiveIndex index) => _queriedBytes - (_queried.GetValueOrDefault(index) ?? 0);

@@ -19,7 +19,7 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     private const int FieldBytes = 8;
 
     private readonly long _documentBytes = (FieldBytes * definition.Fields.Count) + (definition.Prefixes.Count / 4)
-        + (((definition.Filter?.Work ?? 0) + PathsOf(definition).Sum(static path => (long)path.Work)) / IndexReader.IndexingCost);
+        + (((definition.Filter?.Work ?? 0) + PathsOf(definition).Sum(static path => path.Work)) / IndexReader.IndexingCost);
 
     /// <summary>How often the fields read the part of a document that they read most.</summary>
     private readonly int _overlap = definition.Fields
@@ -27,7 +27,7 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
         .Select(static part => part.Value).Append(1).Max();
 
     /// <summary>The work for each byte that finds values, but adds none to the index.</summary>
-    private readonly int _searchReads =
+    private readonly long _searchReads =
         ((definition.Filter is null ? 0 : DocumentFilter.WorkPerByte) + PathsOf(definition).Sum(static path => path.WorkPerByte))
         / IndexReader.IndexingCost;
 
@@ -44,7 +44,7 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     /// <summary>Like <see cref="WorstOf"/> for one version of a document, of which only so much is read and indexed.</summary>
     public long WorstOfDocument(long bytes) => Math.Min(
         WorstOf(documents: 1, bytes),
-        _documentBytes + (Limits.CommandElementsMax / IndexReader.IndexingCost) + ((long)DocumentValues.BytesMax * _factor));
+        _documentBytes + (DocumentValues.WorkMax / IndexReader.IndexingCost) + ((long)DocumentValues.BytesMax * _factor));
 
     /// <summary>Returns the most work of adding or removing <see cref="DocumentValues"/> of a field. A vector is one write.</summary>
     public static long WorstOfValues(IndexField field, long bytes) => field.Kind == FieldKind.Vector ? bytes : bytes * TextFactor;

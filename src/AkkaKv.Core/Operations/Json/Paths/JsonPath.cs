@@ -10,6 +10,9 @@ internal sealed record JsonPath(byte[] Source, bool IsLegacy, List<JsonStep> Ste
     /// <summary>The path of a command that is given none.</summary>
     public static readonly JsonPath LegacyRoot = new("."u8.ToArray(), IsLegacy: true, []);
 
+    /// <summary>The sum of the <see cref="Pattern.Length"/> of its regular expressions.</summary>
+    public long PatternLength { get; init; }
+
     public bool IsRoot => Steps.Count == 0;
 
     /// <summary>True if the path names one place, whatever the document holds.</summary>

@@ -30,6 +30,7 @@ internal ref struct JsonPathParser
 
     private JsonPathReader _reader;
     private int _depth;
+    private long _patternLength;
 
     private JsonPathParser(ReadOnlySpan<byte> text, WorkBudget budget) => _reader = new JsonPathReader(text, budget);
 
@@ -48,7 +49,8 @@ internal ref struct JsonPathParser
         else if (text is not [(byte)'.' or (byte)'[', ..]) steps.Add(new JsonStep(IsRecursive: false, parser.ReadAfterDot()));
         parser.ReadSteps(steps);
         if (parser._reader.Peek() >= 0) parser._reader.Expect("'.', '[', the end");
-        if (parser._reader.Error is null && budget.Scan(text.Length)) path = new JsonPath(text.ToArray(), isLegacy, steps);
+        if (parser._reader.Error is null && budget.Scan(text.Length))
+            path = new JsonPath(text.ToArray(), isLegacy, steps) { PatternLength = parser._patternLength };
         return parser._reader.Error;
     }
 
@@ -148,6 +150,7 @@ internal ref struct JsonPathParser
         var (text, budget) = (_reader.TakeString(isPattern), _reader.Budget);
         if (!isPattern || budget.IsExhausted) return new JsonOperand(text);
         if (PatternCompiler.Compile(JsonString.ContentOf(text, budget), budget, out var pattern) is { } problem) _reader.Fail(problem);
+        _patternLength += pattern?.Length ?? 0;
         return new JsonOperand(text) { Pattern = pattern };
     }
 }

@@ -35,6 +35,9 @@ internal sealed class Pattern(PatternInstruction[] program)
     /// <summary>The state that the last match has left for reuse; null while a match has it.</summary>
     private MatchState? _idle;
 
+    /// <summary>The number of instructions. A character costs at most four elements of work for each.</summary>
+    public int Length => program.Length;
+
     /// <summary>Returns true if any part of a text matches.</summary>
     public bool IsMatch(ReadOnlySpan<byte> text, WorkBudget budget)
     {
