@@ -45,6 +45,18 @@ public sealed class IndexingChargeTests
         Assert.Equal(TestLog.TooLarge, Run(store, Script + Query));
     }
 
+    /// <summary>The log has not removed the field yet, so each query takes its words out of a private version of the index.</summary>
+    [Theory]
+    [InlineData("blob", "1")]
+    [InlineData("w", TestLog.TooLarge)]
+    public void Query_pays_for_the_text_of_an_expired_field(string field, string expected)
+    {
+        var store = new SearchStore(Create, $"HSET k n 1 {field} `{new string(' ', 100_000)}`", $"HPEXPIRE k 1 FIELDS 1 {field}");
+        store.Log.Timestamp += 2;
+
+        Assert.Equal(expected, Run(store, Query));
+    }
+
     [Fact]
     public void Query_pays_for_each_use_of_a_long_number()
     {

@@ -29,6 +29,9 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
 
     public bool IsDone => _field == content.Definition.Fields.Count;
 
+    /// <summary>The most work that <see cref="Continue"/> has after <see cref="Begin"/>, as an <see cref="IndexingWeight"/>.</summary>
+    public long ChangeWeight => IndexingWeight.WorstOfChange(content.Definition, _before, _after);
+
     /// <summary>Begins an update, and subtracts its work. The previous one must be done.</summary>
     /// <param name="before">The document as the index has it; null if it has not seen the key.</param>
     /// <param name="after">The current document; null if there is none.</param>

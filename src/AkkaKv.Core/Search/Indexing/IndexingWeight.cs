@@ -26,8 +26,8 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
         .AggregateBy(static field => PartOf(field.Path), 0, static (reads, field) => reads + ReadsOf(field.Path))
         .Select(static part => part.Value).Append(1).Max();
 
-    /// <summary>The work for each byte that finds values, but adds none to the index.</summary>
-    private readonly long _searchReads =
+    /// <summary>The weight, for each byte of a document, of evaluating the filter and the open-ended paths.</summary>
+    private readonly long _selectingWeight =
         ((definition.Filter is null ? 0 : DocumentFilter.WorkPerByte) + PathsOf(definition).Sum(static path => path.WorkPerByte))
         / IndexReader.IndexingCost;
 
@@ -35,19 +35,34 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     private readonly int _factor =
         definition.Fields.Any(static field => field.HasTerms || field is { Path.Json: not null, Vector: null }) ? TextFactor : 1;
 
+    private long ReadingMax => _documentBytes + (DocumentValues.WorkMax / IndexReader.IndexingCost);
+
     /// <param name="bytes">The size of all the documents together.</param>
-    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * (_overlap + _searchReads));
+    public long Of(long documents, long bytes) => (documents * _documentBytes) + (bytes * (_overlap + _selectingWeight));
+
+    /// <summary>Like <see cref="Of"/> for one version of a document, of which only so much is read.</summary>
+    public long OfReading(long bytes) => Math.Min(Of(documents: 1, bytes), ReadingMax);
 
     /// <summary>Like <see cref="Of"/>, if all the bytes are different words.</summary>
     public long WorstOf(long documents, long bytes) => Of(documents, bytes) + (bytes * _overlap * (_factor - 1));
 
     /// <summary>Like <see cref="WorstOf"/> for one version of a document, of which only so much is read and indexed.</summary>
-    public long WorstOfDocument(long bytes) => Math.Min(
-        WorstOf(documents: 1, bytes),
-        _documentBytes + (DocumentValues.WorkMax / IndexReader.IndexingCost) + ((long)DocumentValues.BytesMax * _factor));
+    public long WorstOfDocument(long bytes) =>
+        Math.Min(WorstOf(documents: 1, bytes), ReadingMax + ((long)DocumentValues.BytesMax * _factor));
 
-    /// <summary>Returns the most work of adding or removing <see cref="DocumentValues"/> of a field. A vector is one write.</summary>
-    public static long WorstOfValues(IndexField field, long bytes) => field.Kind == FieldKind.Vector ? bytes : bytes * TextFactor;
+    /// <summary>Returns the most work of replacing the values that differ between two versions. A vector is one write.</summary>
+    public static long WorstOfChange(IndexDefinition definition, DocumentValues before, DocumentValues after)
+    {
+        var weight = 0L;
+        for (var i = 0; i < definition.Fields.Count; i++)
+        {
+            var field = definition.Fields[i];
+            if (before.Of(field).SequenceEqual(after.Of(field))) continue;
+            weight += (long)(before.Of(field).Length + after.Of(field).Length) * (field.Kind == FieldKind.Vector ? 1 : TextFactor);
+        }
+
+        return weight;
+    }
 
     private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) =>
         definition.Fields.Select(static field => field.Path).Concat(definition.ScoreField is { } score ? [score] : []);

@@ -83,14 +83,7 @@ internal sealed class LargeDocumentWrites
     {
         if (before?.Type == definition.KeyType) _before.Read(definition, before);
         if (after?.Type == definition.KeyType) _after.Read(definition, after);
-        var weight = 0L;
-        for (var i = 0; i < definition.Fields.Count && _before.Work + _after.Work > 0; i++)
-        {
-            var field = definition.Fields[i];
-            if (_before.Of(field).SequenceEqual(_after.Of(field))) continue;
-            weight += IndexingWeight.WorstOfValues(field, _before.Of(field).Length + _after.Of(field).Length);
-        }
-
+        var weight = _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after) : 0;
         work += 1 + _before.Work + _after.Work;
         _before.Clear();
         _after.Clear();

@@ -131,9 +131,10 @@ internal sealed class IndexReader
         for (var due = Content[IndexTree.FieldExpiries].First; hashes-- > 0; due.MoveNext())
         {
             var stored = _snapshot.Load(due.Key[sizeof(long)..]);
-            var bytes = Math.Min(_snapshot.Listed!.Index.Weight.Of(documents: 1, stored.Elements.Bytes), DocumentValues.BytesMax);
-            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * bytes))) break;
+            var reading = _snapshot.Listed!.Index.Weight.OfReading(stored.Elements.Bytes);
+            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * reading))) return Content;
             update.Begin(stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime), ref work);
+            if (!Budget.Visit(IndexingCost * update.ChangeWeight)) return Content;
             update.Continue(ref work);
         }
 
