@@ -25,6 +25,13 @@ internal static class FloatText
     /// <summary>Parses a decimal or hexadecimal number, or <c>inf</c>, with an optional sign. NaN and an overflow are refused.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out double value) => TryParse(text, mayOverflow: false, out value);
 
+    /// <summary>Parses a number after charging its <see cref="CostOf"/>. Returns false also if the budget is exhausted.</summary>
+    public static bool TryParse(ReadOnlySpan<byte> text, WorkBudget budget, out double value)
+    {
+        value = 0;
+        return budget.Visit(CostOf(text)) && TryParse(text, out value);
+    }
+
     /// <summary>Parses the bound of a range. As in Redis, it may also overflow, begin with whitespace, or be empty for 0.</summary>
     public static bool TryParseBound(ReadOnlySpan<byte> text, out double value)
     {

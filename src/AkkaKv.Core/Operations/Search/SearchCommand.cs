@@ -37,7 +37,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var listed = new ListedIndex(own, indexes.Catalog.Get(own, entry), entry.BuildingSince);
         var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
         var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
-            && indexes.Ledger.TryOpen(listed.Index, entry.IsBuilding, budget)
+            && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Ledger.TryPay(budget, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));

@@ -80,8 +80,7 @@ internal sealed class VSim() : VectorSetRead(
 
         if (option.Is(0, "EPSILON"u8))
         {
-            budget.Visit(FloatText.CostOf(option[1]));
-            if (!FloatText.TryParse(option[1], out var epsilon) || epsilon <= 0) return "ERR invalid EPSILON";
+            if (!FloatText.TryParse(option[1], budget, out var epsilon) || epsilon <= 0) return "ERR invalid EPSILON";
             query.DistanceMax = SetFormat.DistanceMax * (float)epsilon;
             return null;
         }

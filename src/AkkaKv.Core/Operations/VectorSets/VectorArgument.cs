@@ -34,7 +34,7 @@ internal static class VectorArgument
         var vector = new float[count];
         for (var i = 0; i < vector.Length; i++)
         {
-            if (!budget.Visit(FloatText.CostOf(arguments[at])) || !FloatText.TryParse(arguments[at++], out var component)) return null;
+            if (!FloatText.TryParse(arguments[at++], budget, out var component)) return null;
             vector[i] = (float)component;
         }
 

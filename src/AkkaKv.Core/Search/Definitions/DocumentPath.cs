@@ -9,17 +9,29 @@ namespace AkkaKv.Core.Search;
 /// <param name="Json">The parsed path; null for a hash.</param>
 internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
 {
+    /// <summary>The work that an open-ended path may do in any document, and for each character of its text.</summary>
+    private const int BaseWork = 256;
+    private const int WorkPerCharacter = 16;
+
+    /// <summary>The work that it may also do for each byte of the document, likewise, and the most of that.</summary>
+    private const int BaseByteWork = 64;
+    private const int ByteWorkPerCharacter = 4;
+    private const int ByteWorkMax = 1024;
+
+    /// <summary>Any other path is only compared with names, which takes one element for this many of its characters.</summary>
+    private const int CharactersPerElement = 8;
+
     /// <summary>True if nothing but a budget bounds the work of the path: it has a filter, a descent or a list of selectors.</summary>
     private readonly bool _isOpenEnded =
         Json?.Steps.Exists(static step => step is { IsRecursive: true } or { Selectors: [JsonFilter] or [_, _, ..] }) == true;
 
     /// <summary>The work that indexing the path may do for each document, in elements.</summary>
-    public long Work => _isOpenEnded ? 256 + (16 * Text.Length) + PatternWork : Text.Length / 8;
+    public long Work => _isOpenEnded ? BaseWork + (WorkPerCharacter * Text.Length) + PatternWork : Text.Length / CharactersPerElement;
 
     /// <summary>The further work that it may do for each byte of the document; 0 for a path that reads it about once.</summary>
-    public long WorkPerByte => _isOpenEnded ? Math.Min(1024, 64 + (4 * Text.Length)) + PatternWork : 0;
+    public long WorkPerByte => _isOpenEnded ? Math.Min(ByteWorkMax, BaseByteWork + (ByteWorkPerCharacter * Text.Length)) + PatternWork : 0;
 
-    private long PatternWork => 4 * Json!.PatternLength;
+    private long PatternWork => ByteWorkPerCharacter * Json!.PatternLength;
 
     /// <summary>Returns the most work of indexing the path in a document.</summary>
     public long WorkMaxIn(CollectionItem document) => _isOpenEnded ? Work + (WorkPerByte * document.Elements.Bytes) : long.MaxValue;

@@ -87,7 +87,7 @@ internal sealed class TreeGraph
     {
         if (_pass is null && _latest.Root == _version!.Tree.Root)
         {
-            _sincePassBegan = default; // What was written has been rolled back.
+            _sincePassBegan = default; // No pass is due, so any writes that were counted have been rolled back.
             return false;
         }
 

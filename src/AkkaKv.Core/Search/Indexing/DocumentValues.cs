@@ -113,14 +113,10 @@ internal sealed class DocumentValues
         if (definition.ScoreField is not { } path) return definition.Score;
         var step = budget.NewStep(path.WorkMaxIn(document), Limits.OrdinaryMemoryBytesMax);
         var isFound = DocumentParts.TryGet(document, path, listsMatches: false, step, out var text);
-        return budget.Absorb(step) && isFound && !step.IsExhausted && TryParseNumber(text.GetValueOrDefault().Span, budget, out var score)
-            && double.IsFinite(score) ? score : definition.Score;
-    }
-
-    private static bool TryParseNumber(ReadOnlySpan<byte> text, WorkBudget budget, out double number)
-    {
-        number = 0;
-        return budget.Visit(FloatText.CostOf(text)) && FloatText.TryParse(text, out number);
+        return budget.Absorb(step) && isFound && !step.IsExhausted
+            && FloatText.TryParse(text.GetValueOrDefault().Span, budget, out var score) && double.IsFinite(score)
+            ? score
+            : definition.Score;
     }
 
     /// <summary>Parses a longitude and a latitude, with a comma or a space between them.</summary>
@@ -141,7 +137,7 @@ internal sealed class DocumentValues
         isPresent = cursor.IsFound;
         if (!isPresent) return null;
         if (field.Kind == FieldKind.Numeric)
-            return TryParseNumber(cursor.Value, budget, out var number) ? Add(number) : "Invalid numeric value";
+            return FloatText.TryParse(cursor.Value, budget, out var number) ? Add(number) : "Invalid numeric value";
         if (field.Vector is not { } format) return AddString(field, cursor.Value, budget);
         if (cursor.Value.Length != format.BlobBytes) return $"the vector has {cursor.Value.Length} bytes instead of {format.BlobBytes}";
         return EndVector(format, format.TryConvert(cursor.Value, _values.GetSpan(format.StoredBytes)[..format.StoredBytes]));

@@ -110,7 +110,7 @@ internal sealed class IndexLedger(Databases databases)
     /// Adds the build of an index to the work of the entry's first query of it, and charges for holding it: an index that a script has
     /// created and dropped stays in the catalog's lists until the entry ends. Returns false if the query cannot afford that.
     /// </summary>
-    public bool TryOpen(LiveIndex index, bool isBuilding, WorkBudget budget)
+    public bool TryChargeFirstQuery(LiveIndex index, bool isBuilding, WorkBudget budget)
     {
         if (_queried.ContainsKey(index)) return true;
         if (isBuilding) AddWork(index.WorstBuildBytes);

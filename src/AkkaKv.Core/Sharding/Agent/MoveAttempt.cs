@@ -26,7 +26,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     public string? Problem { get; private set; }
 
     /// <summary>The slot of a key that changes too fast to be moved, or whose type the target lacks.</summary>
-    public int? HotSlot { get; private set; }
+    public int? StuckSlot { get; private set; }
 
     /// <summary>True if the move has failed because the target lacks memory.</summary>
     public bool IsTargetFull { get; private set; }
@@ -151,8 +151,8 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     /// <param name="cause">The words before the key.</param>
     private Suspension FailInSlotOf(byte[] key, string cause)
     {
-        HotSlot = HashSlot.Of(key);
-        return Fail($"{cause} '{Errors.Quote(key)}' in slot {HotSlot}");
+        StuckSlot = HashSlot.Of(key);
+        return Fail($"{cause} '{Errors.Quote(key)}' in slot {StuckSlot}");
     }
 
     /// <summary>Ends <see cref="Run"/>: no code is executed after the result has been yielded.</summary>

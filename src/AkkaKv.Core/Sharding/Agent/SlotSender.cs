@@ -6,11 +6,11 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
     /// <summary>After this many failures in a row the index is dropped, because it grows with every key that is written.</summary>
     private const int IndexFailuresMax = 3;
 
-    /// <summary>The wait after a hot key has failed a move. Each attempt copies the key several times.</summary>
-    private static readonly TimeSpan HotSlotDelay = TimeSpan.FromSeconds(10);
+    /// <summary>The wait after a slot has failed a move again. An attempt may copy a hot key several times.</summary>
+    private static readonly TimeSpan StuckSlotDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>The slots that have failed a move. They are tried last and alone, so that they hold up no others.</summary>
-    private SlotSet _hot = SlotSet.Empty;
+    private SlotSet _stuck = SlotSet.Empty;
 
     /// <summary>The last state in which there was nothing to move.</summary>
     private ShardState? _settled;
@@ -48,9 +48,9 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
 
             _rotation++;
             if (attempt.IsTargetFull) _keysMax = Math.Max(1, Math.Min(_keysMax, context.Inputs.State.CountIn(batch!.Slots)) / 2);
-            var wasHot = attempt.HotSlot is { } known && _hot.Contains(known);
-            if (attempt.HotSlot is { } slot) _hot = _hot.Union(SlotSet.Of([slot]));
-            yield return wasHot ? context.Sleep(HotSlotDelay) : context.BackOff(failures++);
+            var wasStuck = attempt.StuckSlot is { } known && _stuck.Contains(known);
+            if (attempt.StuckSlot is { } slot) _stuck = _stuck.Union(SlotSet.Of([slot]));
+            yield return wasStuck ? context.Sleep(StuckSlotDelay) : context.BackOff(failures++);
         }
     }
 
@@ -68,8 +68,8 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
         var unavailable = Enumerable.Range(0, directory.Shards.Length)
             .Where(target => directory.Shards[target].IsRemoved || shard.Deferred.ContainsKey(target));
         var leaving = unavailable.Aggregate(shard.Leaving, (slots, target) => slots.Except(directory.Plan.Goal.SlotsOf(target)));
-        var isHot = leaving.Except(_hot).IsEmpty;
-        var candidates = isHot ? leaving : leaving.Except(_hot);
+        var isStuck = leaving.Except(_stuck).IsEmpty;
+        var candidates = isStuck ? leaving : leaving.Except(_stuck);
         var targets = candidates.Select(slot => directory.Plan.Goal[slot].Shard).Distinct().ToList();
         if (targets.Count == 0)
         {
@@ -79,7 +79,7 @@ internal sealed class SlotSender(AgentContext context, MoveLimits limits) : IDis
 
         var target = targets[_rotation % targets.Count];
         var slots = candidates.Intersect(directory.Plan.Goal.SlotsOf(target));
-        if (isHot) slots = SlotSet.Of([slots.ElementAt(_rotation % slots.Count)]);
+        if (isStuck) slots = SlotSet.Of([slots.ElementAt(_rotation % slots.Count)]);
         if (_index?.Unclaimed.Contains(slots.First()) != true)
         {
             Dispose();

@@ -27,7 +27,7 @@ internal sealed class FtPart() : IndexRead(
     private const int QuickElementsMax = Limits.CommandElementsMax / 4;
 
     private const int QuickMemoryBytesMax = 4 * 1024 * 1024;
-    private const int PaceAt = 4;
+    private const int LimitsAt = 4;
     private const int CommandAt = 5;
 
     /// <param name="command">The client's command, which may name the index by an alias.</param>
@@ -47,7 +47,7 @@ internal sealed class FtPart() : IndexRead(
     public static OwnedRequest AsQuick(OwnedRequest request)
     {
         var arguments = new OwnedArguments();
-        for (var i = 0; i < request.Arguments.Count; i++) arguments.Add(i == PaceAt ? "QUICK"u8 : request.Arguments[i]);
+        for (var i = 0; i < request.Arguments.Count; i++) arguments.Add(i == LimitsAt ? "QUICK"u8 : request.Arguments[i]);
         return new OwnedRequest(arguments.Arguments);
     }
 
@@ -58,7 +58,7 @@ internal sealed class FtPart() : IndexRead(
 
     protected override string? Read(ref Execution x, IndexSnapshot index, WorkBudget budget)
     {
-        if (!x.Arguments.Is(PaceAt, "QUICK"u8)) return ReadPart(ref x, index, budget);
+        if (!x.Arguments.Is(LimitsAt, "QUICK"u8)) return ReadPart(ref x, index, budget);
         var quick = budget.NewStep(QuickElementsMax, QuickMemoryBytesMax);
         var error = ReadPart(ref x, index, quick);
         return !budget.Absorb(quick) ? null : quick.IsExhausted ? Slow : error;

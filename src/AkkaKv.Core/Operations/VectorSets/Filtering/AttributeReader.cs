@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Operations.VectorSets.Filtering;
 internal ref struct AttributeReader(ReadOnlySpan<byte> attributes, UnescapeBuffer strings, WorkBudget budget, int at = 0)
 {
     /// <summary>Reading attributes takes one element of work for this many bytes.</summary>
-    public const int BytesPerElement = 8;
+    private const int BytesPerElement = 8;
 
     /// <summary>The cost of reading a number or copying a string, in elements.</summary>
     private const int ValueWork = 4;
