@@ -392,7 +392,7 @@ internal sealed class KeyValueActor : ReplicationShell
                 break;
             case Effect.ExecuteLargeEntry e:
                 Task.Factory.StartNew(
-                    e.Entry.Execute, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
+                    e.Work.Execute, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
                     Self,
                     success: () => new ReplicaCallback(static replica => replica.OnLargeEntryExecuted()),
                     failure: failure => new Failed(failure));

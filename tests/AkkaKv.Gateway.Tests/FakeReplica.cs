@@ -299,7 +299,7 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
         private void BuildIndexes()
         {
             var (indexes, commands) = (_replica.State.Indexes, new OperationWriter());
-            while (indexes.Step(mayBuild: true))
+            while (indexes.Step(mayBuild: true, isOffThread: true))
             {
             }
 

@@ -331,6 +331,7 @@ internal sealed class Replica : IReplicaView
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
         var compactsAt = !IsExecutingLargeEntry && (State.Compact() | StepIndexes()) ? now + CompactionPause : Instant.Never;
+        _applier.OnFlushed();
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
 
@@ -450,8 +451,10 @@ internal sealed class Replica : IReplicaView
     public void OnLargeEntryExecuted()
     {
         if (HasStopped) return;
+        var before = Applied;
         _applier.CompleteLarge();
         _watch.OnLargeEntryEnded();
+        if (Applied == before) return;
         OnEntryApplied();
         _clients.Reads.OnApplied(State);
     }
@@ -791,8 +794,12 @@ internal sealed class Replica : IReplicaView
         Changes.NotifyReplaced(); // Clients drop what they have cached from this state.
     }
 
-    /// <summary>Continues to build the search indexes. Returns true if there may be more to do.</summary>
-    private bool StepIndexes() => !State.IsMetadataOnly && State.Indexes.Step(mayBuild: !State.IsReplaying);
+    private bool StepIndexes()
+    {
+        var hasMore = _applier.StepIndexes();
+        if (IsExecutingLargeEntry) _watch.OnLargeEntryStarted();
+        return hasMore;
+    }
 
     private Instant Wake(Instant now)
     {

@@ -52,7 +52,7 @@ internal static class StagedIndexes
             {
                 if (budget.IsExhausted || !definition.Covers(item)) continue;
                 var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
-                var isIndexed = values.Read(definition, document) is null && !values.IsFilteredOut;
+                var isIndexed = values.Read(definition, document, DocumentValues.WorkMax) is null && !values.IsFilteredOut;
                 if (budget.Visit(values.Work) && isIndexed && budget.Allocate(HeapSize.OfBytes(item.Key.Length)))
                     keys.Add(item.Key.ToArray());
             }

@@ -168,7 +168,8 @@ public sealed partial class KeyValueState
     {
         isUpload = false;
         if (entry.Kind != EntryKind.Requests) return false;
-        var waitsForIndex = Indexes.HoldsWrites || Indexes.IsCrowded || (Indexes.HasLongBuild && MaySearch(entry));
+        var waitsForIndex = Indexes.HoldsWrites || Indexes.IsCrowded
+            || ((Indexes.HasLongBuild || Indexes.IsBulk(entry)) && MaySearch(entry));
         if (entry.Index > _lastLarge) return waitsForIndex;
         for (var payload = entry.Payload.Span; RequestCodec.TryRead(ref payload, out var request);)
         {
@@ -192,7 +193,7 @@ public sealed partial class KeyValueState
         Invariant.Holds(entry.Timestamp >= Timestamp);
         _databases.Notifier.Begin();
         BeginWrite();
-        Indexes.BeginEntry(isOffThread);
+        Indexes.BeginEntry(entry, isOffThread);
         Staging.Expire(entry.Timestamp);
         Uploads.Expire(entry.Timestamp);
         if (entry.Kind == EntryKind.Barrier) ApplyBarrier(entry);

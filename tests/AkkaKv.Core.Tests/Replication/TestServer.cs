@@ -187,7 +187,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
                 replica.OnSnapshotTaken(checkpoint.Position);
                 break;
             case Effect.ExecuteLargeEntry large:
-                large.Entry.Execute();
+                large.Work.Execute();
                 if (!HoldsLargeEntries) replica.OnLargeEntryExecuted();
                 break;
             case Effect.LoadSnapshot:

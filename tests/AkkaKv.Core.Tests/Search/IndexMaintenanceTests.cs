@@ -110,7 +110,7 @@ public sealed class IndexMaintenanceTests
         var store = new SearchStore($"HSET k w {new string('x', 40_000)}");
 
         Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "0", "100"));
-        Assert.Equal("nil", store.Log.Do("EVAL", Script, "0", "10"));
+        Assert.Equal("nil", store.Log.Do("EVAL", Script, "0", "3"));
     }
 
     [Fact]
@@ -234,7 +234,7 @@ public sealed class IndexMaintenanceTests
 
         void EndOffThread()
         {
-            store.Log.State.Indexes.BeginEntry(isOffThread: true);
+            store.Log.State.Indexes.BeginEntry(store.Log.NextEntry(payload: default), isOffThread: true);
             store.Log.State.Indexes.EndEntry(mayBuild: true);
         }
     }

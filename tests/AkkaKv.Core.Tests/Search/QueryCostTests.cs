@@ -84,6 +84,8 @@ public sealed class QueryCostTests
         Assert.Equal("OK", store.Do("JSON.SET k $ []"));
         for (var i = 0; i < 13; i++) store.Do(["JSON.ARRAPPEND", "k", "$", .. Enumerable.Repeat(chunk, 100)]);
 
+        store.Settle();
+
         Assert.Equal("[1300]", store.Do("JSON.ARRLEN k $"));
         Assert.Equal("k", store.Keys("*"));
     }
@@ -91,12 +93,12 @@ public sealed class QueryCostTests
     [Fact]
     public void Script_pays_for_a_long_path_in_every_document()
     {
-        const string Script = "for i = 1, 500 do redis.call('JSON.SET', i, '$', '[1]') end return redis.call('FT.SEARCH', 'i', '*')[1]";
+        const string Script = "for i = 1, 100 do redis.call('JSON.SET', i, '$', '[1]') end return redis.call('FT.SEARCH', 'i', '*')[1]";
         static string Run(int terms) =>
             new SearchStore($"FT.CREATE i ON JSON SCHEMA $[?({string.Join("||", Enumerable.Repeat("@==7", terms))})] AS n NUMERIC")
                 .Log.Do("EVAL", Script, "0");
 
-        Assert.Equal(("500", TestLog.TooLarge), (Run(terms: 5), Run(terms: 5000)));
+        Assert.Equal(("100", TestLog.TooLarge), (Run(terms: 5), Run(terms: 5000)));
     }
 
     [Fact]
@@ -110,7 +112,7 @@ public sealed class QueryCostTests
             return 1
             """;
         static string Run(int indexes, int queries) =>
-            new SearchStore([.. Enumerable.Range(0, 100).Select(static i => $"HSET {i} w {new string('x', 3000)}")])
+            new SearchStore([.. Enumerable.Range(0, 30).Select(static i => $"HSET {i} w {new string('x', 3000)}")])
                 .Log.Do("EVAL", Script, "0", $"{indexes}", $"{queries}");
 
         Assert.Equal(("1", TestLog.TooLarge), (Run(indexes: 1, queries: 50), Run(indexes: 50, queries: 1)));

@@ -51,7 +51,7 @@ internal sealed class SearchDeployment : IDisposable
     /// <summary>Executes a read at a shard, once that has brought its indexes up to date.</summary>
     public RespValue Ask(int shard, OwnedRequest request)
     {
-        while (Shards[shard].State.Indexes.Step(mayBuild: true))
+        while (Shards[shard].State.Indexes.Step(mayBuild: true, isOffThread: true))
         {
         }
 

@@ -81,7 +81,7 @@ internal sealed partial class SearchStore(TestLog log)
     /// <summary>Does what the replica does between entries, until nothing is left.</summary>
     public void Settle()
     {
-        while (log.State.Indexes.Step(mayBuild: true))
+        while (log.State.Indexes.Step(mayBuild: true, isOffThread: true))
         {
         }
 

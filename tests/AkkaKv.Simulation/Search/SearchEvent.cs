@@ -49,6 +49,9 @@ internal enum SearchEvent
     /// <summary>An entry went off the replica's thread with a backlog.</summary>
     OffThreadEntry,
 
+    /// <summary>A document was read off the replica's thread, between entries.</summary>
+    OffThreadStep,
+
     /// <summary>INDEXSTATE ended a build.</summary>
     IndexBuilt,
 

@@ -18,7 +18,7 @@ internal sealed class SearchWorkload
     [
         new(EntryWork: 1, StepWork: 20, InlineTableBytes: 0),
         new(EntryWork: 400, StepWork: 200, InlineTableBytes: 0),
-        new(EntryWork: 3_000, StepWork: 1_000, InlineTableBytes: 4_000),
+        new(EntryWork: 3_000, StepWork: 1_000, InlineTableBytes: 4_000) { ReadingWork = 2 },
         IndexPace.Default,
     ];
 

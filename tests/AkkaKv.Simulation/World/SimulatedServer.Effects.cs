@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Simulation.Search;
 using AkkaKv.Storage;
 using AkkaKv.Storage.Snapshots;
 
@@ -73,7 +74,7 @@ internal sealed partial class SimulatedServer
 
                 break;
             case Effect.ExecuteLargeEntry large:
-                ExecuteLargeEntry(large.Entry, replica);
+                ExecuteLargeEntry(large.Work, replica);
                 break;
             default:
                 break;
@@ -81,9 +82,10 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>Executes the entry now and completes it later, so that reads, messages and crashes fall in between.</summary>
-    private void ExecuteLargeEntry(LargeEntry entry, Replica replica)
+    private void ExecuteLargeEntry(ILargeWork work, Replica replica)
     {
-        entry.Execute();
+        work.Execute();
+        _cluster.Search?.Count(SearchEvent.OffThreadStep, work is LargeIndexStep);
         _cluster.LargeEntries++;
         var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20)), () =>

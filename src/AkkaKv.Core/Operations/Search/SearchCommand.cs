@@ -38,7 +38,7 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         var isLongBuild = entry.IsBuilding && IndexReader.IndexingCost * listed.Index.BuildBytes > Limits.CommandElementsMax / 2;
         var isAffordable = !isLongBuild && budget.Compare(cursor.Value.Length)
             && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
-            && indexes.Ledger.TryPay(budget, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
+            && indexes.Ledger.TryPay(budget, x.Budget.IsLarge, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
         var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);

@@ -12,6 +12,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
 {
     private const int AnnouncementsMax = 64;
 
+    private readonly ExpiryPacer _pacer = new();
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
 
@@ -31,6 +32,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         _expired.Clear();
         _evicted.Clear();
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
+        if (state.TableOf(expiredIn) is { } table) _pacer.Trim(_expired, table, state.Indexes);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
         // A log that is being replayed contains the evictions for its own writes.
         if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);

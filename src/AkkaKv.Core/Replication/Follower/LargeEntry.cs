@@ -7,7 +7,7 @@ namespace AkkaKv.Core.Replication;
 /// A committed entry with a large command, which the host executes off the replication thread (rule R27). Its results are held until the
 /// replica's thread completes it.
 /// </summary>
-internal sealed class LargeEntry
+internal sealed class LargeEntry : ILargeWork
 {
     private readonly KeyValueState _state;
     private readonly Entry _entry;
@@ -24,10 +24,8 @@ internal sealed class LargeEntry
     /// <summary>True if the first large command of the entry is the commit of an upload (rule R28).</summary>
     public bool IsUpload { get; init; }
 
-    /// <summary>Executes the entry. Call it once, on any thread, and then call <see cref="Replica.OnLargeEntryExecuted"/>.</summary>
     public void Execute() => _state.Execute(_entry, _results);
 
-    /// <summary>Makes the executed entry visible and reports its results.</summary>
     public void Complete(IResultSink sink)
     {
         foreach (var held in _results.All) sink.OnResult(held.SessionId, held.Sequence, held.Outcome, held.Results, held.Work);

@@ -8,7 +8,10 @@ internal sealed class LogApplier(
     Ready ready, KeyValueState state)
 {
     private readonly CatchUpThrottle _throttle = new();
-    private LargeEntry? _large;
+    private ILargeWork? _large;
+
+    /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
+    private bool _isResting;
 
     public LogReloader Entries { get; } = new(settings, ready, log);
 
@@ -68,7 +71,7 @@ internal sealed class LogApplier(
             tracer.OnApplying(index, began);
             if (State.IsLarge(entry, out var isUpload))
             {
-                BeginLarge(entry, isUpload);
+                if (!_isResting) BeginLarge(new LargeEntry(State, entry, forwarder) { IsUpload = isUpload });
                 break;
             }
 
@@ -87,19 +90,30 @@ internal sealed class LogApplier(
         return true;
     }
 
+    /// <summary>Continues to build the search indexes, on another thread if necessary. Returns true if there may be more to do.</summary>
+    public bool StepIndexes()
+    {
+        if (State.IsMetadataOnly) return false;
+        if (!State.Indexes.Reading.IsBlocking) return State.Indexes.Step(mayBuild: !State.IsReplaying);
+        if (!_isResting) BeginLarge(new LargeIndexStep(State.Indexes, mayBuild: !State.IsReplaying));
+        return true;
+    }
+
+    public void OnFlushed() => _isResting = false;
+
     /// <summary>Completes the large entry, which the host has executed.</summary>
     public void CompleteLarge()
     {
         var now = BusyUntil = clock.Now;
         var took = ServiceClock.Resume(now);
         _large!.Complete(forwarder);
-        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, _large.IsUpload);
-        _large = null;
+        forwarder.LargeCommands.OnApplied(ServiceClock.At(now), took, _large is LargeEntry { IsUpload: true });
+        (_large, _isResting) = (null, true);
     }
 
-    private void BeginLarge(Entry entry, bool isUpload)
+    private void BeginLarge(ILargeWork work)
     {
-        _large = new LargeEntry(State, entry, forwarder) { IsUpload = isUpload };
+        _large = work;
         ServiceClock.Pause(clock.Now);
         ready.Effects.Add(new Effect.ExecuteLargeEntry(_large));
     }

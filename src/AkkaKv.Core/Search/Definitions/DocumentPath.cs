@@ -29,7 +29,7 @@ internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
     public long Work => _isOpenEnded ? BaseWork + (WorkPerCharacter * Text.Length) + PatternWork : Text.Length / CharactersPerElement;
 
     /// <summary>The further work that it may do for each byte of the document; 0 for a path that reads it about once.</summary>
-    public long WorkPerByte => _isOpenEnded ? Math.Min(ByteWorkMax, BaseByteWork + (ByteWorkPerCharacter * Text.Length)) + PatternWork : 0;
+    public long WorkPerByte => _isOpenEnded ? Math.Min(ByteWorkMax, BaseByteWork + (ByteWorkPerCharacter * Text.Length) + PatternWork) : 0;
 
     private long PatternWork => ByteWorkPerCharacter * Json!.PatternLength;
 

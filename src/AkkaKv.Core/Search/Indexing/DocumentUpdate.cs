@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Search;
 /// Brings an index from one version of a document to the next. A document can have a million words, so the work can be interrupted; the
 /// index is inconsistent meanwhile. An instance is reused for many documents.
 /// </summary>
-internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexWriter writer)
+internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexWriter writer, ReadingLimit limit)
 {
     /// <summary>The cost of a document apart from its values, in elements.</summary>
     private const int DocumentCost = 100;
@@ -20,6 +20,9 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
     private readonly RecordBuilder _record = new(content.Definition);
     private long _id;
 
+    /// <summary>The versions that exceeded the <see cref="ReadingLimit"/>. The update has changed nothing yet.</summary>
+    private (CollectionItem? Before, CollectionItem? After)? _unread;
+
     /// <summary>The document whose record is written at the end, when its words have been counted.</summary>
     private CollectionItem? _unrecorded;
 
@@ -27,10 +30,7 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
     private int _field = content.Definition.Fields.Count;
     private int _change;
 
-    public bool IsDone => _field == content.Definition.Fields.Count;
-
-    /// <summary>The most work that <see cref="Continue"/> has after <see cref="Begin"/>, as an <see cref="IndexingWeight"/>.</summary>
-    public long ChangeWeight => IndexingWeight.WorstOfChange(content.Definition, _before, _after);
+    public bool IsDone => _unread is null && _field == content.Definition.Fields.Count;
 
     /// <summary>Begins an update, and subtracts its work. The previous one must be done.</summary>
     /// <param name="before">The document as the index has it; null if it has not seen the key.</param>
@@ -40,11 +40,20 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         if ((after ?? before) is not { } document) return;
         DocumentRecord previous = default;
         _id = before is null ? 0 : content.IdOf(document.Key, document.Hash, out previous);
+        if (_id != 0) Invariant.Holds(_before.Read(content.Definition, before!, limit.Work) is null || _before.IsCutShort);
+        var failure = after is null || _before.IsCutShort ? null : _after.Read(content.Definition, after, limit.Work);
+        _unread = _before.IsCutShort || _after.IsCutShort ? (before, after) : null;
+        if (_unread is not null)
+        {
+            _before.Clear();
+            _after.Clear();
+            Block(ref work);
+            return;
+        }
+
         if (_id != 0) _record.Begin(previous);
         else _record.BeginNew();
-        if (_id != 0) Invariant.Holds(_before.Read(content.Definition, before!) is null);
-        else if (before is not null) work -= writer.Remove(IndexTree.Failures, NameTree.KeyOf(document.Key, []));
-        var failure = after is null ? null : _after.Read(content.Definition, after);
+        if (_id == 0 && before is not null) work -= writer.Remove(IndexTree.Failures, NameTree.KeyOf(document.Key, []));
         if (failure is not null) work -= writer.Put(IndexTree.Failures, NameTree.KeyOf(document.Key, []), Encoding.UTF8.GetBytes(failure));
         work -= UpdateFieldExpiry(document.Key, before?.Times?.Soonest, after?.Times?.Soonest);
         work -= UpdateDocument(_id == 0 ? null : before, failure is null && !_after.IsFilteredOut ? after : null);
@@ -55,6 +64,12 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
     /// <summary>Continues until the update is done or the work is used up.</summary>
     public void Continue(ref long work)
     {
+        if (_unread is var (before, after))
+        {
+            if (limit.Work < DocumentValues.WorkMax) Block(ref work);
+            else if (work > 0) Begin(before, after, ref work);
+        }
+
         while (!IsDone && work > 0)
         {
             if (_change < _changes.Count)
@@ -79,6 +94,8 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         _before.Clear();
         _after.Clear();
     }
+
+    private void Block(ref long work) => (limit.IsBlocking, work) = (true, Math.Min(work, 0));
 
     // The following methods return their work.
     private long UpdateFieldExpiry(ReadOnlySpan<byte> key, long? before, long? after)

@@ -31,6 +31,9 @@ internal sealed class DocumentValues
     /// <summary>The work of the last read, in elements.</summary>
     public long Work { get; private set; }
 
+    /// <summary>True if the last read has stopped at a limit below <see cref="WorkMax"/>, so that its result means nothing.</summary>
+    public bool IsCutShort { get; private set; }
+
     /// <summary>True if the index's FILTER has left the last document out. That is no failure, but no field has values.</summary>
     public bool IsFilteredOut { get; private set; }
 
@@ -52,36 +55,38 @@ internal sealed class DocumentValues
     public void Clear()
     {
         _fields.Clear();
-        Work = 0;
+        (Work, IsCutShort) = (0, false);
         if (_values.Capacity > RetainedBytesMax) _values = new ArrayBufferWriter<byte>();
         else _values.ResetWrittenCount();
     }
 
     /// <summary>Reads a document. Returns null, or the reason why it cannot be indexed; no field has values then.</summary>
-    public string? Read(IndexDefinition definition, CollectionItem document)
+    public string? Read(IndexDefinition definition, CollectionItem document, long workMax)
     {
-        var budget = Begin();
+        var budget = Begin(Math.Min(workMax, WorkMax));
         var isAccepted = definition.Filter is { } filter ? filter.Accepts(document, budget) : true;
         IsFilteredOut = isAccepted == false;
         var problem = isAccepted is null ? "the FILTER needs too much work"
             : IsFilteredOut ? null
             : AddFields(definition, document, static field => !field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable), budget);
         Score = ScoreOf(definition, document, budget);
-        return End(problem, budget);
+        End(problem, budget);
+        IsCutShort = budget.IsExhausted && workMax < WorkMax;
+        return problem;
     }
 
     /// <summary>Reads some fields of an indexed document, without evaluating the filter and the score.</summary>
     public void ReadFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted)
     {
-        var budget = Begin();
+        var budget = Begin(WorkMax);
         End(AddFields(definition, document, isWanted, budget), budget);
     }
 
-    private WorkBudget Begin()
+    private WorkBudget Begin(long workMax)
     {
         Clear();
         (IsFilteredOut, Score) = (false, 0);
-        return new WorkBudget(WorkMax, Limits.OrdinaryMemoryBytesMax);
+        return new WorkBudget(workMax, Limits.OrdinaryMemoryBytesMax);
     }
 
     private string? AddFields(IndexDefinition definition, CollectionItem document, Predicate<IndexField> isWanted, WorkBudget budget)
@@ -100,12 +105,11 @@ internal sealed class DocumentValues
         return null;
     }
 
-    private string? End(string? problem, WorkBudget budget)
+    private void End(string? problem, WorkBudget budget)
     {
         var work = budget.Elements + (_values.WrittenCount / 8) + (16L * _fields.Count);
         if (problem is not null) Clear();
         Work = work;
-        return problem;
     }
 
     private static double ScoreOf(IndexDefinition definition, CollectionItem document, WorkBudget budget)

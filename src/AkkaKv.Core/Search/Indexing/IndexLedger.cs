@@ -17,6 +17,9 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The memory of an empty <see cref="LiveIndex"/>.</summary>
     private const int OpenBytes = 16 * 1024;
 
+    /// <summary>A query that may run on the replica's thread gets the allowance divided by this number.</summary>
+    private const int OnThreadDivisor = 16;
+
     private readonly ScriptTableReference _debt = new(databases, IndexDebt.Name);
 
     /// <summary>The memory that each queried index had; null if it was too large.</summary>
@@ -26,6 +29,7 @@ internal sealed class IndexLedger(Databases databases)
     private readonly SortedSet<ulong> _rewritten = [];
     private long _queriedBytes;
     private long _allowance;
+    private bool _isBulk;
 
     /// <summary>The work that no query has paid for, apart from <see cref="LargeWrites"/>; negative within the allowance.</summary>
     private long _unpaid;
@@ -40,12 +44,17 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
+    /// <summary>The worst work of removing all documents that writes have left no smaller. It differs between replicas.</summary>
+    public long WrittenWeight { get; private set; }
+
     public bool HasCharges => _elements > 0;
 
     /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
-    public void BeginEntry()
+    /// <param name="isBulk">See <see cref="IndexMaintainer.IsBulk"/>.</param>
+    public void BeginEntry(bool isBulk)
     {
         _allowance = databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
+        _isBulk = isBulk;
         (_unpaid, _hasPaidDebt, _elements, _queriedBytes) = (-_allowance, false, 0, 0);
         _queried.Clear();
         ForgetWrites();
@@ -81,6 +90,7 @@ internal sealed class IndexLedger(Databases databases)
         // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
         var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
         var weight = isRepeated ? Math.Max(0, after - before) : before + after;
+        if (after >= before) WrittenWeight += after;
         if (!LargeWrites.TryAdd(table, old, item, weight)) AddWork(weight);
     }
 
@@ -93,15 +103,17 @@ internal sealed class IndexLedger(Databases databases)
     }
 
     /// <summary>Charges a query for the time and memory of indexing the writes before it. Returns false if it cannot afford that.</summary>
-    public bool TryPay(WorkBudget budget, bool paysDebt)
+    /// <param name="isLarge">True in a large command (rule R27).</param>
+    public bool TryPay(WorkBudget budget, bool isLarge, bool paysDebt)
     {
         const int WeightPerByte = 4;
 
         // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
         var unpaid = _unpaid + LargeWrites.Measure();
-        var due = Math.Max(0, unpaid) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
+        var withheld = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
+        var due = Math.Max(0, unpaid + withheld) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
         if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;
-        (_unpaid, _hasPaidDebt) = (Math.Min(unpaid, 0), true);
+        (_unpaid, _hasPaidDebt) = (Math.Min(unpaid, -withheld), true);
         ForgetWrites();
         return true;
     }

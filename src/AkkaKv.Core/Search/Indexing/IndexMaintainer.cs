@@ -15,6 +15,9 @@ internal sealed class IndexMaintainer
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
     private const int ReserveDivisor = 16;
 
+    /// <summary>Indexing this much text takes up to 100 ms.</summary>
+    private const int BulkEntryBytes = 64 * 1024;
+
     private readonly Databases _databases;
     private readonly BacklogPacer _pacer = new();
     private readonly IndexAnnouncer _announcer = new();
@@ -37,6 +40,8 @@ internal sealed class IndexMaintainer
     public IndexCatalog Catalog { get; }
 
     public IndexLedger Ledger { get; }
+
+    public ReadingLimit Reading { get; } = new();
 
     public IndexDebt Debt => Ledger.Debt;
 
@@ -88,11 +93,14 @@ internal sealed class IndexMaintainer
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
+    /// <summary>Returns true if queries may index much of an entry's writes without a charge. It is the same on all replicas.</summary>
+    public bool IsBulk(Entry entry) => entry.Payload.Length > BulkEntryBytes && Catalog.HasDefinitions;
+
     /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
-    public void BeginEntry(bool isOffThread)
+    public void BeginEntry(Entry entry, bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        Ledger.BeginEntry();
+        Ledger.BeginEntry(IsBulk(entry));
         _isOffThread = isOffThread;
     }
 
@@ -108,15 +116,16 @@ internal sealed class IndexMaintainer
     {
         Refresh();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
-        Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall);
+        Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall, _isOffThread);
         if (_isOffThread && HasBacklog) _pacer.OnWaitExceeded();
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
-    public bool Step(bool mayBuild)
+    /// <param name="isOffThread">True if the step may take its time, as it must once <see cref="Reading"/> is blocking.</param>
+    public bool Step(bool mayBuild, bool isOffThread = false)
     {
         Refresh();
-        return Advance(Pace.StepWork, mayBuild);
+        return Advance(Pace.StepWork, mayBuild, isOffThread);
     }
 
     /// <summary>
@@ -129,6 +138,7 @@ internal sealed class IndexMaintainer
     {
         if (Ledger.WasTooLarge(index)) return false;
         if (!Rules.UsesLoggedCeiling) bytesMax = Room.All;
+        Reading.Work = DocumentValues.WorkMax;
         while (!index.IsCurrent && !(index.OnlyGrows && index.Content.MemoryBytes > bytesMax))
         {
             var slice = Pace.EntryWork;
@@ -188,9 +198,11 @@ internal sealed class IndexMaintainer
     }
 
     /// <summary>Works off backlogs, continues builds, and publishes what is current. Returns false if there was nothing to do.</summary>
-    private bool Advance(long workMax, bool mayBuild)
+    private bool Advance(long workMax, bool mayBuild, bool isOffThread)
     {
+        Reading.IsBlocking = false;
         if (_changed.Count == 0 && _unbuilt.Count == 0) return false;
+        Reading.Work = isOffThread ? DocumentValues.WorkMax : Pace.ReadingWork;
         var work = workMax;
         foreach (var index in _changed)
         {

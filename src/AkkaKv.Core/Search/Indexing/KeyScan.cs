@@ -22,10 +22,10 @@ internal sealed class KeyScan
     private readonly Queue<CollectionItem> _documents = [];
     private volatile int _nextPartition;
 
-    public KeyScan(IndexContent content, KeyTable table, KeyComparer comparer)
+    public KeyScan(IndexContent content, KeyTable table, KeyComparer comparer, ReadingLimit limit)
     {
         (_definition, _table, _batch) = (content.Definition, table, new BatchWriter(content, comparer));
-        _update = new DocumentUpdate(content, comparer.Hash, _batch);
+        _update = new DocumentUpdate(content, comparer.Hash, _batch, limit);
     }
 
     /// <summary>The keys of this and later partitions have not been looked at. For any thread.</summary>

@@ -11,7 +11,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class LargeDocumentWrites
 {
-    /// <summary>Comparing stops after this work, in elements. That covers about 30 MB of indexed values.</summary>
+    /// <summary>Comparing stops after this work in elements, or half of it in one version. That covers about 30 MB of indexed values.</summary>
     private const long ComparingWorkMax = 4L * Limits.CommandElementsMax;
 
     /// <summary>Clearing a dictionary takes time in proportion to its capacity, so one with more keys is replaced instead.</summary>
@@ -81,10 +81,10 @@ internal sealed class LargeDocumentWrites
     /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
     private long Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, ref long work)
     {
-        if (before?.Type == definition.KeyType) _before.Read(definition, before);
-        if (after?.Type == definition.KeyType) _after.Read(definition, after);
+        if (before?.Type == definition.KeyType) _before.Read(definition, before, ComparingWorkMax / 2);
+        if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, ComparingWorkMax / 2);
         var weight = _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after) : 0;
-        work += 1 + _before.Work + _after.Work;
+        work = _before.IsCutShort || _after.IsCutShort ? long.MaxValue : work + 1 + _before.Work + _after.Work;
         _before.Clear();
         _after.Clear();
         return weight;

@@ -24,6 +24,7 @@ internal sealed class LiveIndex
     private const int QueuedKeyBytes = 64;
 
     private readonly TreeWriter _writer;
+    private readonly ReadingLimit _limit;
     private readonly Queue<byte[]> _queue = [];
 
     /// <summary>Maps the queued keys to the documents that the index has for them.</summary>
@@ -37,10 +38,10 @@ internal sealed class LiveIndex
     /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
     private volatile KeyScan? _scan;
 
-    public LiveIndex(byte[] encoded, KeyTable table, KeyComparer comparer, PagePool pages)
+    public LiveIndex(byte[] encoded, KeyTable table, KeyComparer comparer, PagePool pages, ReadingLimit limit)
     {
         (Encoded, Definition, Table, Comparer) = (encoded, DefinitionCodec.Decode(encoded)!, table, comparer);
-        (_writer, _previous) = (new TreeWriter(pages), comparer.NewMap<CollectionItem?>());
+        (_writer, _previous, _limit) = (new TreeWriter(pages), comparer.NewMap<CollectionItem?>(), limit);
         Weight = new IndexingWeight(Definition);
         Discard();
     }
@@ -167,8 +168,8 @@ internal sealed class LiveIndex
         _queue.Clear();
         _previous.Dictionary.Clear();
         Content = new IndexContent(Definition);
-        _update = new DocumentUpdate(Content, Comparer.Hash, new DirectWriter(Content, _writer));
-        _scan = new KeyScan(Content, Table, Comparer);
+        _update = new DocumentUpdate(Content, Comparer.Hash, new DirectWriter(Content, _writer), _limit);
+        _scan = new KeyScan(Content, Table, Comparer, _limit);
 
         // The new trees have no published version, and the writer must not keep the old one alive.
         _writer.SetItem(null);

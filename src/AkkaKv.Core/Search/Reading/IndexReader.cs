@@ -126,18 +126,36 @@ internal sealed class IndexReader
     /// <summary>Returns a private version of the index, in which the first hashes with expiring fields are indexed without those.</summary>
     private IndexContent WithoutExpiredFields(long hashes)
     {
-        var (content, work) = (Content.Clone(), long.MaxValue);
-        var update = new DocumentUpdate(content, Comparer.Hash, new DirectWriter(content, writer: null));
-        for (var due = Content[IndexTree.FieldExpiries].First; hashes-- > 0; due.MoveNext())
+        // All of it is charged first, so that a query which cannot afford it is refused quickly.
+        var (before, after) = (new DocumentValues(), new DocumentValues());
+        foreach (var (stored, live) in ExpiringHashes(hashes))
         {
-            var stored = _snapshot.Load(due.Key[sizeof(long)..]);
-            var reading = _snapshot.Listed!.Index.Weight.OfReading(stored.Elements.Bytes);
-            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * reading))) return Content;
-            update.Begin(stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime), ref work);
-            if (!Budget.Visit(IndexingCost * update.ChangeWeight)) return Content;
+            if (!Budget.Visit((16 * SeekCost) + (IndexingCost * _snapshot.Listed!.Index.Weight.OfReading(stored.Elements.Bytes)))) break;
+            before.Read(Definition, stored, DocumentValues.WorkMax);
+            if (live is null) after.Clear();
+            else after.Read(Definition, live, DocumentValues.WorkMax);
+            Budget.Visit(IndexingCost * IndexingWeight.WorstOfChange(Definition, before, after));
+        }
+
+        if (Budget.IsExhausted) return Content;
+        var (content, work) = (Content.Clone(), long.MaxValue);
+        var update = new DocumentUpdate(content, Comparer.Hash, new DirectWriter(content, writer: null), new ReadingLimit());
+        foreach (var (stored, live) in ExpiringHashes(hashes))
+        {
+            update.Begin(stored, live, ref work);
             update.Continue(ref work);
         }
 
         return content;
+    }
+
+    /// <summary>Returns the first hashes with expiring fields, each with and without the fields that have expired.</summary>
+    private IEnumerable<(CollectionItem Stored, CollectionItem? Live)> ExpiringHashes(long count)
+    {
+        for (var due = Content[IndexTree.FieldExpiries].First; count-- > 0; due.MoveNext())
+        {
+            var stored = _snapshot.Load(due.Key[sizeof(long)..]);
+            yield return (stored, (CollectionItem?)stored.AsOf(_snapshot.ExpiryTime));
+        }
     }
 }
