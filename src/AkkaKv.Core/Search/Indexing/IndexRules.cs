@@ -14,6 +14,9 @@ internal sealed record IndexRules
     /// <summary>No version is published while the index has a backlog.</summary>
     public bool PublishesOnlyCurrent { get; init; } = true;
 
+    /// <summary>No version is published while a document waits to be read on another thread.</summary>
+    public bool AwaitsLongDocuments { get; init; } = true;
+
     /// <summary>A query in the log goes by the ceiling in the log, and not by the room of the server that applies it.</summary>
     public bool UsesLoggedCeiling { get; init; } = true;
 

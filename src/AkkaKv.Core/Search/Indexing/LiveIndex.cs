@@ -154,7 +154,8 @@ internal sealed class LiveIndex
     /// <summary>Opens the index to queries outside the log, if it is current. Must not be called in the middle of an entry.</summary>
     public void Publish(IndexRules rules)
     {
-        if (!(rules.PublishesOnlyCurrent ? IsCurrent : IsCurrent || _isBuilt) || _published is not null) return;
+        var ignoresBacklog = !rules.PublishesOnlyCurrent || (!rules.AwaitsLongDocuments && _limit.IsBlocking);
+        if (!(IsCurrent || (ignoresBacklog && _isBuilt)) || _published is not null) return;
         _published = new IndexVersion(Content.Clone(), _superseded);
         (_isBuilt, IsLost) = (true, false);
     }
