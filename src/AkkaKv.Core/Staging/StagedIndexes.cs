@@ -52,7 +52,9 @@ internal static class StagedIndexes
             {
                 if (budget.IsExhausted || !definition.Covers(item)) continue;
                 var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
-                var isIndexed = values.Read(definition, document, DocumentValues.WorkMax) is null && !values.IsFilteredOut;
+
+                // A read that is cut short has done more work than is left, even after rounding.
+                var isIndexed = values.Read(definition, document, budget.ElementsLeft + 2) is null && !values.IsFilteredOut;
                 if (budget.Visit(values.Work) && isIndexed && budget.Allocate(HeapSize.OfBytes(item.Key.Length)))
                     keys.Add(item.Key.ToArray());
             }

@@ -24,10 +24,13 @@ public sealed class IndexingDelayTests
     [Theory]
     [InlineData(CreateJson, "JSON.SET k $.x 1")]
     [InlineData("JSON.SET k $.x 1", CreateJson)]
+    [InlineData(CreateText, "RENAME h i")]
+    [InlineData("JSON.SET k $.x 1", CreateText)]
     public void Long_document_is_read_off_the_thread_although_no_entry_follows(string first, string second)
     {
         _cluster.Put(0, "other", "1");
         Submit($$"""JSON.SET k $ {"v":[{{string.Join(',', Enumerable.Repeat(7, 150_000))}}]}""");
+        Submit($"HSET h w {new string('-', 100_000)}");
         Submit(first);
         _cluster.Run(300);
         Leader.HoldsLargeEntries = true;
@@ -92,40 +95,41 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Documents_that_expire_together_are_removed_in_short_rounds()
     {
+        var words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
         Submit(CreateText);
         _cluster.Latency = TimeSpan.FromMilliseconds(1);
         var expiry = $"{_cluster.Clock.UnixMilliseconds + 200}";
         _cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, 300)], key =>
         {
-            writer.Add("HSET", $"k{key}", "w", Text);
+            writer.Add("HSET", $"k{key}", "w", words);
             writer.Add("PEXPIREAT", $"k{key}", expiry);
         }));
 
         var counts = new List<long>();
-        for (var i = 0; i < 400; i++)
+        for (var i = 0; i < 1_000; i++)
         {
             _cluster.Run(1);
             counts.Add(State.Count);
         }
 
         Assert.Equal(0, counts[^1]);
-        Assert.InRange(counts.Zip(counts.Skip(1), static (before, after) => before - after).Max(), 10, 50);
+        Assert.InRange(counts.Zip(counts.Skip(1), static (before, after) => before - after).Max(), 10, 100);
     }
 
     [Fact]
-    public void Round_of_expiry_removes_as_much_as_was_written_since_the_last()
+    public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_new_documents_and_other_keys()
     {
-        var (store, pacer) = (new SearchStore(CreateText), new ExpiryPacer());
-        for (var key = 0; key < 300; key++) store.Do(["HSET", $"k{key}", "w", Text]);
-        int Round()
+        var (store, pacer) = (new SearchStore("FT.CREATE i PREFIX 1 k SCHEMA w TEXT", "SET other 1"), new ExpiryPacer());
+        string[] keys = [.. Enumerable.Range(0, 300).Select(static key => $"k{key}"), "other"];
+        foreach (var key in keys[..^1]) store.Do($"HSET {key} w word");
+        int Round(int _)
         {
-            var items = Enumerable.Range(0, 300).Select(key => store.Log.State.Find(TestLog.Bytes($"k{key}"))!).ToList();
+            var items = keys.Select(key => store.Log.State.Find(TestLog.Bytes(key))!).ToList();
             pacer.Trim(items, store.Log.State.TableOf(0)!, store.Log.State.Indexes);
             return items.Count;
         }
 
-        Assert.Equal(300, Round());
-        Assert.InRange(Round(), 10, 50);
+        Assert.Equal([301, 17, 33, 65], Enumerable.Range(0, 4).Select(Round));
     }
 
     private void Submit(string line) => _cluster.Submit(0, writer => writer.Add(SearchStore.Split(line)));

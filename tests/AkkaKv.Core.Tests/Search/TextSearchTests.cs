@@ -170,6 +170,7 @@ public sealed class TextSearchTests
     public void Long_tags_around_many_words_exceed_the_budget_before_they_are_written()
     {
         _store.Log.Do("HSET", "a", "body", string.Join(' ', Enumerable.Repeat("x", 20_000)));
+        _store.Settle();
 
         Assert.Contains("max-command", _store.Read($"FT.SEARCH i x HIGHLIGHT TAGS {new string('<', 1_000_000)} >"));
     }

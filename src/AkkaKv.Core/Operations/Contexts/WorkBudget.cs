@@ -22,6 +22,8 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>The work so far, up to the limit.</summary>
     public long Elements => Math.Min(_work, _workMax) / Limits.ElementBytes;
 
+    public long ElementsLeft => Math.Max(0, _workMax - _work) / Limits.ElementBytes;
+
     /// <summary>The memory so far.</summary>
     public long MemoryBytes => _memoryBytes;
 
@@ -47,8 +49,7 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     }
 
     /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
-    public WorkBudget NewStep(long elements, long memoryBytes) =>
-        new(Math.Clamp((_workMax - _work) / Limits.ElementBytes, 0, elements), memoryBytes);
+    public WorkBudget NewStep(long elements, long memoryBytes) => new(Math.Min(ElementsLeft, elements), memoryBytes);
 
     /// <summary>Charges for the work of a step. That exhausts this budget if the step has ended for lack of what was left here.</summary>
     public bool Absorb(WorkBudget step) => Visit(step.Elements + (step.IsExhausted ? 1 : 0));

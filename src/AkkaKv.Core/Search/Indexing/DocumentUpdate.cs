@@ -78,6 +78,12 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
                 continue;
             }
 
+            if (_field + 1 < content.Definition.Fields.Count && ExceedsLimit(content.Definition.Fields[_field + 1]))
+            {
+                Block(ref work);
+                break;
+            }
+
             _changes.Clear();
             (_field, _change) = (_field + 1, 0);
             if (!IsDone) work -= Compare(content.Definition.Fields[_field]);
@@ -94,6 +100,10 @@ internal sealed class DocumentUpdate(IndexContent content, KeyHash hash, IIndexW
         _before.Clear();
         _after.Clear();
     }
+
+    /// <summary>Returns true if a field has changed so much that comparing its versions must wait for a higher limit.</summary>
+    private bool ExceedsLimit(IndexField field) =>
+        limit.Work < DocumentValues.WorkMax && IndexingWeight.WorstOfChange(field, _before, _after) > limit.Work;
 
     private void Block(ref long work) => (limit.IsBlocking, work) = (true, Math.Min(work, 0));
 

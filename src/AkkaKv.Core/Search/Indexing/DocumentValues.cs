@@ -71,7 +71,7 @@ internal sealed class DocumentValues
             : AddFields(definition, document, static field => !field.Is(FieldOptions.NoIndex) || field.Is(FieldOptions.Sortable), budget);
         Score = ScoreOf(definition, document, budget);
         End(problem, budget);
-        IsCutShort = budget.IsExhausted && workMax < WorkMax;
+        IsCutShort = budget is { IsExhausted: true, ElementsLeft: 0 } && workMax < WorkMax;
         return problem;
     }
 

@@ -3,30 +3,31 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// Shortens a round of expiry whose keys are indexed, because later writes wait for its indexing (rule R34). A round may also remove as
-/// much as clients have written since the last one, so that expiry keeps up with them.
+/// Limits the indexed keys in a round of expiry, because later writes wait for their indexing (rule R34). The limit doubles while the
+/// indexes keep up, and is halved when they do not. A round may also remove as many documents as clients have written since the last.
 /// </summary>
 internal sealed class ExpiryPacer
 {
-    /// <summary>The <see cref="IndexLedger.WrittenWeight"/> at the last round.</summary>
-    private long _written;
+    private const int FirstKeysMax = 16;
 
-    /// <summary>Cuts off the keys that must wait for a later round. At least one remains.</summary>
+    private int _keysMax;
+    private bool _hasPostponed;
+
+    /// <summary>The counters as of the last round.</summary>
+    private long _growingWrites;
+    private long _laggingEntries;
+
+    /// <summary>Removes the keys that must wait for a later round. The previous round must have been applied.</summary>
     public void Trim(List<Item> expired, KeyTable table, IndexMaintainer indexes)
     {
-        var weightLeft = (indexes.Pace.EntryWork / IndexReader.IndexingCost) + Math.Max(0, indexes.Ledger.WrittenWeight - _written);
-        _written = indexes.Ledger.WrittenWeight;
-        if (expired.Count == 0 || table.Observer is not PrefixRouter router) return;
-        var count = 0;
-        do weightLeft -= WeightOf(expired[count++].Key, table, router);
-        while (count < expired.Count && weightLeft > 0);
-        expired.RemoveRange(count, expired.Count - count);
+        var (writes, hasLagged) = (indexes.Ledger.GrowingWrites - _growingWrites, indexes.LaggingEntries != _laggingEntries);
+        (_growingWrites, _laggingEntries) = (indexes.Ledger.GrowingWrites, indexes.LaggingEntries);
+        if (_hasPostponed) _keysMax = Math.Clamp(hasLagged ? _keysMax / 2 : 2 * _keysMax, 1, Limits.ExpiriesPerRound);
+        else _keysMax = FirstKeysMax;
+        _hasPostponed = table.Observer is PrefixRouter router && Postpone(expired, router, _keysMax + Math.Max(0, writes)) > 0;
     }
 
-    private static long WeightOf(ReadOnlySpan<byte> key, KeyTable table, PrefixRouter router)
-    {
-        var indexes = router.IndexesOf(key);
-        if (indexes.Count == 0 || table.Find(key, table.Hash(key), ItemAccess.View) is not { } item) return 0;
-        return indexes.Sum(index => index.Definition.KeyType == item.Type ? index.Weight.WorstOfDocument(item.MemoryBytes) : 0);
-    }
+    /// <summary>Leaves only so many indexed keys in the list. Returns the number of those that it has removed.</summary>
+    private static int Postpone(List<Item> expired, PrefixRouter router, long keysLeft) =>
+        expired.RemoveAll(item => router.IndexesOf(item.Key).Count > 0 && --keysLeft < 0);
 }

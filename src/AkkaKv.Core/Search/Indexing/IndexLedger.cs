@@ -44,8 +44,8 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
-    /// <summary>The worst work of removing all documents that writes have left no smaller. It differs between replicas.</summary>
-    public long WrittenWeight { get; private set; }
+    /// <summary>Counts the writes that have not made their documents smaller, unlike removals. It differs between replicas.</summary>
+    public long GrowingWrites { get; private set; }
 
     public bool HasCharges => _elements > 0;
 
@@ -63,7 +63,7 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>Returns the work that must be added to the <see cref="Debt"/>: none, unless it exceeds a second allowance.</summary>
     public long EndEntry()
     {
-        AddWork(_unpaid + LargeWrites.WorstWeight > _allowance ? LargeWrites.Measure() : LargeWrites.WorstWeight);
+        AddWork(_unpaid + LargeWrites.WorstWeight > _allowance ? LargeWrites.Measure(isLarge: false) : LargeWrites.WorstWeight);
         ForgetWrites();
         return _unpaid > _allowance ? _unpaid : 0;
     }
@@ -90,7 +90,7 @@ internal sealed class IndexLedger(Databases databases)
         // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
         var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
         var weight = isRepeated ? Math.Max(0, after - before) : before + after;
-        if (after >= before) WrittenWeight += after;
+        if (after >= before) GrowingWrites++;
         if (!LargeWrites.TryAdd(table, old, item, weight)) AddWork(weight);
     }
 
@@ -109,7 +109,7 @@ internal sealed class IndexLedger(Databases databases)
         const int WeightPerByte = 4;
 
         // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
-        var unpaid = _unpaid + LargeWrites.Measure();
+        var unpaid = _unpaid + LargeWrites.Measure(isLarge);
         var withheld = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
         var due = Math.Max(0, unpaid + withheld) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
         if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;

@@ -68,6 +68,9 @@ internal sealed class IndexMaintainer
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
+    /// <summary>Counts the entries that have ended with a backlog.</summary>
+    public long LaggingEntries { get; private set; }
+
     /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
     public bool HoldsWrites => HasBacklog && _pacer.HoldsWrites;
 
@@ -117,7 +120,9 @@ internal sealed class IndexMaintainer
         Refresh();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
         Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall, _isOffThread);
-        if (_isOffThread && HasBacklog) _pacer.OnWaitExceeded();
+        if (!HasBacklog) return;
+        LaggingEntries++;
+        if (_isOffThread) _pacer.OnWaitExceeded();
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>

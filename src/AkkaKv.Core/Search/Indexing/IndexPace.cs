@@ -9,8 +9,8 @@ namespace AkkaKv.Core.Search;
 /// <param name="InlineTableBytes">The size of a database that is indexed at the end of an entry, instead of in steps.</param>
 internal sealed record IndexPace(long EntryWork, long StepWork, long InlineTableBytes)
 {
-    /// <summary>The work of reading one version of a document. One that needs more is read on another thread.</summary>
-    public long ReadingWork { get; init; } = Limits.CommandElementsMax;
+    /// <summary>The <see cref="ReadingLimit"/> on the replica's thread: about 12,000 numbers in JSON, or 16 KiB of changed text.</summary>
+    public long ReadingWork { get; init; } = Limits.CommandElementsMax / 8;
 
     /// <summary>About 20 ms for an entry, and one for a step.</summary>
     public static IndexPace Default { get; } = new(Limits.CommandElementsMax, 100_000, 256 * 1024);

@@ -54,15 +54,15 @@ internal readonly struct IndexingWeight(IndexDefinition definition)
     public static long WorstOfChange(IndexDefinition definition, DocumentValues before, DocumentValues after)
     {
         var weight = 0L;
-        for (var i = 0; i < definition.Fields.Count; i++)
-        {
-            var field = definition.Fields[i];
-            if (before.Of(field).SequenceEqual(after.Of(field))) continue;
-            weight += (long)(before.Of(field).Length + after.Of(field).Length) * (field.Kind == FieldKind.Vector ? 1 : TextFactor);
-        }
-
+        for (var i = 0; i < definition.Fields.Count; i++) weight += WorstOfChange(definition.Fields[i], before, after);
         return weight;
     }
+
+    /// <summary>The same for one field.</summary>
+    public static long WorstOfChange(IndexField field, DocumentValues before, DocumentValues after) =>
+        before.Of(field).SequenceEqual(after.Of(field))
+            ? 0
+            : (long)(before.Of(field).Length + after.Of(field).Length) * (field.Kind == FieldKind.Vector ? 1 : TextFactor);
 
     private static IEnumerable<DocumentPath> PathsOf(IndexDefinition definition) =>
         definition.Fields.Select(static field => field.Path).Concat(definition.ScoreField is { } score ? [score] : []);

@@ -11,8 +11,11 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class LargeDocumentWrites
 {
-    /// <summary>Comparing stops after this work in elements, or half of it in one version. That covers about 30 MB of indexed values.</summary>
-    private const long ComparingWorkMax = 4L * Limits.CommandElementsMax;
+    /// <summary>Comparing stops after this work in elements, or a quarter of it in one version. It covers 16 MB of text.</summary>
+    private const long ComparingWorkMax = Limits.CommandElementsMax;
+
+    /// <summary>A large command, which runs off the replica's thread, may compare this many times as much.</summary>
+    private const int LargeFactor = 32;
 
     /// <summary>Clearing a dictionary takes time in proportion to its capacity, so one with more keys is replaced instead.</summary>
     private const int RetainedKeysMax = 1024;
@@ -50,17 +53,18 @@ internal sealed class LargeDocumentWrites
     /// Returns the <see cref="IndexingWeight"/> of the writes. If comparing is too much work, all of them count as the worst case, because
     /// replicas may have written the keys in different orders.
     /// </summary>
-    public long Measure()
+    /// <param name="isLarge">True in a large command (rule R27).</param>
+    public long Measure(bool isLarge)
     {
-        var (weight, work) = (0L, 0L);
+        var (weight, work, workMax) = (0L, 0L, ComparingWorkMax * (isLarge ? LargeFactor : 1));
         foreach (var ((table, hash, key), original) in _originals)
         {
             var item = table.Find(key, hash, ItemAccess.View);
             var current = PrefixRouter.IsDocument(item) ? (CollectionItem)item.Pin() : null;
             foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
             {
-                if (!index.IsDropped) weight += Compare(index.Definition, original, current, ref work);
-                if (work > ComparingWorkMax) return WorstWeight + (ComparingWorkMax / IndexReader.IndexingCost);
+                if (!index.IsDropped) weight += Compare(index.Definition, original, current, workMax / 4, ref work);
+                if (work > workMax) return WorstWeight + (workMax / IndexReader.IndexingCost);
             }
         }
 
@@ -79,10 +83,10 @@ internal sealed class LargeDocumentWrites
         item is CollectionItem { Elements.Bytes: > Page.OnlyPageBytesMax } large ? large : null;
 
     /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
-    private long Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, ref long work)
+    private long Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, long readingMax, ref long work)
     {
-        if (before?.Type == definition.KeyType) _before.Read(definition, before, ComparingWorkMax / 2);
-        if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, ComparingWorkMax / 2);
+        if (before?.Type == definition.KeyType) _before.Read(definition, before, readingMax);
+        if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, readingMax);
         var weight = _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after) : 0;
         work = _before.IsCutShort || _after.IsCutShort ? long.MaxValue : work + 1 + _before.Work + _after.Work;
         _before.Clear();
