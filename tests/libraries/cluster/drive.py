@@ -89,7 +89,8 @@ class Results:
 
 def move_slots(results):
     """Moves each slot to the next shard, and later back."""
-    primaries = [node for node in read_nodes() if node.primary == "-"]
+    nodes = read_nodes()
+    primaries = [node for node in nodes if node.primary == "-"]
     assert len(primaries) > 1, "there is only one shard"
     homes = {slot: primaries.index(owner_of(slot, primaries)) for slot in SLOTS.values()}
     for step in (1, 0):
@@ -97,7 +98,9 @@ def move_slots(results):
             target = (home + step) % len(primaries)
             reply = query(primaries[0].port, f"SHARD MOVE {slot} {target}")
             assert not reply[0].startswith("-"), reply[0]
-            while owner_of(slot, read_nodes()).id != primaries[target].id:
+            # The target's primary may change meanwhile, as it does after the previous fault.
+            servers = {node.id for node in nodes if primaries[target].id in (node.id, node.primary)}
+            while owner_of(slot, read_nodes()).id not in servers:
                 results.read()
         results.read()
 
