@@ -58,6 +58,17 @@ public sealed class IndexingChargeTests
     }
 
     [Fact]
+    public void Script_that_is_resubmitted_owes_nothing_for_its_first_attempt()
+    {
+        var store = new SearchStore("FT.CREATE i ON JSON SCHEMA $.v[*] AS v NUMERIC $.n AS n NUMERIC", """JSON.SET k $ {"n":0,"v":[]}""");
+        for (var i = 1; i <= 20; i++)
+            Assert.Equal($"[{i * 10_000}]", store.Do(["JSON.ARRAPPEND", "k", "$.v", .. Enumerable.Repeat("0.123456789", 10_000)]));
+        store.Settle();
+
+        Assert.Equal((TestLog.TooLarge, 0), (Run(store, JsonIncrements + Query), store.Log.State.Indexes.Debt.Owed));
+    }
+
+    [Fact]
     public void Query_pays_for_each_use_of_a_long_number()
     {
         var store = new SearchStore(Create);

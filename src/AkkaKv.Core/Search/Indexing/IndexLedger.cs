@@ -29,6 +29,7 @@ internal sealed class IndexLedger(Databases databases)
     private readonly SortedSet<ulong> _rewritten = [];
     private long _queriedBytes;
     private long _allowance;
+    private LogIndex _entry;
     private bool _isBulk;
 
     /// <summary>The work that no query has paid for, apart from <see cref="LargeWrites"/>; negative within the allowance.</summary>
@@ -51,10 +52,10 @@ internal sealed class IndexLedger(Databases databases)
 
     /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
     /// <param name="isBulk">See <see cref="IndexMaintainer.IsBulk"/>.</param>
-    public void BeginEntry(bool isBulk)
+    public void BeginEntry(LogIndex entry, bool isBulk)
     {
         _allowance = databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
-        _isBulk = isBulk;
+        (_entry, _isBulk) = (entry, isBulk);
         (_unpaid, _hasPaidDebt, _elements, _queriedBytes) = (-_allowance, false, 0, 0);
         _queried.Clear();
         ForgetWrites();
@@ -63,7 +64,8 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>Returns the work that must be added to the <see cref="Debt"/>: none, unless it exceeds a second allowance.</summary>
     public long EndEntry()
     {
-        AddWork(_unpaid + LargeWrites.WorstWeight > _allowance ? LargeWrites.Measure(isLarge: false) : LargeWrites.WorstWeight);
+        var mayOwe = _unpaid + LargeWrites.WorstWeight > _allowance;
+        AddWork(mayOwe ? LargeWrites.Measure(_entry, isLarge: false) : LargeWrites.WorstWeight);
         ForgetWrites();
         return _unpaid > _allowance ? _unpaid : 0;
     }
@@ -109,7 +111,7 @@ internal sealed class IndexLedger(Databases databases)
         const int WeightPerByte = 4;
 
         // A query that cannot pay indexes nothing, so the rollback that follows cancels the writes.
-        var unpaid = _unpaid + LargeWrites.Measure(isLarge);
+        var unpaid = _unpaid + LargeWrites.Measure(_entry, isLarge);
         var withheld = isLarge || _isBulk ? 0 : _allowance - (_allowance / OnThreadDivisor);
         var due = Math.Max(0, unpaid + withheld) + (paysDebt && !_hasPaidDebt ? Debt.Owed : 0);
         if (!budget.Visit(IndexReader.IndexingCost * due) || !budget.Allocate(due / WeightPerByte)) return false;

@@ -103,7 +103,7 @@ internal sealed class IndexMaintainer
     public void BeginEntry(Entry entry, bool isOffThread)
     {
         if (!Catalog.IsPublished) Refresh();
-        Ledger.BeginEntry(IsBulk(entry));
+        Ledger.BeginEntry(entry.Index, IsBulk(entry));
         _isOffThread = isOffThread;
     }
 

@@ -53,17 +53,23 @@ internal sealed class LargeDocumentWrites
     /// Returns the <see cref="IndexingWeight"/> of the writes. If comparing is too much work, all of them count as the worst case, because
     /// replicas may have written the keys in different orders.
     /// </summary>
+    /// <param name="entry">The entry that has made the writes.</param>
     /// <param name="isLarge">True in a large command (rule R27).</param>
-    public long Measure(bool isLarge)
+    public long Measure(LogIndex entry, bool isLarge)
     {
         var (weight, work, workMax) = (0L, 0L, ComparingWorkMax * (isLarge ? LargeFactor : 1));
         foreach (var ((table, hash, key), original) in _originals)
         {
             var item = table.Find(key, hash, ItemAccess.View);
             var current = PrefixRouter.IsDocument(item) ? (CollectionItem)item.Pin() : null;
+            var isRolledBack = current is not null && current.Version == original?.Version && current.Version != entry;
             foreach (var index in ((PrefixRouter)table.Observer!).IndexesOf(key))
             {
-                if (!index.IsDropped) weight += Compare(index.Definition, original, current, workMax / 4, ref work);
+                if (index.IsDropped) continue;
+
+                // A command that was too large must not leave a debt which its resubmission cannot pay.
+                if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
+                else weight += Compare(index.Definition, original, current, workMax / 4, ref work);
                 if (work > workMax) return WorstWeight + (workMax / IndexReader.IndexingCost);
             }
         }
