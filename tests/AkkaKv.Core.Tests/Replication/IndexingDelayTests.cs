@@ -1,4 +1,3 @@
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Search;
@@ -119,7 +118,7 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_new_documents_and_other_keys()
     {
-        var (store, pacer) = (new SearchStore("FT.CREATE i PREFIX 1 k SCHEMA w TEXT", "SET other 1"), new ExpiryPacer());
+        var (store, pacer) = (new SearchStore(CreateText, "SET other 1"), new ExpiryPacer());
         string[] keys = [.. Enumerable.Range(0, 300).Select(static key => $"k{key}"), "other"];
         foreach (var key in keys[..^1]) store.Do($"HSET {key} w word");
         int Round(int _)

@@ -94,9 +94,10 @@ internal sealed class LogApplier(
     public bool StepIndexes()
     {
         if (State.IsMetadataOnly) return false;
-        if (!State.Indexes.Reading.IsBlocking) return State.Indexes.Step(mayBuild: !State.IsReplaying);
-        if (!_isResting) BeginLarge(new LargeIndexStep(State.Indexes, mayBuild: !State.IsReplaying));
-        return true;
+        var (indexes, mayBuild) = (State.Indexes, !State.IsReplaying);
+        var hasWorked = indexes.Step(mayBuild);
+        if (indexes.Reading.IsBlocking && !_isResting) BeginLarge(new LargeIndexStep(indexes, mayBuild));
+        return hasWorked;
     }
 
     public void OnFlushed() => _isResting = false;

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class ExpiryPacer
 {
-    private const int FirstKeysMax = 16;
+    private const int KeysMin = 16;
 
     private int _keysMax;
     private bool _hasPostponed;
@@ -22,12 +22,12 @@ internal sealed class ExpiryPacer
     {
         var (writes, hasLagged) = (indexes.Ledger.GrowingWrites - _growingWrites, indexes.LaggingEntries != _laggingEntries);
         (_growingWrites, _laggingEntries) = (indexes.Ledger.GrowingWrites, indexes.LaggingEntries);
-        if (_hasPostponed) _keysMax = Math.Clamp(hasLagged ? _keysMax / 2 : 2 * _keysMax, 1, Limits.ExpiriesPerRound);
-        else _keysMax = FirstKeysMax;
+        if (_hasPostponed) _keysMax = Math.Clamp(hasLagged ? _keysMax / 2 : 2 * _keysMax, KeysMin, Limits.ExpiriesPerRound);
+        else _keysMax = KeysMin;
         _hasPostponed = table.Observer is PrefixRouter router && Postpone(expired, router, _keysMax + Math.Max(0, writes)) > 0;
     }
 
     /// <summary>Leaves only so many indexed keys in the list. Returns the number of those that it has removed.</summary>
     private static int Postpone(List<Item> expired, PrefixRouter router, long keysLeft) =>
-        expired.RemoveAll(item => router.IndexesOf(item.Key).Count > 0 && --keysLeft < 0);
+        expired.RemoveAll(item => router.IndexesOf(item.Key).Exists(index => index.Definition.KeyType == item.Type) && --keysLeft < 0);
 }

@@ -5,7 +5,7 @@ using AkkaKv.Core.State;
 namespace AkkaKv.Core.Search;
 
 /// <summary>
-/// What the current entry has done to the indexes, and what its queries have paid for (rule R34). All figures are the same on all replicas,
+/// What the current entry has done to the indexes, and what its queries have paid for (rule R34). All charges are the same on all replicas,
 /// however far their builds have come. Work is an <see cref="IndexingWeight"/>.
 /// </summary>
 internal sealed class IndexLedger(Databases databases)

@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Search;
 /// <param name="InlineTableBytes">The size of a database that is indexed at the end of an entry, instead of in steps.</param>
 internal sealed record IndexPace(long EntryWork, long StepWork, long InlineTableBytes)
 {
-    /// <summary>The <see cref="ReadingLimit"/> on the replica's thread: about 12,000 numbers in JSON, or 16 KiB of changed text.</summary>
+    /// <summary>The <see cref="ReadingLimit"/> on the replica's thread: about 12,000 numbers in JSON, or replacing 8 KiB of text.</summary>
     public long ReadingWork { get; init; } = Limits.CommandElementsMax / 8;
 
     /// <summary>About 20 ms for an entry, and one for a step.</summary>

@@ -68,8 +68,9 @@ internal sealed class LargeDocumentWrites
                 if (index.IsDropped) continue;
 
                 // A command that was too large must not leave a debt which its resubmission cannot pay.
-                if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
-                else weight += Compare(index.Definition, original, current, workMax / 4, ref work);
+                if (Compare(index.Definition, original, current, workMax / 4, ref work) is { } change) weight += change;
+                else if (isRolledBack) weight += 2 * index.Weight.OfReading(current!.Elements.Bytes);
+                else work = long.MaxValue;
                 if (work > workMax) return WorstWeight + (workMax / IndexReader.IndexingCost);
             }
         }
@@ -89,12 +90,15 @@ internal sealed class LargeDocumentWrites
         item is CollectionItem { Elements.Bytes: > Page.OnlyPageBytesMax } large ? large : null;
 
     /// <summary>A document that is invalid or filtered out has no values, so a write that makes it so changes all of them.</summary>
-    private long Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, long readingMax, ref long work)
+    /// <returns>Null if a version takes more than <paramref name="readingMax"/> to read.</returns>
+    private long? Compare(IndexDefinition definition, CollectionItem? before, CollectionItem? after, long readingMax, ref long work)
     {
         if (before?.Type == definition.KeyType) _before.Read(definition, before, readingMax);
         if (after?.Type == definition.KeyType && !_before.IsCutShort) _after.Read(definition, after, readingMax);
-        var weight = _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after) : 0;
-        work = _before.IsCutShort || _after.IsCutShort ? long.MaxValue : work + 1 + _before.Work + _after.Work;
+        long? weight = _before.IsCutShort || _after.IsCutShort ? null
+            : _before.Work + _after.Work > 0 ? IndexingWeight.WorstOfChange(definition, _before, _after)
+            : 0;
+        work += 1 + _before.Work + _after.Work;
         _before.Clear();
         _after.Clear();
         return weight;

@@ -6,7 +6,7 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class ReadingLimit
 {
-    /// <summary>The most work at present of reading one version of a document, or of finding the changed terms of one field, in elements.</summary>
+    /// <summary>The most work at present, in elements, of reading one version of a document or comparing the terms of a field.</summary>
     public long Work { get; set; } = DocumentValues.WorkMax;
 
     /// <summary>True if an index cannot continue until the limit is raised.</summary>
