@@ -78,6 +78,8 @@ internal sealed class RollingUpgrade : IDisposable
     {
         using (var client = _cluster[id].Connect())
         {
+            // An earlier run has created these, unless the release has no indexes and refuses the command.
+            client.Pipeline([["FT.DROPINDEX", "corpus:hashes"], ["FT.DROPINDEX", "corpus:json"]]);
             RecordingWorkload.ExhaustBudgets(client);
             Corpus.RunCommands(client);
             Corpus.RunScripts(client);
