@@ -307,12 +307,12 @@ internal sealed class KeyValueActor : ReplicationShell
                 _stopRequester.Tell(new Stop.Done());
             }
         }
-        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry)
+        else if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork)
         {
             ConsiderSnapshot(replica);
         }
 
-        if (!replica.IsExecutingLargeEntry)
+        if (!replica.IsExecutingLargeWork)
         {
             _views.Check(replica.State);
             Options.BetweenEntries?.Invoke(replica.State);
@@ -390,11 +390,11 @@ internal sealed class KeyValueActor : ReplicationShell
                     success: state => new ReplicaCallback(replica => replica.OnSnapshotLoaded(state)),
                     failure: failure => new Failed(failure)));
                 break;
-            case Effect.ExecuteLargeEntry e:
+            case Effect.ExecuteLargeWork e:
                 Task.Factory.StartNew(
                     e.Work.Execute, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
                     Self,
-                    success: () => new ReplicaCallback(static replica => replica.OnLargeEntryExecuted()),
+                    success: () => new ReplicaCallback(static replica => replica.OnLargeWorkExecuted()),
                     failure: failure => new Failed(failure));
                 break;
             default:

@@ -50,9 +50,9 @@ internal abstract record Effect
     public sealed record CheckpointSnapshot(LogPosition Position) : Effect;
 
     /// <summary>
-    /// Calls <see cref="ILargeWork.Execute"/> on another thread (rule R27). Result: <see cref="Replica.OnLargeEntryExecuted"/>.
+    /// Calls <see cref="ILargeWork.Execute"/> on another thread (rule R27). Result: <see cref="Replica.OnLargeWorkExecuted"/>.
     /// </summary>
-    public sealed record ExecuteLargeEntry(ILargeWork Work) : Effect;
+    public sealed record ExecuteLargeWork(ILargeWork Work) : Effect;
 }
 
 /// <summary>Identifies a snapshot transfer by its epoch, its number in that epoch, and the other replica.</summary>

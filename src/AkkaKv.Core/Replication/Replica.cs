@@ -176,10 +176,10 @@ internal sealed class Replica : IReplicaView
     /// <summary>
     /// Whether committed entries remain to be applied. The host calls <see cref="Flush"/> again after the input that is queued by then.
     /// </summary>
-    public bool MustFlushAgain => !HasStopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeEntry;
+    public bool MustFlushAgain => !HasStopped && Applied < Committed && !_applier.IsPaused && !IsExecutingLargeWork;
 
-    /// <summary>Whether <see cref="Effect.ExecuteLargeEntry"/> is in progress. The host then opens no view and moves no items.</summary>
-    public bool IsExecutingLargeEntry => _applier.IsBusy;
+    /// <summary>Whether <see cref="Effect.ExecuteLargeWork"/> is in progress. The host then opens no view and moves no items.</summary>
+    public bool IsExecutingLargeWork => _applier.IsBusy;
 
     /// <summary>
     /// Whether <see cref="Stop"/> has completed. The host processes <see cref="Ready"/> once more and makes no further call.
@@ -233,13 +233,13 @@ internal sealed class Replica : IReplicaView
 
     private Eligibility Eligibility => _shutdown.HasBegun ? Eligibility.Leaving
         : DiskRoom <= DiskRoom.Short || IsDiverged || State.IsMetadataOnly ? Eligibility.Impaired
-        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeEntry ? Eligibility.Healthy
+        : _status.Last.Ready && _leader.OwnCondition == PeerCondition.Healthy && !IsExecutingLargeWork ? Eligibility.Healthy
         : Eligibility.Eligible;
 
     private FeatureLevels Levels => new(_settings.Operations.Level, State.Level);
 
     /// <summary>Whether this replica proposes expiry and eviction: it is on the leader's server, and its state can be trusted.</summary>
-    private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeEntry;
+    private bool ProposesRemovals => _acceptor.Promised.Leader == _settings.Self && !IsDiverged && !IsExecutingLargeWork;
 
     /// <summary>Processes a message. Messages from unknown ordinals are ignored. A store that has yielded ignores all (R15).</summary>
     public void Step(ReplicaId from, Message message)
@@ -317,20 +317,20 @@ internal sealed class Replica : IReplicaView
     {
         if (HasStopped) return;
         var now = _clock.Now;
-        if (!IsExecutingLargeEntry) State.SetTime(now);
+        if (!IsExecutingLargeWork) State.SetTime(now);
         AdvanceCommit();
         if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, Unloadable);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
-        if (!IsExecutingLargeEntry && State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
+        if (!IsExecutingLargeWork && State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
         if (_acceptor.Mode == StoreMode.Voter) _proven.Observe(_rosters.Newest, IsRosterCurrent, _leader.Peers, now);
         if (_status.IsDue(now) || _status.IsOutdated) _status.Publish(now);
         _claims.Send(_status.Last);
-        var compactsAt = !IsExecutingLargeEntry && (State.Compact() | StepIndexes()) ? now + CompactionPause : Instant.Never;
+        var compactsAt = !IsExecutingLargeWork && (State.Compact() | StepIndexes()) ? now + CompactionPause : Instant.Never;
         _applier.OnFlushed();
         NextWake = _shutdown.TryComplete(now) ? Instant.Never : Instant.Min(Wake(now), compactsAt);
     }
@@ -410,7 +410,7 @@ internal sealed class Replica : IReplicaView
     public void OnSnapshotInstalled(SnapshotTransfer transfer, LogPosition position, KeyValueState state)
     {
         Invariant.Holds(state.Applied == position && state.IsMetadataOnly);
-        if (IsExecutingLargeEntry)
+        if (IsExecutingLargeWork)
         {
             OnSnapshotFailed(transfer);
             return;
@@ -447,13 +447,13 @@ internal sealed class Replica : IReplicaView
     /// <summary>Records that an incoming snapshot is damaged or does not fit on the disk. The leader will order another.</summary>
     public void OnSnapshotFailed(SnapshotTransfer transfer) => _snapshots.Receiver.Finish(transfer, done: false);
 
-    /// <summary>Receives the result of <see cref="Effect.ExecuteLargeEntry"/>.</summary>
-    public void OnLargeEntryExecuted()
+    /// <summary>Receives the result of <see cref="Effect.ExecuteLargeWork"/>.</summary>
+    public void OnLargeWorkExecuted()
     {
         if (HasStopped) return;
         var before = Applied;
         _applier.CompleteLarge();
-        _watch.OnLargeEntryEnded();
+        _watch.OnLargeWorkEnded();
         if (Applied == before) return;
         OnEntryApplied();
         _clients.Reads.OnApplied(State);
@@ -604,7 +604,7 @@ internal sealed class Replica : IReplicaView
         _clients.OnHeartbeat(heartbeat);
         _leader.OnHeartbeat(heartbeat, now);
         _watch.OnHeartbeat(heartbeat);
-        if (heartbeat.Checksums is { } round && !IsExecutingLargeEntry) CompareChecksums(round, now);
+        if (heartbeat.Checksums is { } round && !IsExecutingLargeWork) CompareChecksums(round, now);
         AdvanceCommit();
         if (_settings.Reads == ReadMode.Lease && !State.IsMetadataOnly && !IsDiverged) _leases.Accept(heartbeat.Grant, now);
         var isDiskFull = DiskRoom <= DiskRoom.Short;
@@ -748,9 +748,9 @@ internal sealed class Replica : IReplicaView
     {
         if (!_applier.TryApply(Committed, _leader.Commit, _onEntryApplied)) return;
         _clients.Reads.OnApplied(State);
-        if (!IsExecutingLargeEntry) return;
+        if (!IsExecutingLargeWork) return;
         _clients.Reads.Executing = Applied.Next;
-        _watch.OnLargeEntryStarted();
+        _watch.OnLargeWorkStarted();
     }
 
     private void UpdateRosters()
@@ -797,7 +797,7 @@ internal sealed class Replica : IReplicaView
     private bool StepIndexes()
     {
         var hasMore = _applier.StepIndexes();
-        if (IsExecutingLargeEntry) _watch.OnLargeEntryStarted();
+        if (IsExecutingLargeWork) _watch.OnLargeWorkStarted();
         return hasMore;
     }
 

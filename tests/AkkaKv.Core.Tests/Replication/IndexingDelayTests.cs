@@ -32,12 +32,12 @@ public sealed class IndexingDelayTests
         Submit($"HSET h w {new string('-', 100_000)}");
         Submit(first);
         _cluster.Run(300);
-        Leader.HoldsLargeEntries = true;
+        Leader.HoldsLargeWork = true;
 
         Submit(second);
         _cluster.Run(300);
 
-        Assert.True(Leader.Replica!.IsExecutingLargeEntry);
+        Assert.True(Leader.Replica!.IsExecutingLargeWork);
         Assert.Equal(State.LastLogIndex, State.AppliedIndex);
         Assert.Equal("1", _cluster.LocalGet(0, "other"));
         Release();
@@ -53,12 +53,12 @@ public sealed class IndexingDelayTests
     {
         if (hasIndex) Submit(CreateText);
         _cluster.Run(50);
-        Leader.HoldsLargeEntries = true;
+        Leader.HoldsLargeWork = true;
 
         _cluster.Submit(0, writer => writer.Transaction([], [.. Enumerable.Range(0, writes).Select(WriteOf), Count]));
         _cluster.Run(50);
 
-        Assert.Equal(isOffThread, Leader.Replica!.IsExecutingLargeEntry);
+        Assert.Equal(isOffThread, Leader.Replica!.IsExecutingLargeWork);
 
         static string WriteOf(int key) => $"HSET k{key} w {new string('-', 2_000)}";
     }
@@ -77,18 +77,18 @@ public sealed class IndexingDelayTests
     {
         Submit(CreateText);
         _cluster.Run(50);
-        Leader.HoldsLargeEntries = true;
+        Leader.HoldsLargeWork = true;
         for (var i = 0; i < 2; i++)
         {
             _cluster.Submit(0, static writer => writer.Add("EVAL", "redis.call('SET', KEYS[1], 1)", "1", "k", new string('x', 100_000)));
             _cluster.Run(20);
         }
 
-        Leader.Replica!.OnLargeEntryExecuted();
+        Leader.Replica!.OnLargeWorkExecuted();
         Leader.Replica.Flush();
-        Assert.Equal((false, true), (Leader.Replica.IsExecutingLargeEntry, Leader.Replica.MustFlushAgain));
+        Assert.Equal((false, true), (Leader.Replica.IsExecutingLargeWork, Leader.Replica.MustFlushAgain));
         Leader.Replica.Flush();
-        Assert.True(Leader.Replica.IsExecutingLargeEntry);
+        Assert.True(Leader.Replica.IsExecutingLargeWork);
     }
 
     [Fact]
@@ -135,8 +135,8 @@ public sealed class IndexingDelayTests
 
     private void Release()
     {
-        Leader.HoldsLargeEntries = false;
-        Leader.Replica!.OnLargeEntryExecuted();
+        Leader.HoldsLargeWork = false;
+        Leader.Replica!.OnLargeWorkExecuted();
         _cluster.Run(300);
     }
 }

@@ -244,10 +244,10 @@ public sealed class LargeCommandTests
     /// <summary>Submits large commands at ordinal 1, and runs until all servers are executing the first. Returns its reply.</summary>
     private static TestReply BeginHeld(TestCluster cluster, int count = 1)
     {
-        foreach (var server in cluster.Servers) server.HoldsLargeEntries = true;
+        foreach (var server in cluster.Servers) server.HoldsLargeWork = true;
         var replies = Enumerable.Range(0, count).Select(_ => cluster.Submit(1, writer => Eval(writer, LongScript))).ToList();
         cluster.Run(200);
-        Assert.All(cluster.Servers, static server => Assert.True(server.Replica!.IsExecutingLargeEntry));
+        Assert.All(cluster.Servers, static server => Assert.True(server.Replica!.IsExecutingLargeWork));
         return replies[0];
     }
 
@@ -255,8 +255,8 @@ public sealed class LargeCommandTests
     {
         foreach (var server in cluster.Servers)
         {
-            server.HoldsLargeEntries = false;
-            server.Replica?.OnLargeEntryExecuted();
+            server.HoldsLargeWork = false;
+            server.Replica?.OnLargeWorkExecuted();
         }
 
         cluster.Run(100);

@@ -33,7 +33,7 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
     public bool HoldsLoading { get; set; }
 
     /// <summary>Whether the test, and not the server, reports that a large entry has been executed.</summary>
-    public bool HoldsLargeEntries { get; set; }
+    public bool HoldsLargeWork { get; set; }
 
     /// <summary>Whether the leader's timer always fires between a message and the flush that follows it.</summary>
     public bool TicksBeforeFlush { get; set; }
@@ -186,9 +186,9 @@ internal sealed class TestServer(TestCluster cluster, ReplicaId id, TestStorage 
             case Effect.CheckpointSnapshot checkpoint:
                 replica.OnSnapshotTaken(checkpoint.Position);
                 break;
-            case Effect.ExecuteLargeEntry large:
+            case Effect.ExecuteLargeWork large:
                 large.Work.Execute();
-                if (!HoldsLargeEntries) replica.OnLargeEntryExecuted();
+                if (!HoldsLargeWork) replica.OnLargeWorkExecuted();
                 break;
             case Effect.LoadSnapshot:
                 OnLoading?.Invoke();

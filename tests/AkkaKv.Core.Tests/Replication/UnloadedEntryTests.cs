@@ -162,11 +162,11 @@ public sealed class UnloadedEntryTests
         Assert.Same(state, replica.State);
         AssertIsUnloading(replica);
 
-        server.HoldsLargeEntries = true;
+        server.HoldsLargeWork = true;
         _cluster.Heal();
         _cluster.Run(2_000);
-        Assert.Equal((snapshot, true), (server.Storage.SnapshotPosition, replica.IsExecutingLargeEntry));
-        replica.OnLargeEntryExecuted();
+        Assert.Equal((snapshot, true), (server.Storage.SnapshotPosition, replica.IsExecutingLargeWork));
+        replica.OnLargeWorkExecuted();
         _cluster.Run(5_000);
 
         Assert.Contains(server.Notices, static notice => notice is Notice.StateRepaired);
@@ -181,10 +181,10 @@ public sealed class UnloadedEntryTests
     public void Entries_that_arrive_during_a_large_command_wait_on_disk_and_are_applied_once(int ordinal)
     {
         var (server, replica) = (_cluster.Servers[ordinal], _cluster.Servers[ordinal].Replica!);
-        server.HoldsLargeEntries = true;
+        server.HoldsLargeWork = true;
         Write("long", LongValue);
         _cluster.Run(500);
-        Assert.True(replica.IsExecutingLargeEntry);
+        Assert.True(replica.IsExecutingLargeWork);
 
         _cluster.Submit(1, static writer => writer.Add("APPEND", "long", LongValue));
         _cluster.Run(500);
@@ -192,10 +192,10 @@ public sealed class UnloadedEntryTests
         AssertIsUnloading(replica);
         Assert.Null(_cluster.LocalGet(ordinal, "count"));
 
-        replica.OnLargeEntryExecuted();
+        replica.OnLargeWorkExecuted();
         _cluster.Run(500);
-        Assert.True(replica.IsExecutingLargeEntry);
-        replica.OnLargeEntryExecuted();
+        Assert.True(replica.IsExecutingLargeWork);
+        replica.OnLargeWorkExecuted();
         _cluster.Run(5_000);
 
         Assert.Equal($"{Overwrites}", _cluster.LocalGet(ordinal, "count"));

@@ -221,7 +221,7 @@ public sealed class UploadTests
     public void Only_the_keys_of_the_command_are_unreadable_while_it_is_executed()
     {
         var cluster = TestCluster.Running();
-        cluster.Servers[2].HoldsLargeEntries = true;
+        cluster.Servers[2].HoldsLargeWork = true;
         cluster.Put(1, "long", Value);
         cluster.Run(200);
 

@@ -24,13 +24,13 @@ internal static class StagingMutants
     /// <summary>A replica loses the open uploads with each restart, as if its snapshots did not store them.</summary>
     public static void ForgetUploadsAtStart(SimulatedServer server)
     {
-        if (server.Replica is { IsExecutingLargeEntry: false, State: { WorkDone: 0 } state }) state.Uploads.Expire(Item.NoExpiry - 1);
+        if (server.Replica is { IsExecutingLargeWork: false, State: { WorkDone: 0 } state }) state.Uploads.Expire(Item.NoExpiry - 1);
     }
 
     /// <summary>A replica applies the lines of ACL LIST as rules with each restart, as if its snapshots stored those.</summary>
     public static void ReparseUsersAtStart(SimulatedServer server)
     {
-        if (server.Replica is not { IsExecutingLargeEntry: false, State: { WorkDone: 0, Users: { } users } state }) return;
+        if (server.Replica is not { IsExecutingLargeWork: false, State: { WorkDone: 0, Users: { } users } state }) return;
         UserList.ReadUntrimmed(users.ToString(), Rules.Current, out var parsed);
         state.Parts.Users.Reset(parsed);
     }

@@ -95,7 +95,7 @@ internal sealed class SearchWorkload
         ref var before = ref _before[server.Id.Ordinal];
         var isReplaced = before.Generation == server.Generation && before.State != replica.State && !replica.State.IsMetadataOnly;
         Count(SearchEvent.SnapshotInstalled, isReplaced && _listed.Count > 0);
-        before = (server.Generation, replica.State, replica.IsExecutingLargeEntry);
+        before = (server.Generation, replica.State, replica.IsExecutingLargeWork);
     }
 
     /// <summary>Records the reference state after an entry.</summary>
@@ -126,6 +126,6 @@ internal sealed class SearchWorkload
         if (server.Replica is not { State.Indexes: var indexes } replica) return;
         Count(SearchEvent.Backlog, indexes.HasBacklog);
         Count(SearchEvent.PartialBuild, indexes.Catalog.All.Any(static listed => listed.Index.Progress is > 0 and < 1));
-        Count(SearchEvent.OffThreadEntry, indexes.HasBacklog && replica.IsExecutingLargeEntry && !_before[server.Id.Ordinal].WasOffThread);
+        Count(SearchEvent.OffThreadEntry, indexes.HasBacklog && replica.IsExecutingLargeWork && !_before[server.Id.Ordinal].WasOffThread);
     }
 }

@@ -105,7 +105,7 @@ internal sealed class DeploymentChecks(SimulatedDeployment deployment)
     /// <summary>Compares a state from a snapshot with the reference once it has caught up. Later entries may hide a loss.</summary>
     private void CompareLoadedState(SimulatedShard shard, SimulatedServer server, ref (KeyValueState? State, bool IsCompared) known)
     {
-        if (server.Replica is not { IsExecutingLargeEntry: false, State: { IsMetadataOnly: false } state }) return;
+        if (server.Replica is not { IsExecutingLargeWork: false, State: { IsMetadataOnly: false } state }) return;
         if (known.State != state)
         {
             known = (state, state.RestoredIndex == LogIndex.Zero);

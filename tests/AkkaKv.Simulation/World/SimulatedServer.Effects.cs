@@ -73,8 +73,8 @@ internal sealed partial class SimulatedServer
                 }
 
                 break;
-            case Effect.ExecuteLargeEntry large:
-                ExecuteLargeEntry(large.Work, replica);
+            case Effect.ExecuteLargeWork large:
+                ExecuteLargeWork(large.Work, replica);
                 break;
             default:
                 break;
@@ -82,7 +82,7 @@ internal sealed partial class SimulatedServer
     }
 
     /// <summary>Executes the entry now and completes it later, so that reads, messages and crashes fall in between.</summary>
-    private void ExecuteLargeEntry(ILargeWork work, Replica replica)
+    private void ExecuteLargeWork(ILargeWork work, Replica replica)
     {
         work.Execute();
         _cluster.Search?.Count(SearchEvent.OffThreadStep, work is LargeIndexStep);
@@ -90,7 +90,7 @@ internal sealed partial class SimulatedServer
         var generation = Generation;
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * (_random.Chance(0.1) ? 600 : 20)), () =>
         {
-            if (generation == Generation) PostToReplica(replica.OnLargeEntryExecuted);
+            if (generation == Generation) PostToReplica(replica.OnLargeWorkExecuted);
         });
     }
 
@@ -173,7 +173,7 @@ internal sealed partial class SimulatedServer
 
     private void ConsiderSnapshot(Replica replica)
     {
-        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeEntry)
+        if (!replica.State.IsMetadataOnly && !replica.IsExecutingLargeWork)
             (_storage!.StateSnapshotBytes, _storage.StateIndex) = (replica.State.SnapshotBytes, replica.State.AppliedIndex);
         if (_storage!.IsCleanupDue && !TryRun(CleanUp)) return;
         if (replica.IsReceivingSnapshot) return;
@@ -188,7 +188,7 @@ internal sealed partial class SimulatedServer
     private void BeginSnapshot(Replica replica)
     {
         if (replica.State.IsMetadataOnly || _view is not null || _checkpoint is not null || Memory!.Mode != StoreMode.Voter) return;
-        if (replica.IsExecutingLargeEntry) return;
+        if (replica.IsExecutingLargeWork) return;
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _storage!.Log.Base.Index) return;
         _view = replica.State.OpenView();
         _snapshotAt = _view.Position.Index;

@@ -21,14 +21,14 @@ internal sealed class LogApplier(
     public LogIndex Applied => State.AppliedIndex;
 
     /// <summary>
-    /// Whether a large entry is being executed on another thread (rule R27). Until it completes, the replica's thread applies nothing and
-    /// uses the state only as other threads may.
+    /// Whether <see cref="ILargeWork"/> is being executed on another thread (rule R27). Until it completes, the replica's thread applies
+    /// nothing and uses the state only as other threads may.
     /// </summary>
     public bool IsBusy => _large is not null;
 
     public ServiceClock ServiceClock { get; } = new();
 
-    /// <summary>The time at which the last large entry was completed.</summary>
+    /// <summary>The time at which the last large work was completed.</summary>
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
     /// <summary>The end of the catch-up throttle's pause; null if there is none.</summary>
@@ -102,7 +102,7 @@ internal sealed class LogApplier(
 
     public void OnFlushed() => _isResting = false;
 
-    /// <summary>Completes the large entry, which the host has executed.</summary>
+    /// <summary>Completes the large work, which the host has executed.</summary>
     public void CompleteLarge()
     {
         var now = BusyUntil = clock.Now;
@@ -116,7 +116,7 @@ internal sealed class LogApplier(
     {
         _large = work;
         ServiceClock.Pause(clock.Now);
-        ready.Effects.Add(new Effect.ExecuteLargeEntry(_large));
+        ready.Effects.Add(new Effect.ExecuteLargeWork(_large));
     }
 
     private static KeyValueState Configure(KeyValueState state, ReplicationSettings settings)

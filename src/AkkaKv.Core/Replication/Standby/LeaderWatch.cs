@@ -13,7 +13,7 @@ internal sealed class LeaderWatch(ReplicationSettings settings, ProtocolRules ru
     /// <summary>The number of timeouts that have ended in a promise since the last heartbeat.</summary>
     private int _timeouts;
 
-    private Instant _largeEntrySince;
+    private Instant _largeWorkSince;
 
     /// <summary>Until this time a silent leader is more likely collecting the garbage of a large command than dead.</summary>
     private Instant _patientUntil = Instant.LongAgo;
@@ -49,8 +49,8 @@ internal sealed class LeaderWatch(ReplicationSettings settings, ProtocolRules ru
 
     public void OnStandDown() => _ledUntil = Instant.LongAgo;
 
-    public void OnLargeEntryStarted() => (_largeEntrySince, _patientUntil) = (clock.Now, Instant.Never);
+    public void OnLargeWorkStarted() => (_largeWorkSince, _patientUntil) = (clock.Now, Instant.Never);
 
     /// <summary>Stays patient for as long again as the entry took, because the leader's server may be slower.</summary>
-    public void OnLargeEntryEnded() => _patientUntil = clock.Now + (clock.Now - _largeEntrySince);
+    public void OnLargeWorkEnded() => _patientUntil = clock.Now + (clock.Now - _largeWorkSince);
 }

@@ -13,9 +13,11 @@ internal sealed record DocumentPath(byte[] Text, JsonPath? Json)
     private const int BaseWork = 256;
     private const int WorkPerCharacter = 16;
 
-    /// <summary>The work that it may also do for each byte of the document, likewise, and the most of that.</summary>
+    /// <summary>An open-ended path may also do this work for each byte of the document, and more for each of its own characters.</summary>
     private const int BaseByteWork = 64;
     private const int ByteWorkPerCharacter = 4;
+
+    /// <summary>The most work for each byte of the document, however long the path is.</summary>
     private const int ByteWorkMax = 1024;
 
     /// <summary>Any other path is only compared with names, which takes one element for this many of its characters.</summary>
