@@ -107,10 +107,12 @@ public sealed class IndexMaintenanceTests
     public void Script_pays_for_the_small_indexes_that_it_builds()
     {
         const string Script = "for i = 1, ARGV[1] do redis.call('FT.CREATE', i, 'SCHEMA', 'n', 'TAG') redis.call('FT.INFO', i) end";
-        var store = new SearchStore($"HSET k w {new string('x', 40_000)}");
+        var write = $"HSET k w {new string('x', 40_000)}";
+        var store = new SearchStore(write);
 
         Assert.Equal(TestLog.TooLarge, store.Log.Do("EVAL", Script, "0", "100"));
         Assert.Equal("nil", store.Log.Do("EVAL", Script, "0", "3"));
+        Assert.Equal("nil", new SearchStore(write).Do(["EVAL", Script, "0", "10"]));
     }
 
     [Fact]

@@ -66,6 +66,7 @@ public sealed class IndexingChargeTests
         store.Settle();
 
         Assert.Equal((TestLog.TooLarge, 0), (Run(store, JsonIncrements + Query), store.Log.State.Indexes.Debt.Owed));
+        Assert.DoesNotMatch("^[-(]", store.Do(["EVAL", JsonIncrements + Query, "1", "k"]));
     }
 
     [Fact]
@@ -175,6 +176,16 @@ public sealed class IndexingChargeTests
     }
 
     /// <summary>Runs a script within the ordinary limits.</summary>
+    [Fact]
+    public void Drop_that_cannot_afford_to_read_a_document_deletes_nothing()
+    {
+        var store = new SearchStore("""JSON.SET short $ {"v":[1]}""", """JSON.SET long $ {"v":[]}""");
+        for (var i = 0; i < 30; i++) store.Do(["JSON.ARRAPPEND", "long", "$.v", .. Enumerable.Repeat("0.123456789", 10_000)]);
+        Assert.Equal("OK", store.Do("FT.CREATE i ON JSON SCHEMA $.v[*] AS v NUMERIC"));
+
+        Assert.Equal((TestLog.TooLarge, 2), (store.Log.Do("FT.DROPINDEX", "i", "DD"), store.Log.State.Count));
+    }
+
     private static string Run(SearchStore store, string script) => store.Log.Do("EVAL", script, "1", "k");
 
     private static void Copy(SearchStore store, string prefix) => store.Do(

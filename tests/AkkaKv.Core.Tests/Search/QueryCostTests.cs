@@ -93,12 +93,13 @@ public sealed class QueryCostTests
     [Fact]
     public void Script_pays_for_a_long_path_in_every_document()
     {
-        const string Script = "for i = 1, 100 do redis.call('JSON.SET', i, '$', '[1]') end return redis.call('FT.SEARCH', 'i', '*')[1]";
-        static string Run(int terms) =>
-            new SearchStore($"FT.CREATE i ON JSON SCHEMA $[?({string.Join("||", Enumerable.Repeat("@==7", terms))})] AS n NUMERIC")
-                .Log.Do("EVAL", Script, "0");
+        const string Script = "for i = 1, ARGV[1] do redis.call('JSON.SET', i, '$', '[1]') end return redis.call('FT.SEARCH', 'i', '*')[1]";
+        static SearchStore Store(int terms) =>
+            new($"FT.CREATE i ON JSON SCHEMA $[?({string.Join("||", Enumerable.Repeat("@==7", terms))})] AS n NUMERIC");
 
-        Assert.Equal(("100", TestLog.TooLarge), (Run(terms: 5), Run(terms: 5000)));
+        Assert.Equal("100", Store(terms: 5).Log.Do("EVAL", Script, "0", "100"));
+        Assert.Equal(TestLog.TooLarge, Store(terms: 5000).Log.Do("EVAL", Script, "0", "100"));
+        Assert.Equal("500", Store(terms: 5).Do(["EVAL", Script, "0", "500"]));
     }
 
     [Fact]
@@ -111,11 +112,11 @@ public sealed class QueryCostTests
             end
             return 1
             """;
-        static string Run(int indexes, int queries) =>
-            new SearchStore([.. Enumerable.Range(0, 30).Select(static i => $"HSET {i} w {new string('x', 3000)}")])
-                .Log.Do("EVAL", Script, "0", $"{indexes}", $"{queries}");
+        static SearchStore Store(int keys) => new([.. Enumerable.Range(0, keys).Select(static i => $"HSET {i} w {new string('x', 3000)}")]);
+        static string Run(int indexes, int queries) => Store(keys: 30).Log.Do("EVAL", Script, "0", $"{indexes}", $"{queries}");
 
         Assert.Equal(("1", TestLog.TooLarge), (Run(indexes: 1, queries: 50), Run(indexes: 50, queries: 1)));
+        Assert.Equal("1", Store(keys: 100).Do(["EVAL", Script, "0", "1", "50"]));
     }
 
     /// <summary>Repeats a command in a script, within the ordinary limits.</summary>

@@ -78,23 +78,11 @@ internal sealed class TestLog : IResultSink
         _last = (outcome, ResultsText(results.Span));
 
     /// <summary>Applies one request of the session in an entry of its own, and returns its results.</summary>
-    public string Run(Action<OperationWriter> write)
-    {
-        var (outcome, results) = Request(Session, ++_sequence, _sequence, write);
-        if (outcome == RequestOutcome.SlotPaused && State.Shard!.IsPausing) return results;
-        if (outcome != RequestOutcome.Executed) Assert.Fail($"The request was not executed: {outcome}");
-        if (results != Deferred) return results;
-        var script = new OperationWriter();
-        write(script);
-        return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written));
-    }
+    public string Run(Action<OperationWriter> write) => Run(write, isLarge: false);
 
-    /// <summary>Like <see cref="Run"/>, but submits a command that is too large again, as its origin does.</summary>
-    public string RunEvenIfLarge(Action<OperationWriter> write) => Run(write) is var results and not TooLarge ? results : Run(writer =>
-    {
-        LargeCommand.Write(writer, LargeLimits);
-        write(writer);
-    });
+    /// <summary>Like <see cref="Run(Action{OperationWriter})"/>, but resubmits a command that is too large, as its origin does.</summary>
+    public string RunEvenIfLarge(Action<OperationWriter> write) =>
+        Run(write) is var results and not TooLarge ? results : Run(write, isLarge: true);
 
     /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
@@ -148,4 +136,19 @@ internal sealed class TestLog : IResultSink
     public byte[] ArrayOf(string key) => Assert.IsType<StringItem>(State.Peek(Bytes(key), 0, ItemAccess.View)).ValueArray;
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
+
+    private string Run(Action<OperationWriter> write, bool isLarge)
+    {
+        var (outcome, results) = Request(Session, ++_sequence, _sequence, writer =>
+        {
+            if (isLarge) LargeCommand.Write(writer, LargeLimits);
+            write(writer);
+        });
+        if (outcome == RequestOutcome.SlotPaused && State.Shard!.IsPausing) return results;
+        if (outcome != RequestOutcome.Executed) Assert.Fail($"The request was not executed: {outcome}");
+        if (results != Deferred) return results;
+        var script = new OperationWriter();
+        write(script);
+        return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written), isLarge);
+    }
 }
