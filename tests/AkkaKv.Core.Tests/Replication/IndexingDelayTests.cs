@@ -1,3 +1,4 @@
+using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Search;
@@ -40,7 +41,7 @@ public sealed class IndexingDelayTests
         Assert.True(Leader.Replica!.IsExecutingLargeWork);
         Assert.Equal(State.LastLogIndex, State.AppliedIndex);
         Assert.Equal("1", _cluster.LocalGet(0, "other"));
-        Release();
+        Release(Leader);
         Assert.All(_cluster.Servers, static server =>
             Assert.Equal(1, server.Replica!.State.Indexes.Catalog.All[0].Index.Published!.Content.Documents.Count));
     }
@@ -92,39 +93,71 @@ public sealed class IndexingDelayTests
     }
 
     [Fact]
+    public void Follower_that_fell_behind_during_an_index_step_catches_up_with_a_complete_index()
+    {
+        var follower = _cluster.Servers[2];
+        Submit($"HSET h w {new string('-', 100_000)}");
+        _cluster.Run(300);
+        follower.HoldsLargeWork = true;
+        Submit(CreateText);
+        _cluster.Run(300);
+        Assert.True(follower.Replica!.IsExecutingLargeWork);
+        Submit("HSET later w word");
+        _cluster.Run(3_000);
+        Assert.True(follower.Replica.State.AppliedIndex < State.AppliedIndex);
+
+        Release(follower);
+
+        Assert.Equal(2, follower.Replica.State.Indexes.Catalog.All[0].Index.Published!.Content.Documents.Count);
+    }
+
+    [Fact]
     public void Documents_that_expire_together_are_removed_in_short_rounds()
     {
-        var words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
-        Submit(CreateText);
-        _cluster.Latency = TimeSpan.FromMilliseconds(1);
         var expiry = $"{_cluster.Clock.UnixMilliseconds + 200}";
-        _cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, 300)], key =>
-        {
-            writer.Add("HSET", $"k{key}", "w", words);
-            writer.Add("PEXPIREAT", $"k{key}", expiry);
-        }));
+        WriteTexts(300, (writer, key) => writer.Add("PEXPIREAT", key, expiry));
 
-        var counts = new List<long>();
-        for (var i = 0; i < 1_000; i++)
-        {
-            _cluster.Run(1);
-            counts.Add(State.Count);
-        }
+        Assert.InRange(LargestRoundOfRemovals(), 10, 100);
+        Assert.Equal(0, State.Count);
+    }
 
-        Assert.Equal(0, counts[^1]);
-        Assert.InRange(counts.Zip(counts.Skip(1), static (before, after) => before - after).Max(), 10, 100);
+    [Fact]
+    public void Documents_beyond_a_lowered_limit_are_evicted_in_short_rounds()
+    {
+        WriteTexts(600, static (_, _) => { });
+        _cluster.Run(1_000);
+        var max = State.MemoryBytes / 2;
+
+        Submit($"CONFIG SET maxmemory-policy allkeys-lru maxmemory {max}");
+
+        Assert.InRange(LargestRoundOfRemovals(), 10, 100);
+        Assert.InRange(State.MemoryBytes, max / 2, max);
+    }
+
+    [Fact]
+    public void Keys_without_an_index_are_not_evicted_ahead_of_postponed_documents()
+    {
+        var (store, pacer) = (new SearchStore(CreateText, "MSET first 1 last 1"), new RemovalPacer());
+        string[] keys = ["first", .. Enumerable.Range(0, 50).Select(static key => $"k{key}"), "last"];
+        foreach (var key in keys[1..^1]) store.Do($"HSET {key} w word");
+        var evicted = keys.Select(key => (Item: store.Log.State.Find(TestLog.Bytes(key))!, Database: 0)).ToList();
+        pacer.Trim(store.Log.State, expired: [], expiredIn: 0, evicted: []);
+
+        pacer.Trim(store.Log.State, expired: [], expiredIn: 0, evicted);
+
+        Assert.Equal(keys[..17], evicted.Select(static key => TestLog.Text(key.Item.Key)));
     }
 
     [Fact]
     public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_new_documents_and_other_keys()
     {
-        var (store, pacer) = (new SearchStore(CreateText, "SET other 1"), new ExpiryPacer());
+        var (store, pacer) = (new SearchStore(CreateText, "SET other 1"), new RemovalPacer());
         string[] keys = [.. Enumerable.Range(0, 300).Select(static key => $"k{key}"), "other"];
         foreach (var key in keys[..^1]) store.Do($"HSET {key} w word");
         int Round(int _)
         {
             var items = keys.Select(key => store.Log.State.Find(TestLog.Bytes(key))!).ToList();
-            pacer.Trim(items, store.Log.State.TableOf(0)!, store.Log.State.Indexes);
+            pacer.Trim(store.Log.State, items, expiredIn: 0, evicted: []);
             return items.Count;
         }
 
@@ -133,10 +166,36 @@ public sealed class IndexingDelayTests
 
     private void Submit(string line) => _cluster.Submit(0, writer => writer.Add(SearchStore.Split(line)));
 
-    private void Release()
+    private void WriteTexts(int count, Action<OperationWriter, string> afterEach)
     {
-        Leader.HoldsLargeWork = false;
-        Leader.Replica!.OnLargeWorkExecuted();
+        var words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
+        Submit(CreateText);
+        _cluster.Latency = TimeSpan.FromMilliseconds(1);
+        _cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, count)], key =>
+        {
+            writer.Add("HSET", $"k{key}", "w", words);
+            afterEach(writer, $"k{key}");
+        }));
+    }
+
+    /// <summary>Runs for a second, and returns the most keys that disappeared in one step.</summary>
+    private long LargestRoundOfRemovals()
+    {
+        var largest = 0L;
+        for (var i = 0; i < 1_000; i++)
+        {
+            var before = State.Count;
+            _cluster.Run(1);
+            largest = Math.Max(largest, before - State.Count);
+        }
+
+        return largest;
+    }
+
+    private void Release(TestServer server)
+    {
+        server.HoldsLargeWork = false;
+        server.Replica!.OnLargeWorkExecuted();
         _cluster.Run(300);
     }
 }

@@ -12,7 +12,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
 {
     private const int AnnouncementsMax = 64;
 
-    private readonly ExpiryPacer _pacer = new();
+    private readonly RemovalPacer _pacer = new();
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
 
@@ -32,10 +32,11 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         _expired.Clear();
         _evicted.Clear();
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
-        if (state.TableOf(expiredIn) is { } table) _pacer.Trim(_expired, table, state.Indexes);
-        foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
+
         // A log that is being replayed contains the evictions for its own writes.
         if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
+        if (state.Indexes.Catalog.All.Count > 0) _pacer.Trim(state, _expired, expiredIn, _evicted);
+        foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
         foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         if (state.Indexes.Catalog.All.Count > 0) Announce(state.Indexes);

@@ -34,6 +34,9 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
     /// <summary>Returns the indexes that have a prefix of a key. The list is valid until the next call.</summary>
     public List<LiveIndex> IndexesOf(ReadOnlySpan<byte> key) => _indexes.Find(key);
 
+    /// <summary>Returns true if an index has the type of an item, and a prefix of its key.</summary>
+    public bool IsIndexed(Item item) => IndexesOf(item.Key).Exists(index => index.Definition.KeyType == item.Type);
+
     public void OnEditing(CollectionItem item)
     {
         if (IsDocument(item) && IndexesOf(item.Key).Count > 0) maintainer.Ledger.LargeWrites.Preserve(table, item);
