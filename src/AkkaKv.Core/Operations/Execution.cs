@@ -20,13 +20,12 @@ internal ref struct Execution
     /// <summary>The work and memory that the command has used, and may still use.</summary>
     public CommandBudget Budget;
 
-    private readonly ReadContext _read;
-
     /// <summary>Null if nothing listens to keyspace events, which is the usual case.</summary>
     private readonly ChangeNotifier? _notifier;
 
     /// <summary>The seed of a command that a script calls.</summary>
     private readonly long? _scriptSeed;
+    private ReadContext _read;
     private Operation? _operation;
 
     /// <summary>Creates the execution for the commands of one request in the log.</summary>
@@ -115,7 +114,7 @@ internal ref struct Execution
     public readonly long ExpiryTime => IsInLog ? Log.ExpiryTime : 0;
 
     /// <summary>A non-negative seed for <see cref="CommandFlags.Nondeterministic"/> commands; the same on all replicas.</summary>
-    public readonly long RandomSeed => _scriptSeed ?? (IsInLog ? Log.RandomSeed(Reply.Length) : _read.Inputs.RandomSeed);
+    public readonly long RandomSeed => _scriptSeed ?? (IsInLog ? Log.RandomSeed(Reply.Length) : _read.SeedAt(Reply.Length));
 
     /// <summary>The user whose permissions limit a command that <see cref="Operation.NeedsCaller"/>; null for no limit.</summary>
     public User? Caller { get; set; }
@@ -155,6 +154,13 @@ internal ref struct Execution
         _operation = frame.Operation;
         Event = null;
         SelectDatabase(frame.Database);
+    }
+
+    /// <summary>Switches to the next command of a read outside the log, which has its own context. The budget continues.</summary>
+    public void Enter(in OperationFrame frame, scoped in ReadContext read)
+    {
+        _read = read;
+        Enter(frame);
     }
 
     /// <summary>Switches to the next command and gives it a number in the entry. Commands that a script calls have none.</summary>

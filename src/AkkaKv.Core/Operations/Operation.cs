@@ -180,17 +180,14 @@ internal abstract class Operation : CommandSpec
         var begin = reply.Length;
         var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
         Run(ref x);
-        if (!x.Budget.IsExceeded) return true;
-        reply.Truncate(begin);
-        reply.Error(x.Budget.ExceededLimit);
-        return false;
+        return x.Budget.TryEndRead(begin);
     }
 
     private static long WorkOfRead(in Execution x) =>
         x.IsDeferred || x.Budget.IsExceeded ? ReadSet.InlineWorkMax + 1 : x.Budget.Work - x.Reply.Length;
 
     /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
-    private bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
+    internal bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
 
     /// <summary>The most arguments of an ordinary command that writes a collection.</summary>
     private protected virtual int ArgumentsMax => Limits.CollectionArgumentsMax;

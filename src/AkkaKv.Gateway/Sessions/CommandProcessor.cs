@@ -446,9 +446,9 @@ internal sealed class CommandProcessor : IDisposable
             : null;
 
     private ProcessorStep WaitForIndex() =>
-        !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, Requests.Arguments[1], _loop.Now) is { } until
+        !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, _reads.AwaitedIndex, _loop.Now) is { } until
             ? Waits.WaitFor(WaitReason.Index, until)
-            : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, Requests.Arguments[1]));
+            : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, _reads.AwaitedIndex));
 
     /// <summary>This server's own part of the query may need the permit that the client holds.</summary>
     private ProcessorStep AskShards()

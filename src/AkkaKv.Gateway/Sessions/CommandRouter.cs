@@ -54,7 +54,7 @@ internal static class CommandRouter
 
         if (client.HasAny(RoutingFlags.InTransaction))
         {
-            // A transaction reads the live state, which is unlikely to stay unchanged for as long as a large one takes.
+            // The live state is unlikely to stay unchanged for as long as a large transaction takes.
             var isRead = client.HasAny(RoutingFlags.TransactionOnlyReads) && !client.HasAny(RoutingFlags.Large);
             if (command == CommandTable.Exec)
                 return new(RouteKind.Exec, isRead ? tier : ExecutionTier.Log);

@@ -103,7 +103,7 @@ internal sealed class CurrentCommand(
             flags |= RoutingFlags.InTransaction | (transaction.OnlyReads ? RoutingFlags.TransactionOnlyReads : 0);
             if (command == CommandTable.Exec && transaction.Count > ReadSet.InlineKeysMax)
                 flags |= RoutingFlags.Slow;
-            if (reads.IsLarge || transaction.Count > Limits.CommandsPerRequestMax)
+            if ((reads.IsLarge && !transaction.CanBePinned) || transaction.Count > Limits.CommandsPerRequestMax)
                 flags |= RoutingFlags.Large;
         }
 

@@ -4,6 +4,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
@@ -58,7 +59,10 @@ internal sealed class ReadExecutor : IDisposable
     private bool _isInline;
 
     /// <summary>The items of a read that continues on the thread pool.</summary>
-    private ReadSet? _pinned;
+    private IPinnedRead? _pinned;
+
+    /// <summary>The index for which a transaction waits.</summary>
+    private byte[]? _awaitedIndex;
 
     /// <summary>Null unless the current command is an aggregation.</summary>
     private CursorHandover? _handover;
@@ -98,6 +102,9 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Null unless the current command has had the outcome <see cref="ReadOutcome.NeedsShards"/>.</summary>
     public ShardedQuery? Sharded { get; private set; }
 
+    /// <summary>The name of the index, after the outcome <see cref="ReadOutcome.IndexBehind"/>.</summary>
+    public ReadOnlySpan<byte> AwaitedIndex => _kind == RouteKind.Exec ? _awaitedIndex : _requests.Arguments[1];
+
     public bool IsKeyRead => _kind == RouteKind.KeyRead;
 
     /// <summary>What the replica must be up to date with for <see cref="OnReplica"/>.</summary>
@@ -110,7 +117,7 @@ internal sealed class ReadExecutor : IDisposable
 
     private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
 
-    private ReadEnvironment Environment => Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
+    private ReadEnvironment Environment => _kind == RouteKind.Exec || Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
         : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = Operation is FtAggregate ? _handover ??= new() : null }
         : BasicEnvironment;
 
@@ -149,7 +156,10 @@ internal sealed class ReadExecutor : IDisposable
         var environment = IsLarge ? LargeEnvironment() : Environment;
         using (pinned)
         {
-            if (Operation.TryReadPinned(_requests.Arguments, pinned, _context.Replies, environment) || IsLarge)
+            var isWithinLimits = pinned is PinnedTransaction transaction
+                ? transaction.TryRead(_context.Replies, environment)
+                : Operation.TryReadPinned(_requests.Arguments, (ReadSet)pinned, _context.Replies, environment);
+            if (isWithinLimits || IsLarge)
                 return Outcome = ReadOutcome.Done;
         }
 
@@ -222,7 +232,7 @@ internal sealed class ReadExecutor : IDisposable
     public void EndCommand()
     {
         Sharded?.Dispose();
-        (Keys, IsResolved, IsLarge, _handover, Sharded) = (default, false, false, null, null);
+        (Keys, IsResolved, IsLarge, _handover, _awaitedIndex, Sharded) = (default, false, false, null, null, null);
         Unpin();
         ReleasePermit();
     }
@@ -239,7 +249,7 @@ internal sealed class ReadExecutor : IDisposable
                 return ReadChangeLog();
             case RouteKind.Exec:
                 Outcome = ReadOutcome.Done;
-                return TryReadStore() || Outcome == ReadOutcome.Escalate ? Outcome : ReadOutcome.NeedsReplica;
+                return OutcomeIf(TryReadStore() || (Outcome == ReadOutcome.Escalate && _pinned is null));
         }
 
         var operation = Operation;
@@ -263,7 +273,12 @@ internal sealed class ReadExecutor : IDisposable
         }
 
         // Only the replica's thread can open the point-in-time view for a command that iterates over all keys.
-        var isValid = IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore();
+        return OutcomeIf(IsKeyRead ? TryReadKey() : !operation.Is(CommandFlags.IteratesKeys) && TryReadStore());
+    }
+
+    /// <summary>Returns the outcome of an attempt under the lease if it is valid. Otherwise it discards what the attempt pinned.</summary>
+    private ReadOutcome OutcomeIf(bool isValid)
+    {
         if (isValid)
             return Outcome;
         Unpin();
@@ -305,19 +320,28 @@ internal sealed class ReadExecutor : IDisposable
         }
     }
 
+    /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned may use the ordinary budget off the loop.</summary>
     private void ReadTransaction(KeyValueState state)
     {
-        var environment = _isInline ? FullEnvironment.Inline : FullEnvironment;
-        if (_context.Client.Transaction!.Read(state, _context.Replies, environment) is not { } work)
+        var (transaction, environment) = (_context.Client.Transaction!, FullEnvironment);
+        var isQuick = _isInline || transaction.CanBePinned;
+        if (transaction.Read(state, _context.Replies, isQuick ? environment.Inline : environment) is not { } work)
         {
             Outcome = ReadOutcome.SlotPaused;
             return;
         }
 
         // A transaction that exceeds its budget has no reply.
-        IsLarge = !_isInline && _context.ReplyBytes == 0;
-        if (IsLarge || (_isInline && !ReadSet.FitsInlineBudget(work, _context.ReplyBytes)))
-            Escalate(null);
+        if (isQuick ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0)
+            return;
+        IsLarge |= !isQuick;
+        var pins = transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax);
+        var pinned = pins ? transaction.Pin(state, environment.Now) : null;
+        Escalate(pinned);
+        if (pinned?.AwaitedIndex is null)
+            return;
+        (Outcome, _awaitedIndex) = (ReadOutcome.IndexBehind, pinned.AwaitedIndex);
+        Unpin();
     }
 
     /// <summary>Returns false if the shard does not serve the slot. The reply is then a redirect, or the read must wait.</summary>
@@ -382,7 +406,7 @@ internal sealed class ReadExecutor : IDisposable
         return isDone;
     }
 
-    private void Escalate(ReadSet? pinned)
+    private void Escalate(IPinnedRead? pinned)
     {
         _context.DiscardReply();
         (Outcome, _pinned) = (ReadOutcome.Escalate, pinned);

@@ -88,7 +88,7 @@ internal enum RoutingFlags
     /// <summary>The command has exceeded the budget of an inline read.</summary>
     Escalated = 1 << 8,
 
-    /// <summary>The command has exceeded the budget of an ordinary read, or is certain to.</summary>
+    /// <summary>The transaction has exceeded the budget of an ordinary read, or is certain to, and cannot be pinned.</summary>
     Large = 1 << 9,
 
     /// <summary>The command changes the users, functions, scripts or indexes, and the store is a shard.</summary>

@@ -60,6 +60,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>True if no write and no local command is queued, so EXEC can be served by one consistent read.</summary>
     public bool OnlyReads { get; private set; } = true;
 
+    /// <summary>The sum of <see cref="PinnedTransaction.LookupsOf"/> of the queued reads; null if one of them cannot be pinned.</summary>
+    public long? Lookups { get; private set; } = 0;
+
+    /// <summary>True if <see cref="Pin"/> may be called, provided that the transaction <see cref="OnlyReads"/>.</summary>
+    public bool CanBePinned => Lookups <= PinnedTransaction.LookupsMax;
+
     /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="ClientPause.IsWrite"/>.</summary>
     public bool Writes { get; private set; }
 
@@ -145,6 +151,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             HasScripts |= operation is ScriptOperation;
             _needsCaller |= operation.NeedsCaller;
             OnlyReads &= operation.IsReadOnly(arguments);
+            Lookups += OnlyReads ? PinnedTransaction.LookupsOf(operation, arguments) : null;
             Writes |= ClientPause.IsWrite(operation, arguments);
             _flags |= operation.Flags;
             return;
@@ -273,6 +280,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         using var readSet = ReadSet.Of(transaction.Operation, transaction.Arguments, state);
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
+
+    /// <summary>Pins a transaction for which <see cref="Read"/> has just exceeded its budget, after checking the watched keys.</summary>
+    public PinnedTransaction Pin(KeyValueState state, long now) => new(_commands.Written.ToArray(), state, now);
 
     /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>
     private bool HasLostShardChannel => _slot is { } slot && gateway.View.State.Shard?.Owns(slot) == false

@@ -67,6 +67,48 @@ public sealed class SearchCommandTests : IDisposable
         Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Transaction_with_long_queries_stays_out_of_the_log_and_keeps_its_instant(bool hasLease)
+    {
+        const string Query = "FT.SEARCH own @n:[0,inf] SORTBY n LIMIT 0 1";
+        Fill();
+        Do(_client, "SET plain old");
+        _fixture.Replica.HasLease = hasLease;
+        var submissions = 0;
+        _client.BeforeSlowWork = () =>
+        {
+            using var writer = new ProcessorClient(_fixture.Context);
+            Do(writer, "HSET own:0 n 99999", "SET plain new", "DEL own:1", "FT.DROPINDEX all");
+            submissions = _fixture.Replica.Submissions.Count;
+        };
+
+        var reply = Do(
+            _client, "MULTI", Query, "HGET own:0 n", "MGET plain absent", "LRANGE plain x y", "FT.SEARCH alias * LIMIT 0 0", Query, "EXEC");
+
+        const string Result = "[5000, own:0, [n, 0]]";
+        Assert.Equal($"[{Result}, 0, [old, nil], -ERR value is not an integer or out of range, [5000], {Result}]", reply);
+        Assert.Equal((1, submissions), (_client.ThreadPoolSteps, _fixture.Replica.Submissions.Count));
+        Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
+    }
+
+    [Fact]
+    public void Transaction_waits_for_a_build_like_a_query()
+    {
+        Fill();
+        _fixture.Replica.BuildsIndexes = false;
+        Do(_client, "FT.CREATE late SCHEMA n NUMERIC");
+        var start = _client.Now;
+
+        var reply = Do(_client, "MULTI", "FT.SEARCH own *", "FT.SEARCH late *", "EXEC");
+
+        Assert.StartsWith("-LOADING the index 'late'", reply, StringComparison.Ordinal);
+        Assert.InRange(_client.Now - start, 30_000, 90_000);
+        Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
+        Assert.Equal("PONG", Do(_client, "PING"));
+    }
+
     [Fact]
     public void Query_waits_for_a_build_for_a_limited_time()
     {

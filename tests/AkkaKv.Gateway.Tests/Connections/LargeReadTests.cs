@@ -42,26 +42,29 @@ public sealed class LargeReadTests : GatewayTestBase
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log(bool hasLease)
+    [InlineData(true, "STRLEN k", false)]
+    [InlineData(false, "STRLEN k", false)]
+    [InlineData(true, "DBSIZE", true)]
+    [InlineData(false, "DBSIZE", true)]
+    public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log_unless_it_names_its_keys(bool hasLease, string last, bool isLogged)
     {
         var client = Fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
         Fixture.Replica.HasLease = hasLease;
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
-        Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.Select(static item => item.Bytes.Length));
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70)]);
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40), $"{last} => QUEUED"]);
+        Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.SkipLast(1).Select(static item => item.Bytes.Length));
+        Assert.Equal(isLogged, Fixture.Replica.Submissions.Count > 1);
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70), $"{last} => QUEUED"]);
         Assert.Equal("-" + LargeCommandBudget.MemoryError, client.Do("EXEC"));
     }
 
     [Fact]
-    public void A_transaction_beyond_the_limit_is_refused_below_level_3()
+    public void A_logged_transaction_beyond_the_limit_is_refused_below_level_3()
     {
         using var fixture = new GatewayFixture(level: FeatureLevel.V2);
         var client = fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40), "DBSIZE => QUEUED"]);
         Assert.StartsWith("-ERR the transaction asks for more", client.Do("EXEC"), StringComparison.Ordinal);
     }
 
@@ -127,6 +130,19 @@ public sealed class LargeReadTests : GatewayTestBase
         var client = ConnectWithTexts(fixture);
         Assert.Contains(setting, client.Do("LCS", "long", "long"), StringComparison.Ordinal);
         Assert.Equal("12000", client.Do("STRLEN", "long"));
+    }
+
+    [Fact]
+    public void The_commands_of_a_transaction_share_one_limit()
+    {
+        var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(100)), 1 << 30);
+        using var fixture = new GatewayFixture(settings => settings with { LargeReadLimits = limits });
+        var client = ConnectWithTexts(fixture);
+
+        client.Run("MULTI => OK", "LCS long long LEN => QUEUED", "EXEC => [12000]");
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("LCS long long LEN => QUEUED", 3)]);
+
+        Assert.Equal("-" + LargeCommandBudget.TimeError, client.Do("EXEC"));
     }
 
     /// <summary>Comparing the long text with itself just exceeds the ordinary budget.</summary>

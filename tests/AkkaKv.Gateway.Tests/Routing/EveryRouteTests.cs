@@ -16,6 +16,9 @@ public sealed class EveryRouteTests
     /// <summary>A write that changes nothing. It makes what follows in a pipeline or transaction go through the log.</summary>
     private static readonly string[] Write = ["DEL", "no such key"];
 
+    /// <summary>A read that exceeds the inline budget without any data, so that its transaction is pinned.</summary>
+    private static readonly string[] LongRead = ["FT.SEARCH", "no such index", new('x', ReadSet.InlineBytesMax / 8)];
+
     /// <summary>The commands whose replies are random, or describe the server or the connection. Only their types are compared.</summary>
     private static readonly HashSet<string> Varying =
     [
@@ -35,11 +38,12 @@ public sealed class EveryRouteTests
         InReadOnlyScript = 1 << 4,
         AsRestrictedUser = 1 << 5,
         WithoutLease = 1 << 6,
+        AfterLongRead = 1 << 7,
     }
 
     public static TheoryData<Sent, bool> Routes { get; } = AtBothSizes(
         Sent.Pipelined, Sent.AfterWrite, Sent.WithoutLease, Sent.AsRestrictedUser,
-        Sent.InMulti, Sent.InMulti | Sent.AfterWrite, Sent.InMulti | Sent.WithoutLease,
+        Sent.InMulti, Sent.InMulti | Sent.AfterWrite, Sent.InMulti | Sent.WithoutLease, Sent.InMulti | Sent.AfterLongRead,
         Sent.InScript, Sent.InReadOnlyScript, Sent.InScript | Sent.InMulti | Sent.AsRestrictedUser);
 
     [Fact]
@@ -65,6 +69,33 @@ public sealed class EveryRouteTests
 
         static IEnumerable<string> OnThreadPool(List<RouteScenario> scenarios) =>
             from scenario in scenarios from step in scenario.Steps where step.UsedThreadPool select step.Request[0];
+    }
+
+    [Fact]
+    public void Long_read_takes_its_transaction_to_the_thread_pool()
+    {
+        using var fixture = new GatewayFixture();
+        using var client = new ProcessorClient(fixture.Context);
+
+        client.Execute(["MULTI"], LongRead, ["EXEC"]);
+
+        Assert.Equal((1, 0), (client.ThreadPoolSteps, fixture.Replica.Submissions.Count));
+    }
+
+    [Theory]
+    [InlineData(Sent.InMulti)]
+    [InlineData(Sent.AfterLongRead)]
+    [InlineData(Sent.AfterWrite)]
+    public void Equal_commands_of_a_transaction_make_their_own_random_choices(Sent route)
+    {
+        using var fixture = new GatewayFixture();
+        using var client = new ProcessorClient(fixture.Context);
+        client.Execute(["SADD", "set", .. Enumerable.Range(0, 1000).Select(static member => $"{member}")]);
+        string[] first = route switch { Sent.AfterLongRead => LongRead, Sent.AfterWrite => Write, _ => ["SCARD", "set"] };
+
+        var reply = client.Execute([["MULTI"], first, .. Enumerable.Repeat<string[]>(["SRANDMEMBER", "set"], 30), ["EXEC"]])[^1];
+
+        Assert.InRange(reply.Items.Skip(1).Select(static member => member.Text).Distinct().Count(), 20, 30);
     }
 
     [Theory]
@@ -112,7 +143,7 @@ public sealed class EveryRouteTests
                 request = [route.HasFlag(Sent.InScript) ? "EVAL" : "EVAL_RO", "return redis.pcall(unpack(ARGV))", "0", .. request];
         }
 
-        string[][] before = route.HasFlag(Sent.AfterWrite) ? [Write] : [];
+        string[][] before = route.HasFlag(Sent.AfterWrite) ? [Write] : route.HasFlag(Sent.AfterLongRead) ? [LongRead] : [];
         if (!route.HasFlag(Sent.InMulti) || command.Is(CommandFlags.NoMulti | CommandFlags.Immediate))
             return client.Execute([.. before, request])[before.Length..];
 

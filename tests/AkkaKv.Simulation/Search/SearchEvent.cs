@@ -25,6 +25,9 @@ internal enum SearchEvent
 
     QueryInTransaction,
 
+    /// <summary>A read-only transaction outside the log returned documents.</summary>
+    QueryInPinnedTransaction,
+
     /// <summary>A query in the log was refused, because the build was too long for it.</summary>
     QueryInLogRefused,
 

@@ -2,6 +2,7 @@ using System.Text;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.State;
 using AkkaKv.Resp;
 using AkkaKv.Simulation.Checks;
@@ -11,7 +12,8 @@ namespace AkkaKv.Simulation.Search;
 
 /// <summary>
 /// A client that queries outside the log, as the gateway does. It opens the index under the lease or on the replica's thread, starts over
-/// if the index is behind, and often computes the reply only after later entries have been applied.
+/// if the index is behind, and often computes the reply only after later entries have been applied. Every third query is sent twice, in a
+/// read-only transaction.
 /// </summary>
 internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload workload, Prng random)
     : SearchClient(cluster, random), IClientReadSink
@@ -21,6 +23,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     private SearchQuery _query = null!;
     private LogIndex _fresh;
     private int _attempts;
+    private int _queries;
 
     private IndexRead Search => (IndexRead)TestCommands.Find(_query.Command[0]);
 
@@ -34,14 +37,22 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     {
         _query = new SearchQuery(Random);
         (_fresh, _attempts) = (History.LastChange, 0);
+        _queries++;
         Read();
     }
 
-    private ReadSet Open(KeyValueState state) => ReadSet.Of(Search, RandomCommands.ArgumentsOf(_query.Command), state);
+    private IPinnedRead Open(KeyValueState state)
+    {
+        if (_queries % 3 != 0) return ReadSet.Of(Search, RandomCommands.ArgumentsOf(_query.Command), state);
+        var commands = new OperationWriter();
+        commands.Add(_query.Command);
+        commands.Add(_query.Command);
+        return new PinnedTransaction(commands.Written.ToArray(), state, now: 0);
+    }
 
     private void Read()
     {
-        var (replica, opened) = (Server.Replica!, (ReadSet?)null);
+        var (replica, opened) = (Server.Replica!, (IPinnedRead?)null);
         if (replica.Reads.TryRead(this, (state, _) => opened = Open(state)))
         {
             Continue(opened!, replica.State);
@@ -52,11 +63,11 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         Server.PostToReplica(() => replica.Read(new ClientRead(ReadScope.WholeStore, default, this)));
     }
 
-    private void Continue(ReadSet opened, KeyValueState state)
+    private void Continue(IPinnedRead opened, KeyValueState state)
     {
         var index = state.AppliedIndex;
         if (index < _fresh) throw new SafetyViolationException($"stale query at {index}, {_fresh} was visible when it began: {_query}");
-        if (Search.MustWaitFor(opened.Index!))
+        if (opened is PinnedTransaction { AwaitedIndex: not null } || (opened is ReadSet alone && Search.MustWaitFor(alone.Index!)))
         {
             opened.Dispose();
             workload.Count(SearchEvent.QueryWaited);
@@ -75,18 +86,38 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         Later(Random.Chance(0.5) ? 0 : 80 * Random.NextDouble(), () => Finish(opened, state, index));
     }
 
-    private void Finish(ReadSet opened, KeyValueState state, LogIndex index)
+    private void Finish(IPinnedRead opened, KeyValueState state, LogIndex index)
     {
-        using var reply = new ReplyWriter();
         var environment = new ReadEnvironment(int.MaxValue) { Graphs = workload.Graphs.Of(Server) };
-        var field = _query.IsNearest ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
-        var graph = field is null ? null : environment.Graphs.Find(field)?.Version;
-        workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
-        using (opened) Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
-        var hasDocuments = History.Check(_query, Parse(reply), index) > 0;
+        var hasDocuments = false;
+        using (opened)
+        {
+            var replies = opened is PinnedTransaction transaction ? Run(transaction, environment) : [Run((ReadSet)opened, environment)];
+            foreach (var reply in replies) hasDocuments |= History.Check(_query, reply, index) > 0;
+        }
+
+        workload.Count(SearchEvent.QueryInPinnedTransaction, hasDocuments && opened is PinnedTransaction);
         workload.Count(SearchEvent.QueryOutsideLog, hasDocuments);
         workload.Count(SearchEvent.QueryOvertaken, hasDocuments && History.ChangesBetween(index, state.AppliedIndex));
         End(hasResult: true);
+    }
+
+    private RespValue Run(ReadSet opened, in ReadEnvironment environment)
+    {
+        using var reply = new ReplyWriter();
+        var field = _query.IsNearest ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
+        var graph = field is null ? null : environment.Graphs!.Find(field)?.Version;
+        workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
+        Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);
+        return Parse(reply);
+    }
+
+    private static IReadOnlyList<RespValue> Run(PinnedTransaction transaction, in ReadEnvironment environment)
+    {
+        using var reply = new ReplyWriter();
+        transaction.TryRead(reply, environment);
+        var replies = Parse(reply);
+        return replies.Items.Count == 2 ? replies.Items : throw new SafetyViolationException($"a transaction of two queries got {replies}");
     }
 
     /// <summary>Continues the request after a time, unless its server has died by then.</summary>

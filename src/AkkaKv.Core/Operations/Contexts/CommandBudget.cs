@@ -54,10 +54,6 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
     public readonly bool IsExceeded => WouldExceed(0);
 
-    /// <summary>The error for a read outside the log that is over its budget.</summary>
-    public readonly string ExceededLimit =>
-        _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd) ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError;
-
     private readonly bool HasLargeCommands => log is null || log.Rules.HasLargeCommands;
 
     private readonly LargeCommandLimits? LargeLimits => Large?.Limits ?? _readLimits;
@@ -69,6 +65,17 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         _isInlineRead = inputs.WorkBytesMax < long.MaxValue;
         _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
         _readWorkEnd = Math.Min(inputs.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
+    }
+
+    /// <summary>Ends a read outside the log. Returns false if it exceeded a limit; an error that names it replaces the reply.</summary>
+    /// <param name="replyStart">The offset at which the read's reply begins.</param>
+    public readonly bool TryEndRead(int replyStart)
+    {
+        if (!IsExceeded) return true;
+        var lacksMemory = _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd);
+        reply.Truncate(replyStart);
+        reply.Error(lacksMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
+        return false;
     }
 
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>

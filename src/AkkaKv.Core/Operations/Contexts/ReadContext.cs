@@ -41,6 +41,9 @@ internal readonly struct ReadContext
         return new(inputs with { Reads = Inputs.Reads, Graphs = Inputs.Graphs }, State) { CountsAsAccess = CountsAsAccess };
     }
 
+    /// <summary>Returns the seed of the command whose reply begins at an offset, so that those of a transaction differ.</summary>
+    public long SeedAt(int replyOffset) => new DeterministicRandom(Inputs.RandomSeed ^ replyOffset).NextBelow(long.MaxValue);
+
     /// <summary>Returns the item of a key, or null if the key is absent.</summary>
     /// <param name="inner">The current command of a script or transaction; otherwise null.</param>
     public Item? Find(RequestArguments arguments, ReadOnlySpan<byte> key, int database, Operation? inner, bool needsElements)

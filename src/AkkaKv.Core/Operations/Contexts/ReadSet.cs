@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Operations;
 /// The items that a read needs, looked up at one instant. The lookup is fast; a slow read then runs on any thread, while the data continues
 /// to change.
 /// </summary>
-internal sealed class ReadSet : IDisposable
+internal sealed class ReadSet : IPinnedRead
 {
     /// <summary>The most keys that an inline read may name.</summary>
     public const int InlineKeysMax = 64;
@@ -42,14 +42,15 @@ internal sealed class ReadSet : IDisposable
 
     private ReadSet(PartCollector parts) => (Parts, IsSlow) = (parts, true);
 
-    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database)
+    private ReadSet(
+        Operation operation, RequestArguments arguments, KeyValueState state, int database, BlockHold? hold, IndexSnapshot? index)
     {
-        Database = database;
+        (Database, _hold) = (database, hold);
         _keys = operation.Keys;
-        IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
+        IsInline = hold is null && !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
         if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
-        if (operation is IndexRead) (Index, IsSlow) = (IndexSnapshot.Open(state, arguments[1]), true);
-        if (_keys.IsWholeStore || _keys.IsIncomplete || operation.Is(CommandFlags.Composed))
+        if (operation is IndexRead) (Index, IsSlow) = (index ?? IndexSnapshot.Open(state, arguments[1]), true);
+        if (!NamesItsKeys(operation))
         {
             State = state;
             return;
@@ -72,7 +73,6 @@ internal sealed class ReadSet : IDisposable
     /// <summary>True if the read must run immediately, because its items are not pinned and may change.</summary>
     public bool IsInline { get; private set; }
 
-    /// <summary>True if the read is so slow that only a few of its kind should run at the same time.</summary>
     public bool IsSlow { get; }
 
     internal int Database { get; }
@@ -94,13 +94,21 @@ internal sealed class ReadSet : IDisposable
 
     /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
     public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0) =>
-        new(operation, arguments, state, database);
+        new(operation, arguments, state, database, hold: null, index: null);
+
+    /// <summary>Looks up and pins the keys of a valid command. Its transaction owns the hold and the index, and disposes them.</summary>
+    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, BlockHold hold, IndexSnapshot? index) =>
+        new(command.Operation, command.Arguments, state, command.Database, hold, index);
 
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
     public static ReadSet Of(Operation operation, Item item, int database) => new(operation, item, database);
 
     /// <param name="parts">Must be complete.</param>
     public static ReadSet Of(PartCollector parts) => new(parts);
+
+    /// <summary>Returns true if the arguments of a read name all the keys that it may access.</summary>
+    public static bool NamesItsKeys(Operation operation) =>
+        operation.Keys is { IsWholeStore: false, IsIncomplete: false } && !operation.Is(CommandFlags.Composed);
 
     /// <summary>Returns true if a valid single-key read is expected to be fast enough to run inline.</summary>
     public static bool CanRunInline(Operation operation, RequestArguments arguments, Item? item)

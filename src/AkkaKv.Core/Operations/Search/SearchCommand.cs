@@ -76,11 +76,11 @@ internal abstract class IndexRead(int code, string line, string summary, Command
     {
         if (x.IsInLog && x.Log.IsStaged) return "ERR an index cannot be read during a restore or an import";
 
-        // A script or transaction has no snapshot of its own.
+        // A script, or a transaction that is not pinned, has no snapshot of its own.
         using var own = x.IsInLog ? OpenInLog(ref x, x[1], budget) : x.Read.Index is null ? IndexSnapshot.Open(x.Read.State!, x[1]) : null;
         var index = own ?? x.Read.Index!;
 
-        // It cannot wait either, so it continues in the log.
+        // It cannot wait either, so it gives up, and is pinned or continues in the log.
         if (!x.IsInLog && own is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
         if (budget.IsExhausted) return null;
         if (index.Listed is not { Index.Definition: var definition }) return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1]);

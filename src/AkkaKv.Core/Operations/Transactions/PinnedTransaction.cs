@@ -1,0 +1,94 @@
+using System.Text;
+using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Operations.Transactions;
+
+/// <summary>
+/// The keys and indexes that the commands of a read-only transaction name, looked up at one instant (rule R21). The commands then run on
+/// any thread and for any time, without delaying a write.
+/// </summary>
+internal sealed class PinnedTransaction : IPinnedRead
+{
+    /// <summary>Looking up this many keys takes about as long as an ordinary command may. It may happen on the replica's thread.</summary>
+    public const int LookupsMax = Limits.KeyArgumentsMax;
+
+    private readonly byte[] _commands;
+    private readonly long _now;
+    private readonly BlockHold _hold;
+
+    /// <summary>One for each command; null for one with invalid arguments.</summary>
+    private readonly List<ReadSet?> _readSets = [];
+
+    /// <summary>By the names that the commands use. Queries share a snapshot, because each one collects the replaced documents.</summary>
+    private readonly Dictionary<string, IndexSnapshot> _indexes = [];
+
+    /// <summary>Looks up the keys. The caller ensures that the state may be read now.</summary>
+    /// <param name="commands">Encoded reads, each of which has a number of <see cref="LookupsOf"/>.</param>
+    /// <param name="now">The current time in Unix milliseconds.</param>
+    public PinnedTransaction(byte[] commands, KeyValueState state, long now)
+    {
+        (_commands, _now, _hold) = (commands, now, state.HoldRecords());
+        var reader = new OperationReader();
+        for (ReadOnlySpan<byte> rest = commands; reader.TryRead(ref rest, out var command);)
+            _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? Pin(command, state) : null);
+    }
+
+    public bool IsSlow { get; private set; }
+
+    /// <summary>The name of an index for which a query must wait; null if the transaction can run.</summary>
+    public byte[]? AwaitedIndex { get; private set; }
+
+    /// <summary>Returns the number of lookups that pinning a read takes; null if what it reads is not known in advance.</summary>
+    public static int? LookupsOf(Operation operation, RequestArguments arguments) =>
+        operation is IndexRead ? 1
+        : ReadSet.NamesItsKeys(operation) ? Math.Max(1, operation.Keys.LastIn(arguments) - operation.Keys.FirstIn(arguments) + 1)
+        : null;
+
+    /// <summary>Executes the commands within the limits of one read. Returns false, with an error as the reply, beyond them.</summary>
+    public bool TryRead(ReplyWriter reply, in ReadEnvironment environment)
+    {
+        var (inputs, begin, reader) = (environment with { Now = _now }, reply.Length, new OperationReader());
+        var x = new Execution(new ReadContext(inputs, item: null), default, reply);
+        ReadOnlySpan<byte> rest = _commands;
+        reply.Array(_readSets.Count);
+        for (var i = 0; !x.Budget.IsExceeded && reader.TryRead(ref rest, out var command); i++)
+        {
+            var operation = command.Operation;
+            if (_readSets[i] is not { } readSet)
+            {
+                reply.Error(operation.CheckAt(Rules.Current, command.Arguments)!);
+                continue;
+            }
+
+            x.Enter(command, new ReadContext(inputs, readSet) { CountsAsAccess = operation.CountsAsAccessIn(inputs) });
+            operation.Run(ref x);
+        }
+
+        return x.Budget.TryEndRead(begin);
+    }
+
+    public void Dispose()
+    {
+        _hold.Dispose();
+        foreach (var index in _indexes.Values) index.Dispose();
+    }
+
+    private ReadSet Pin(in OperationFrame command, KeyValueState state)
+    {
+        var readSet = ReadSet.InTransaction(command, state, _hold, command.Operation is IndexRead read ? Open(read, command, state) : null);
+        IsSlow |= readSet.IsSlow || command.Operation.IsExpensiveRead(command.Arguments);
+        return readSet;
+    }
+
+    private IndexSnapshot Open(IndexRead read, in OperationFrame command, KeyValueState state)
+    {
+        var name = command.Arguments[1];
+        var key = Encoding.Latin1.GetString(name);
+        if (!_indexes.TryGetValue(key, out var index)) _indexes[key] = index = IndexSnapshot.Open(state, name);
+        if (read.MustWaitFor(index)) AwaitedIndex ??= name.ToArray();
+        return index;
+    }
+}
