@@ -320,7 +320,7 @@ internal sealed class ReadExecutor : IDisposable
         }
     }
 
-    /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned may use the ordinary budget off the loop.</summary>
+    /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
     private void ReadTransaction(KeyValueState state)
     {
         var (transaction, environment) = (_context.Client.Transaction!, FullEnvironment);
