@@ -108,6 +108,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>Returns true if a read may take 100 ms or more because of its arguments, however small the data is.</summary>
     public virtual bool IsExpensiveRead(RequestArguments arguments) => Is(CommandFlags.IteratesKeys);
 
+    /// <summary>True for a read of a search index or a search for vectors. A read-only transaction with one is pinned (rule R21).</summary>
+    public virtual bool IsQuery => false;
+
     /// <summary>
     /// True if a read counts as an access to its keys for eviction. Commands that inspect keys and not their contents do not.
     /// </summary>

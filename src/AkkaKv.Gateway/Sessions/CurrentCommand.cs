@@ -63,10 +63,11 @@ internal sealed class CurrentCommand(
         var command = requests.Command!;
         context.CountCommand();
         reads.NotifyMisses();
-        if (command is LocalCommand ? context.IsLocalReplyTooLarge : context.IsReplyTooLarge)
+        var isLocal = command is LocalCommand && command != CommandTable.Exec;
+        if (isLocal ? context.IsLocalReplyTooLarge : context.IsReplyTooLarge)
         {
             context.DiscardReply();
-            context.Replies.Error(command is LocalCommand ? StatusErrors.LocalReplyTooLarge : StatusErrors.ReplyTooLarge);
+            context.Replies.Error(isLocal ? StatusErrors.LocalReplyTooLarge : StatusErrors.ReplyTooLarge);
         }
 
         recorder.CountReply(command, context.Reply, isRejected, reads.Keys);

@@ -38,6 +38,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>The union of the flags of the queued data commands.</summary>
     private CommandFlags _flags;
     private bool _needsCaller;
+    private bool _hasQueries;
     private bool _hasMessages;
     private bool _changesSubscriptions;
 
@@ -64,7 +65,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     public long? Lookups { get; private set; } = 0;
 
     /// <summary>True if <see cref="Pin"/> may be called, provided that the transaction <see cref="OnlyReads"/>.</summary>
-    public bool CanBePinned => Lookups <= PinnedTransaction.LookupsMax;
+    public bool CanBePinned => _hasQueries && Lookups <= PinnedTransaction.LookupsMax && _commands.Length <= PinnedTransaction.BytesMax;
 
     /// <summary>True if CLIENT PAUSE WRITE delays EXEC; see <see cref="ClientPause.IsWrite"/>.</summary>
     public bool Writes { get; private set; }
@@ -150,6 +151,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             _commands.Write(operation, arguments, gateway.Settings.ValueBytesMax, _database);
             HasScripts |= operation is ScriptOperation;
             _needsCaller |= operation.NeedsCaller;
+            _hasQueries |= operation.IsQuery;
             OnlyReads &= operation.IsReadOnly(arguments);
             Lookups += OnlyReads ? PinnedTransaction.LookupsOf(operation, arguments) : null;
             Writes |= ClientPause.IsWrite(operation, arguments);

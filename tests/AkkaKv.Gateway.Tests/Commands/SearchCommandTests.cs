@@ -93,6 +93,24 @@ public sealed class SearchCommandTests : IDisposable
         Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
     }
 
+    /// <summary>So many records are held instead of copied.</summary>
+    [Fact]
+    public void Transaction_with_a_query_keeps_many_values_as_they_were()
+    {
+        var (keys, value) = (Enumerable.Range(0, 30).Select(static key => $"k{key}").ToList(), new string('o', 50_000));
+        Do(_client, keys.Select(key => $"SET {key} {value}"));
+        _client.BeforeSlowWork = () =>
+        {
+            using var writer = new ProcessorClient(_fixture.Context);
+            Do(writer, [.. keys.Select(static key => $"SETRANGE {key} 0 n"), .. keys.Select(static key => $"DEL {key}")]);
+            Do(writer, keys.Select(static key => $"SET other{key} {new string('x', 50_000)}"));
+        };
+
+        var reply = Do(_client, ["MULTI", "FT.SEARCH own *", .. keys.Select(static key => $"GET {key}"), "EXEC"]);
+
+        Assert.Equal($"[[0], {string.Join(", ", keys.Select(_ => value))}]", reply);
+    }
+
     [Fact]
     public void Transaction_waits_for_a_build_like_a_query()
     {

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Connections;
 
@@ -42,29 +43,58 @@ public sealed class LargeReadTests : GatewayTestBase
     }
 
     [Theory]
-    [InlineData(true, "STRLEN k", false)]
-    [InlineData(false, "STRLEN k", false)]
-    [InlineData(true, "DBSIZE", true)]
-    [InlineData(false, "DBSIZE", true)]
-    public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log_unless_it_names_its_keys(bool hasLease, string last, bool isLogged)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_transaction_beyond_the_ordinary_budget_runs_in_the_log(bool hasLease)
     {
         var client = Fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
         Fixture.Replica.HasLease = hasLease;
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40), $"{last} => QUEUED"]);
-        Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.SkipLast(1).Select(static item => item.Bytes.Length));
-        Assert.Equal(isLogged, Fixture.Replica.Submissions.Count > 1);
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70), $"{last} => QUEUED"]);
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
+        Assert.Equal(Enumerable.Repeat(1_000_000, 40), client.Request("EXEC").Items.Select(static item => item.Bytes.Length));
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 70)]);
         Assert.Equal("-" + LargeCommandBudget.MemoryError, client.Do("EXEC"));
     }
 
+    [Theory]
+    [InlineData(true, "STRLEN k", false)]
+    [InlineData(false, "STRLEN k", false)]
+    [InlineData(true, "DBSIZE", true)]
+    public void A_large_transaction_with_a_query_stays_out_of_the_log_if_it_names_its_keys(bool hasLease, string last, bool isLogged)
+    {
+        using var fixture = new GatewayFixture(static settings => settings.WithCommandMemory(128 * 1024 * 1024));
+        using var client = new ProcessorClient(fixture.Context);
+        client.Execute(["SET", "k", new string('v', 1_000_000)]);
+        fixture.Replica.HasLease = hasLease;
+        string[][] reads = [.. Enumerable.Repeat<string[]>(["GET", "k"], isLogged ? 40 : 80)];
+
+        var reply = client.Execute([["MULTI"], .. reads, ["VSIM", "none", "ELE", "e"], last.Split(' '), ["EXEC"]])[^1];
+
+        Assert.Equal(reads.Select(static _ => 1_000_000), reply.Items.SkipLast(2).Select(static item => item.Bytes.Length));
+        Assert.Equal(isLogged, fixture.Replica.Submissions.Count > 1);
+    }
+
     [Fact]
-    public void A_logged_transaction_beyond_the_limit_is_refused_below_level_3()
+    public void The_commands_of_a_pinned_transaction_share_one_limit()
+    {
+        var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(100)), 1 << 30);
+        using var fixture = new GatewayFixture(settings => settings with { LargeReadLimits = limits });
+        var client = ConnectWithTexts(fixture);
+
+        client.Run("MULTI => OK", "VSIM none ELE e => QUEUED", "LCS long long LEN => QUEUED", "EXEC => [[], 12000]");
+        client.Run(["MULTI => OK", "VSIM none ELE e => QUEUED", .. Enumerable.Repeat("LCS long long LEN => QUEUED", 3)]);
+
+        Assert.Equal("-" + LargeCommandBudget.TimeError, client.Do("EXEC"));
+        Assert.Single(fixture.Replica.Submissions);
+    }
+
+    [Fact]
+    public void A_transaction_beyond_the_limit_is_refused_below_level_3()
     {
         using var fixture = new GatewayFixture(level: FeatureLevel.V2);
         var client = fixture.Connect();
         client.Do("SET", "k", new string('v', 1_000_000));
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40), "DBSIZE => QUEUED"]);
+        client.Run(["MULTI => OK", .. Enumerable.Repeat("GET k => QUEUED", 40)]);
         Assert.StartsWith("-ERR the transaction asks for more", client.Do("EXEC"), StringComparison.Ordinal);
     }
 
@@ -130,19 +160,6 @@ public sealed class LargeReadTests : GatewayTestBase
         var client = ConnectWithTexts(fixture);
         Assert.Contains(setting, client.Do("LCS", "long", "long"), StringComparison.Ordinal);
         Assert.Equal("12000", client.Do("STRLEN", "long"));
-    }
-
-    [Fact]
-    public void The_commands_of_a_transaction_share_one_limit()
-    {
-        var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(100)), 1 << 30);
-        using var fixture = new GatewayFixture(settings => settings with { LargeReadLimits = limits });
-        var client = ConnectWithTexts(fixture);
-
-        client.Run("MULTI => OK", "LCS long long LEN => QUEUED", "EXEC => [12000]");
-        client.Run(["MULTI => OK", .. Enumerable.Repeat("LCS long long LEN => QUEUED", 3)]);
-
-        Assert.Equal("-" + LargeCommandBudget.TimeError, client.Do("EXEC"));
     }
 
     /// <summary>Comparing the long text with itself just exceeds the ordinary budget.</summary>

@@ -42,12 +42,11 @@ internal sealed class ReadSet : IPinnedRead
 
     private ReadSet(PartCollector parts) => (Parts, IsSlow) = (parts, true);
 
-    private ReadSet(
-        Operation operation, RequestArguments arguments, KeyValueState state, int database, BlockHold? hold, IndexSnapshot? index)
+    private ReadSet(Operation operation, RequestArguments arguments, KeyValueState state, int database, IndexSnapshot? index)
     {
-        (Database, _hold) = (database, hold);
+        Database = database;
         _keys = operation.Keys;
-        IsInline = hold is null && !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
+        IsInline = !operation.Is(CommandFlags.Slow | CommandFlags.IteratesKeys);
         if (operation.Is(CommandFlags.IteratesKeys)) View = state.OpenView(database);
         if (operation is IndexRead) (Index, IsSlow) = (index ?? IndexSnapshot.Open(state, arguments[1]), true);
         if (!NamesItsKeys(operation))
@@ -67,7 +66,7 @@ internal sealed class ReadSet : IPinnedRead
         }
 
         IsSlow = bytes >= SlowBytesMin;
-        if (!IsInline || _items.Length > InlineKeysMax || bytes > InlineBytesMax) Pin();
+        IsInline &= _items.Length <= InlineKeysMax && bytes <= InlineBytesMax;
     }
 
     /// <summary>True if the read must run immediately, because its items are not pinned and may change.</summary>
@@ -93,12 +92,24 @@ internal sealed class ReadSet : IPinnedRead
     internal KeyValueState? State { get; }
 
     /// <summary>Looks up the keys of a valid request. The caller ensures that the state may be read now.</summary>
-    public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0) =>
-        new(operation, arguments, state, database, hold: null, index: null);
+    public static ReadSet Of(Operation operation, RequestArguments arguments, KeyValueState state, int database = 0)
+    {
+        var readSet = new ReadSet(operation, arguments, state, database, index: null);
+        if (!readSet.IsInline) readSet.Pin();
+        return readSet;
+    }
 
-    /// <summary>Looks up and pins the keys of a valid command. Its transaction owns the hold and the index, and disposes them.</summary>
-    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, BlockHold hold, IndexSnapshot? index) =>
-        new(command.Operation, command.Arguments, state, command.Database, hold, index);
+    /// <summary>Looks up the keys of a valid command. Its transaction owns the index, and must call <see cref="PinAll"/>.</summary>
+    public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IndexSnapshot? index) =>
+        new(command.Operation, command.Arguments, state, command.Database, index);
+
+    /// <summary>Pins the items of several reads. Returns the hold that they share, which the caller disposes, or null.</summary>
+    public static BlockHold? PinAll(IReadOnlyCollection<ReadSet> readSets, KeyValueState state)
+    {
+        var hold = readSets.Sum(static readSet => readSet.CountRecordBytes()) > CopiedBytesMax ? state.HoldRecords() : null;
+        foreach (var readSet in readSets) readSet.PinItems(isHeld: hold is not null);
+        return hold;
+    }
 
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
     public static ReadSet Of(Operation operation, Item item, int database) => new(operation, item, database);
@@ -128,13 +139,23 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Pins the items, so that the read can continue on another thread.</summary>
     public void Pin()
     {
+        if (CountRecordBytes() > CopiedBytesMax) _hold ??= _source!.HoldRecords();
+        PinItems(isHeld: _hold is not null);
+    }
+
+    private long CountRecordBytes()
+    {
+        var bytes = 0L;
+        foreach (var item in _items) bytes += (item as RecordItem)?.MemoryBytes ?? 0;
+        return bytes;
+    }
+
+    private void PinItems(bool isHeld)
+    {
         IsInline = false;
-        var recordBytes = 0L;
-        foreach (var item in _items) recordBytes += (item as RecordItem)?.MemoryBytes ?? 0;
-        if (recordBytes > CopiedBytesMax) _hold ??= _source!.HoldRecords();
         for (var i = 0; i < _items.Length; i++)
         {
-            if (_hold is not null && _items[i] is RecordItem record) record.Stamp = default;
+            if (isHeld && _items[i] is RecordItem record) record.Stamp = default;
             else _items[i] = _items[i]?.Pin();
         }
     }

@@ -61,6 +61,8 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
 internal abstract class IndexRead(int code, string line, string summary, CommandFlags flags = CommandFlags.None)
     : SearchCommand(code, line, summary, CommandFlags.ReadOnly | flags, KeySpec.WholeStore)
 {
+    public sealed override bool IsQuery => true;
+
     /// <summary>Returns the error for an index that is being built.</summary>
     /// <param name="code">Clients repeat a request after LOADING, which a script that has already written must not invite.</param>
     public static string BuildingError(ReadOnlySpan<byte> name, string code = "ERR") =>

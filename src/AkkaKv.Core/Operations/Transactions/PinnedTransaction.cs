@@ -8,16 +8,19 @@ namespace AkkaKv.Core.Operations.Transactions;
 
 /// <summary>
 /// The keys and indexes that the commands of a read-only transaction name, looked up at one instant (rule R21). The commands then run on
-/// any thread and for any time, without delaying a write.
+/// any thread and for any time, without delaying a write. Pinning takes longer than a simple read, so it serves only queries.
 /// </summary>
 internal sealed class PinnedTransaction : IPinnedRead
 {
     /// <summary>Looking up this many keys takes about as long as an ordinary command may. It may happen on the replica's thread.</summary>
     public const int LookupsMax = Limits.KeyArgumentsMax;
 
+    /// <summary>The same holds for decoding commands of this many bytes.</summary>
+    public const int BytesMax = Limits.TransactionWorkBytesMax;
+
     private readonly byte[] _commands;
     private readonly long _now;
-    private readonly BlockHold _hold;
+    private readonly BlockHold? _hold;
 
     /// <summary>One for each command; null for one with invalid arguments.</summary>
     private readonly List<ReadSet?> _readSets = [];
@@ -30,10 +33,11 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <param name="now">The current time in Unix milliseconds.</param>
     public PinnedTransaction(byte[] commands, KeyValueState state, long now)
     {
-        (_commands, _now, _hold) = (commands, now, state.HoldRecords());
+        (_commands, _now) = (commands, now);
         var reader = new OperationReader();
-        for (ReadOnlySpan<byte> rest = commands; reader.TryRead(ref rest, out var command);)
-            _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? Pin(command, state) : null);
+        for (ReadOnlySpan<byte> rest = commands; AwaitedIndex is null && reader.TryRead(ref rest, out var command);)
+            _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? LookUp(command, state) : null);
+        if (AwaitedIndex is null) _hold = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
     }
 
     public bool IsSlow { get; private set; }
@@ -72,13 +76,13 @@ internal sealed class PinnedTransaction : IPinnedRead
 
     public void Dispose()
     {
-        _hold.Dispose();
+        _hold?.Dispose();
         foreach (var index in _indexes.Values) index.Dispose();
     }
 
-    private ReadSet Pin(in OperationFrame command, KeyValueState state)
+    private ReadSet LookUp(in OperationFrame command, KeyValueState state)
     {
-        var readSet = ReadSet.InTransaction(command, state, _hold, command.Operation is IndexRead read ? Open(read, command, state) : null);
+        var readSet = ReadSet.InTransaction(command, state, command.Operation is IndexRead read ? Open(read, command, state) : null);
         IsSlow |= readSet.IsSlow || command.Operation.IsExpensiveRead(command.Arguments);
         return readSet;
     }
@@ -88,7 +92,7 @@ internal sealed class PinnedTransaction : IPinnedRead
         var name = command.Arguments[1];
         var key = Encoding.Latin1.GetString(name);
         if (!_indexes.TryGetValue(key, out var index)) _indexes[key] = index = IndexSnapshot.Open(state, name);
-        if (read.MustWaitFor(index)) AwaitedIndex ??= name.ToArray();
+        if (read.MustWaitFor(index)) AwaitedIndex = name.ToArray();
         return index;
     }
 }

@@ -14,6 +14,8 @@ internal sealed class VSim() : VectorSetRead(
 {
     private const string SyntaxError = "ERR syntax error in VSIM command";
 
+    public override bool IsQuery => true;
+
     protected override string? Run(ref Execution x, VectorSetValue set, WorkBudget budget)
     {
         if (set.IsEmpty)
@@ -126,6 +128,8 @@ internal sealed class VSim() : VectorSetRead(
 internal sealed class VLinks() : VectorSetRead(
     682, "VLINKS key element [WITHSCORES]", "Returns the nearest neighbours of an element of a vector set.", CommandFlags.ReadOnly)
 {
+    public override bool IsQuery => true;
+
     protected override string? Check(RequestArguments arguments) =>
         arguments.Count == 3 || (arguments.Count == 4 && arguments.Is(3, "WITHSCORES"u8)) ? null : Errors.WrongNumberOfArguments(Name);
 

@@ -75,7 +75,10 @@ internal sealed class BlockReclaimer(ReuseRules rules)
     {
         lock (_gate)
         {
-            for (; _holds.Count > 0 && _holds[0].Hold.IsClosed; _holds.RemoveAt(0)) Free(_holds[0].Blocks);
+            // Very many short reads may have ended behind a long one, so they are removed together.
+            var closed = 0;
+            while (closed < _holds.Count && _holds[closed].Hold.IsClosed) Free(_holds[closed++].Blocks);
+            _holds.RemoveRange(0, closed);
             _hasHolds = _holds.Count > 0;
             if (_holds.Count == 0) return;
             _holds[^1].Blocks.AddRange(_retired.Where(static block => block.IsHeld));
