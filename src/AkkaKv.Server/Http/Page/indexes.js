@@ -3,7 +3,7 @@
 
 const INDEXES_SHOWN = 50;
 const DOCUMENTS_SHOWN = 20;
-const VALUE_BYTES_SHOWN = 300;
+const CHARACTERS_SHOWN = 300;
 
 const mapOf = list => Object.fromEntries(pairs(list));
 
@@ -46,15 +46,21 @@ async function pollIndexes() {
   setTimeout(pollIndexes, 5000);
 }
 
+// Each value is decoded by itself and before it is cut, so that a vector does not turn the text beside it into hex.
+function documentRow({ id, score, extra_attributes: fields }) {
+  const cut = text => text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN).toWellFormed()}...` : text;
+  const lines = pairs(fields).map(([name, value]) => `${toDisplayText(name)}: ${cut(toDisplayText(`${value ?? 'none'}`))}`);
+  return row(toDisplayText(id), `score ${Number(score).toPrecision(3)}`, lines.join('\n'));
+}
+
 async function describeQuery(index, query) {
   const [reply] = await ask(['FT.SEARCH', index, query, 'WITHSCORES', 'LIMIT', '0', `${DOCUMENTS_SHOWN}`, 'DIALECT', '2']);
   if (reply.error) throw new Error(reply.error);
   const { total_results: total, results } = mapOf(reply);
-  const cut = value => value?.length > VALUE_BYTES_SHOWN ? `${value.slice(0, VALUE_BYTES_SHOWN)}...` : value;
-  const rows = results.map(mapOf).map(({ id, score, extra_attributes: fields }) =>
-    [id, `score ${Number(score).toPrecision(3)}`, pairs(fields).map(([name, value]) => `${name}: ${cut(value)}`).join('\n')]);
-  const first = total > rows.length ? `; the first ${rows.length} are shown` : '';
-  return [note(`${count(total)} document${total === 1 ? '' : 's'}${first}`), tableOf(rows)];
+  const table = make('table');
+  table.createTBody().append(...results.map(mapOf).map(documentRow));
+  const first = total > results.length ? `; the first ${results.length} are shown` : '';
+  return [note(`${count(total)} document${total === 1 ? '' : 's'}${first}`), table];
 }
 
 // Each query gets a panel of its own, so that a late reply cannot replace the result of another.
