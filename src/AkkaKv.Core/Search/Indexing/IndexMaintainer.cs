@@ -15,6 +15,9 @@ internal sealed class IndexMaintainer
     /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
     private const int ReserveDivisor = 16;
 
+    /// <summary>A build gets as much work as the backlogs before it, up to this many times <see cref="IndexPace.EntryWork"/>.</summary>
+    private const int BuildShareMax = 16;
+
     /// <summary>Indexing this much text takes up to 100 ms.</summary>
     private const int BulkEntryBytes = 64 * 1024;
 
@@ -68,7 +71,7 @@ internal sealed class IndexMaintainer
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
-    /// <summary>Counts the entries that have ended with a backlog.</summary>
+    /// <summary>Counts the entries whose backlog took more than <see cref="IndexPace.EntryWork"/>.</summary>
     public long LaggingEntries { get; private set; }
 
     /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
@@ -119,10 +122,13 @@ internal sealed class IndexMaintainer
     {
         Refresh();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
-        Advance(work, mayBuild && _unbuilt.Count > 0 && IsTableSmall, _isOffThread);
-        if (!HasBacklog) return;
-        LaggingEntries++;
-        if (_isOffThread) _pacer.OnWaitExceeded();
+        var spent = WorkOffBacklogs(work, _isOffThread);
+
+        // A large table is built in steps. While writes keep the indexes busy there are few of those, so the entries take a share.
+        var idleWork = _unbuilt.Count > 0 && IsTableSmall ? Pace.EntryWork - spent : 0;
+        Build(mayBuild ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
+        if (HasBacklog || spent > Pace.EntryWork) LaggingEntries++;
+        if (HasBacklog && _isOffThread) _pacer.OnWaitExceeded();
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
@@ -130,7 +136,8 @@ internal sealed class IndexMaintainer
     public bool Step(bool mayBuild, bool isOffThread = false)
     {
         Refresh();
-        return Advance(Pace.StepWork, mayBuild, isOffThread);
+        var spent = WorkOffBacklogs(Pace.StepWork, isOffThread);
+        return Build(mayBuild ? Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent) : 0) || spent > 0;
     }
 
     /// <summary>
@@ -202,11 +209,11 @@ internal sealed class IndexMaintainer
         return true;
     }
 
-    /// <summary>Works off backlogs, continues builds, and publishes what is current. Returns false if there was nothing to do.</summary>
-    private bool Advance(long workMax, bool mayBuild, bool isOffThread)
+    /// <summary>Works off backlogs, and publishes what is current. Returns the work done.</summary>
+    private long WorkOffBacklogs(long workMax, bool isOffThread)
     {
         Reading.IsBlocking = false;
-        if (_changed.Count == 0 && _unbuilt.Count == 0) return false;
+        if (_changed.Count == 0 && _unbuilt.Count == 0) return 0;
         Reading.Work = isOffThread ? DocumentValues.WorkMax : Pace.ReadingWork;
         var work = workMax;
         foreach (var index in _changed)
@@ -218,23 +225,27 @@ internal sealed class IndexMaintainer
 
         _changed.RemoveAll(static index => !index.IsScheduled);
         if (_changed.Count == 0) _pacer.OnBacklogEnded();
+        return workMax - work;
+    }
 
-        // Writes wait for backlogs only, however many small indexes are new.
-        var (hasWorked, lacksMemory) = (work < workMax, false);
-        work = workMax = Math.Min(work, Math.Max(Pace.EntryWork, Pace.StepWork));
+    /// <summary>Continues the builds that have room, and publishes what is current. Returns false if it did no work.</summary>
+    private bool Build(long workMax)
+    {
+        if (_unbuilt.Count == 0 && !_lacksMemory) return false;
+        var (work, lacksMemory) = (workMax, false);
         foreach (var (_, index, buildingSince) in _unbuilt)
         {
             var room = Math.Min(Room.All - (Room.All / ReserveDivisor), buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
             var fits = _memoryBytes <= room || index.Table.Count == 0;
             lacksMemory |= !fits;
-            if (mayBuild && fits && work > 0) Work(index, ref work, builds: true);
+            if (fits && work > 0) Work(index, ref work, builds: true);
             NoteBacklog(index);
             index.Publish(Rules);
         }
 
         _unbuilt.RemoveAll(static listed => listed.Index.IsBuilt);
         _lacksMemory = lacksMemory;
-        return hasWorked || work < workMax;
+        return work < workMax;
     }
 
     /// <summary>Works off a backlog in slices, and discards the index as soon as it lacks room.</summary>
