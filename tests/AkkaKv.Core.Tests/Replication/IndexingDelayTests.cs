@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Search;
@@ -14,6 +15,7 @@ public sealed class IndexingDelayTests
     private const string Count = "FT.SEARCH i * LIMIT 0 0";
 
     private static readonly string Text = new(' ', 2_000);
+    private static readonly string Words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
 
     private readonly TestCluster _cluster = TestCluster.Running();
 
@@ -134,46 +136,90 @@ public sealed class IndexingDelayTests
         Assert.InRange(State.MemoryBytes, max / 2, max);
     }
 
-    [Fact]
-    public void Keys_without_an_index_are_not_evicted_ahead_of_postponed_documents()
+    [Theory]
+    [InlineData(0, 17)]
+    [InlineData(10, 7)]
+    [InlineData(20, 0)]
+    public void No_key_is_evicted_ahead_of_a_postponed_document(int expiredCount, int evictedCount)
     {
-        var (store, pacer) = (new SearchStore(CreateText, "MSET first 1 last 1"), new RemovalPacer());
-        string[] keys = ["first", .. Enumerable.Range(0, 50).Select(static key => $"k{key}"), "last"];
-        foreach (var key in keys[1..^1]) store.Do($"HSET {key} w word");
-        var evicted = keys.Select(key => (Item: store.Log.State.Find(TestLog.Bytes(key))!, Database: 0)).ToList();
-        pacer.Trim(store.Log.State, expired: [], expiredIn: 0, evicted: []);
+        var store = new SearchStore([CreateText, "MSET first 1 last 1", .. Documents(50)]);
+        string[] keys = ["first", .. Enumerable.Range(20, 30).Select(static key => $"k{key}"), "last"];
+        var expired = Enumerable.Range(0, expiredCount).Select(key => Find(store, $"k{key}")).ToList();
+        var evicted = keys.Select(key => (Item: Find(store, key), Database: 0)).ToList();
 
-        pacer.Trim(store.Log.State, expired: [], expiredIn: 0, evicted);
+        new RemovalPacer(store.Log.State.Indexes).Trim(store.Log.State, expired, expiredIn: 0, evicted);
 
-        Assert.Equal(keys[..17], evicted.Select(static key => TestLog.Text(key.Item.Key)));
+        Assert.Equal(keys[..evictedCount], evicted.Select(static key => TestLog.Text(key.Item.Key)));
     }
 
     [Fact]
     public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_new_documents_and_other_keys()
     {
-        var (store, pacer) = (new SearchStore(CreateText, "SET other 1"), new RemovalPacer());
-        string[] keys = [.. Enumerable.Range(0, 300).Select(static key => $"k{key}"), "other"];
-        foreach (var key in keys[..^1]) store.Do($"HSET {key} w word");
+        var store = new SearchStore(CreateText, "SET other 1");
+        var pacer = new RemovalPacer(store.Log.State.Indexes);
+        foreach (var write in Documents(300)) store.Do(write);
         int Round(int _)
         {
-            var items = keys.Select(key => store.Log.State.Find(TestLog.Bytes(key))!).ToList();
+            List<Item> items = [.. Enumerable.Range(0, 300).Select(key => Find(store, $"k{key}")), Find(store, "other")];
             pacer.Trim(store.Log.State, items, expiredIn: 0, evicted: []);
+
+            // Writes that add nothing allow no further removals.
+            foreach (var write in Documents(100)) store.Do(write);
             return items.Count;
         }
 
         Assert.Equal([301, 17, 33, 65], Enumerable.Range(0, 4).Select(Round));
     }
 
+    [Fact]
+    public void Short_write_does_not_wait_for_all_the_eviction_that_a_large_value_causes()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { EvictionLagBytes = 100_000 });
+        var state = cluster.Servers[0].Replica!.State;
+        cluster.Submit(0, static writer => writer.Add(SearchStore.Split(CreateText)));
+        cluster.Submit(0, static writer => Array.ForEach([.. Enumerable.Range(0, 600)], key => writer.Add("HSET", $"k{key}", "w", Words)));
+        cluster.Run(1_000);
+        cluster.Latency = TimeSpan.FromMilliseconds(1);
+        var max = state.MemoryBytes;
+        cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", $"{max}"));
+        cluster.Run(100);
+        var large = cluster.Submit(0, writer => writer.Add("SETRANGE", "large", $"{max / 2}", "x"));
+        while (large.Status is null) cluster.Run(1);
+
+        var small = cluster.Submit(0, static writer => writer.Add("SET", "small", "1"));
+        while (small.Status is null) cluster.Run(1);
+
+        Assert.Equal(ReplyStatus.Committed, small.Status);
+        Assert.InRange(state.MemoryBytes, max * 5 / 4, 2 * max);
+    }
+
+    [Fact]
+    public void Build_finishes_while_every_entry_keeps_another_index_busy()
+    {
+        var store = new SearchStore("FT.CREATE busy PREFIX 1 b SCHEMA w TEXT");
+        for (var key = 0; key < 100; key++) store.Do(["HSET", $"k{key}", "w", Words]);
+        store.Do("FT.CREATE i PREFIX 1 k SCHEMA w TEXT");
+        var index = store.Log.State.Indexes.Catalog.Find("i"u8)!.Index;
+        Assert.False(index.IsBuilt);
+
+        for (var key = 0; key < 1_000 && !index.IsBuilt; key++) store.Do(["HSET", $"b{key}", "w", Words]);
+
+        Assert.True(index.IsBuilt);
+    }
+
+    private static IEnumerable<string> Documents(int count) => Enumerable.Range(0, count).Select(static key => $"HSET k{key} w word");
+
+    private static Item Find(SearchStore store, string key) => store.Log.State.Find(TestLog.Bytes(key))!;
+
     private void Submit(string line) => _cluster.Submit(0, writer => writer.Add(SearchStore.Split(line)));
 
     private void WriteTexts(int count, Action<OperationWriter, string> afterEach)
     {
-        var words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
         Submit(CreateText);
         _cluster.Latency = TimeSpan.FromMilliseconds(1);
         _cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, count)], key =>
         {
-            writer.Add("HSET", $"k{key}", "w", words);
+            writer.Add("HSET", $"k{key}", "w", Words);
             afterEach(writer, $"k{key}");
         }));
     }

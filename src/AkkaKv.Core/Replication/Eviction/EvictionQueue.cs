@@ -8,7 +8,8 @@ namespace AkkaKv.Core.Replication;
 /// <param name="Max">The memory limit.</param>
 /// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
 /// <param name="Evicted">See <see cref="State.KeyValueState.EvictedBytes"/>.</param>
-internal readonly record struct EvictionBacklog(long Max, long Bytes, long Evicted);
+/// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
+internal readonly record struct EvictionBacklog(long Max, long Bytes, long Evicted, bool IsPaced);
 
 /// <summary>
 /// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
@@ -31,6 +32,11 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// falls by half of what is evicted. Writes thus continue at half the speed of eviction, instead of waiting for its end.
     /// </summary>
     private long _ceiling;
+
+    /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, which one large value can cause.</summary>
+    private long _shortCeiling;
+
+    /// <summary>When eviction, or the expiry that goes before paced eviction, last made room.</summary>
     private Instant _evictedAt = Instant.LongAgo;
 
     /// <summary>When a request was last released, or began to wait in an empty queue.</summary>
@@ -54,10 +60,14 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     {
         var previous = _backlog;
         _backlog = backlog;
-        if (backlog is not var (max, bytes, evictedInAll)) return;
+        if (backlog is not var (max, bytes, evictedInAll, isPaced)) return;
         var evicted = Math.Max(0, evictedInAll - (previous?.Evicted ?? evictedInAll)); // The counter restarts when the state is replaced.
-        if (evicted > 0) _evictedAt = now;
-        _ceiling = bytes <= 0 ? 0 : max != previous?.Max ? bytes : Math.Max(0, _ceiling - ((evicted + 1) / 2));
+        if (evicted > 0 || (isPaced && bytes < previous?.Bytes)) _evictedAt = now;
+        var isNewLimit = max != previous?.Max;
+        _ceiling = Next(_ceiling, restarts: isNewLimit);
+        _shortCeiling = Next(_shortCeiling, restarts: isNewLimit || (isPaced && previous?.Bytes <= 0));
+
+        long Next(long ceiling, bool restarts) => bytes <= 0 ? 0 : restarts ? bytes : Math.Max(0, ceiling - ((evicted + 1) / 2));
     }
 
     /// <summary>Takes a request that must wait, or refuses it if too many do. Returns false if it may be sent now.</summary>
@@ -97,7 +107,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     private bool HasRoom(WaitingRequests queue)
     {
         var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes;
-        return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= _ceiling;
+        return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= (queue == _short ? _shortCeiling : _ceiling);
     }
 
     private static bool MayGrow(ReadOnlySpan<byte> commands)

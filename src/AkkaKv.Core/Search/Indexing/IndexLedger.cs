@@ -45,8 +45,8 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
-    /// <summary>Counts the writes that have not made their documents smaller, unlike removals. It differs between replicas.</summary>
-    public long GrowingWrites { get; private set; }
+    /// <summary>The sum of the weight that writes have added to documents. Removals do not reduce it. It differs between replicas.</summary>
+    public long AddedWeight { get; private set; }
 
     public bool HasCharges => _elements > 0;
 
@@ -92,7 +92,7 @@ internal sealed class IndexLedger(Databases databases)
         // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
         var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
         var weight = isRepeated ? Math.Max(0, after - before) : before + after;
-        if (after >= before) GrowingWrites++;
+        AddedWeight += Math.Max(0, after - before);
         if (!LargeWrites.TryAdd(table, old, item, weight)) AddWork(weight);
     }
 

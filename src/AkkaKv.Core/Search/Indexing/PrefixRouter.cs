@@ -34,8 +34,14 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
     /// <summary>Returns the indexes that have a prefix of a key. The list is valid until the next call.</summary>
     public List<LiveIndex> IndexesOf(ReadOnlySpan<byte> key) => _indexes.Find(key);
 
-    /// <summary>Returns true if an index has the type of an item, and a prefix of its key.</summary>
-    public bool IsIndexed(Item item) => IndexesOf(item.Key).Exists(index => index.Definition.KeyType == item.Type);
+    /// <summary>Returns the most work of adding an item to the indexes, or of removing it; 0 if none has its type and a prefix.</summary>
+    public long WeightOf(Item item)
+    {
+        var weight = 0L;
+        foreach (var index in IndexesOf(item.Key))
+            if (!index.IsDropped && index.Definition.KeyType == item.Type) weight += index.Weight.WorstOfDocument(item.MemoryBytes);
+        return weight;
+    }
 
     public void OnEditing(CollectionItem item)
     {
