@@ -1,5 +1,4 @@
 using AkkaKv.Core.Operations;
-using AkkaKv.Core.Replication;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Search;

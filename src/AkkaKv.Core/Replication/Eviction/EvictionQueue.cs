@@ -33,7 +33,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// </summary>
     private long _ceiling;
 
-    /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, which one large value can cause.</summary>
+    /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, such as that of a large value.</summary>
     private long _shortCeiling;
 
     /// <summary>When eviction, or the expiry that goes before paced eviction, last made room.</summary>

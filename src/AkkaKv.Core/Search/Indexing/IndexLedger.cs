@@ -45,7 +45,7 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
-    /// <summary>The sum of the weight that writes have added to documents. Removals do not reduce it. It differs between replicas.</summary>
+    /// <summary>The weight that writes have added to documents so far. Removals do not reduce it. It differs between replicas.</summary>
     public long AddedWeight { get; private set; }
 
     public bool HasCharges => _elements > 0;
