@@ -182,6 +182,22 @@ public sealed class EvictionQueueTests
         ScriptOnAnyKeys.Write(writer, inner.Written);
     }
 
+    [Fact]
+    public void Limit_that_keeps_changing_a_little_lets_no_write_pass()
+    {
+        Stall();
+        var waiting = Set(0, "waiting", 100);
+
+        for (var i = 1; i <= 10; i++)
+        {
+            var change = _cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory", $"{Max - (i % 2 * 1_000)}"));
+            RunUntilAnswered([change]);
+        }
+
+        _cluster.Run(50);
+        Assert.Null(waiting.Status);
+    }
+
     private void RunUntilAnswered(List<TestReply> replies)
     {
         while (replies.Exists(static reply => reply.Status is null)) _cluster.Run(2);

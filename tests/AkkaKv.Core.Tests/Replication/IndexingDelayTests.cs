@@ -135,39 +135,39 @@ public sealed class IndexingDelayTests
         Assert.InRange(State.MemoryBytes, max / 2, max);
     }
 
-    [Theory]
-    [InlineData(0, 17)]
-    [InlineData(10, 7)]
-    [InlineData(20, 0)]
-    public void No_key_is_evicted_ahead_of_a_postponed_document(int expiredCount, int evictedCount)
+    [Fact]
+    public void Postponed_expiry_leaves_eviction_its_share_and_no_key_is_evicted_ahead_of_a_postponed_one()
     {
         var store = new SearchStore([CreateText, "MSET first 1 last 1", .. Documents(50)]);
         string[] keys = ["first", .. Enumerable.Range(20, 30).Select(static key => $"k{key}"), "last"];
-        var expired = Enumerable.Range(0, expiredCount).Select(key => Find(store, $"k{key}")).ToList();
         var evicted = keys.Select(key => (Item: Find(store, key), Database: 0)).ToList();
+        var expired = Expire(store, "PEXPIRE {0} 1", 20);
 
         new RemovalPacer(store.Log.State.Indexes).Trim(store.Log.State, expired, expiredIn: 0, evicted);
 
-        Assert.Equal(keys[..evictedCount], evicted.Select(static key => TestLog.Text(key.Item.Key)));
+        Assert.Equal(16, expired.Count);
+        Assert.Equal(keys[..17], evicted.Select(static key => TestLog.Text(key.Item.Key)));
     }
 
-    [Fact]
-    public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_new_documents_and_other_keys()
+    /// <summary>The first round follows the writes. Before each further one, 100 documents are written without growing.</summary>
+    [Theory]
+    [InlineData("PEXPIRE {0} 1", new[] { 301, 17, 33, 65 })]
+    [InlineData("HPEXPIRE {0} 1 FIELDS 1 w", new[] { 301, 117, 133, 165 })]
+    public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_what_was_written(string expire, int[] rounds)
     {
         var store = new SearchStore(CreateText, "SET other 1");
         var pacer = new RemovalPacer(store.Log.State.Indexes);
-        foreach (var write in Documents(300)) store.Do(write);
+        foreach (var write in Documents(400)) store.Do(write);
+        var expired = Expire(store, expire, 300);
         int Round(int _)
         {
-            List<Item> items = [.. Enumerable.Range(0, 300).Select(key => Find(store, $"k{key}")), Find(store, "other")];
+            List<Item> items = [.. expired, Find(store, "other")];
             pacer.Trim(store.Log.State, items, expiredIn: 0, evicted: []);
-
-            // Writes that add nothing allow no further removals.
-            foreach (var write in Documents(100)) store.Do(write);
+            foreach (var write in Documents(400).Skip(300)) store.Do(write);
             return items.Count;
         }
 
-        Assert.Equal([301, 17, 33, 65], Enumerable.Range(0, 4).Select(Round));
+        Assert.Equal(rounds, Enumerable.Range(0, 4).Select(Round));
     }
 
     [Fact]
@@ -193,6 +193,35 @@ public sealed class IndexingDelayTests
     }
 
     [Fact]
+    public void Expired_documents_make_room_for_long_and_short_writes_before_any_key_is_evicted()
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { EvictionLagBytes = 100_000 });
+        var state = cluster.Servers[0].Replica!.State;
+        var expiry = $"{cluster.Clock.UnixMilliseconds + 1_000}";
+        cluster.Submit(0, static writer => writer.Add(SearchStore.Split(CreateText)));
+        cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, 1_000)], key =>
+        {
+            writer.Add("HSET", $"k{key}", "w", Words);
+            writer.Add("PEXPIREAT", $"k{key}", expiry);
+        }));
+        cluster.Run(900);
+        cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", $"{state.MemoryBytes}"));
+        cluster.Latency = TimeSpan.FromMilliseconds(1);
+        cluster.Run(100);
+        var first = cluster.Submit(0, static writer => writer.Add("SETRANGE", "first", "1000000", "x"));
+        while (first.Status is null) cluster.Run(1);
+        foreach (var key in Enumerable.Range(0, 200)) cluster.Submit(0, writer => writer.Add("SET", $"s{key}", Value(50_000)));
+
+        var reply = cluster.Submit(0, static writer => writer.Add("SET", "long", Value(300_000)));
+        while (reply.Status is null) cluster.Run(1);
+
+        Assert.Equal((ReplyStatus.Committed, 0), (reply.Status, state.EvictedBytes));
+        Assert.InRange(state.CountOf(0).Expiring, 300, 1_000);
+
+        static string Value(int bytes) => new('v', bytes);
+    }
+
+    [Fact]
     public void Build_finishes_while_every_entry_keeps_another_index_busy()
     {
         var store = new SearchStore("FT.CREATE busy PREFIX 1 b SCHEMA w TEXT");
@@ -206,7 +235,19 @@ public sealed class IndexingDelayTests
         Assert.True(index.IsBuilt);
     }
 
-    private static IEnumerable<string> Documents(int count) => Enumerable.Range(0, count).Select(static key => $"HSET k{key} w word");
+    private static IEnumerable<string> Documents(int count) => Enumerable.Range(0, count).Select(static key => $"HSET k{key} w word x 1");
+
+    /// <summary>Runs a command for the first documents, lets its time pass, and returns what is due.</summary>
+    private static List<Item> Expire(SearchStore store, string command, int count)
+    {
+        for (var key = 0; key < count; key++) store.Do(command.Replace("{0}", $"k{key}", StringComparison.Ordinal));
+        store.Log.Timestamp += 10;
+        store.Do("DEL none");
+        var expired = new List<Item>();
+        store.Log.State.CollectExpired(store.Log.Timestamp, count, expired);
+        Assert.Equal(count, expired.Count);
+        return expired;
+    }
 
     private static Item Find(SearchStore store, string key) => store.Log.State.Find(TestLog.Bytes(key))!;
 

@@ -5,7 +5,7 @@ using AkkaKv.Core.Operations.Scripts;
 namespace AkkaKv.Core.Replication;
 
 /// <summary>How far eviction lags behind writes.</summary>
-/// <param name="Max">The memory limit.</param>
+/// <param name="Max">The memory limit, plus the lag that is allowed.</param>
 /// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
 /// <param name="Evicted">See <see cref="State.KeyValueState.EvictedBytes"/>.</param>
 /// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
@@ -28,15 +28,15 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     private EvictionBacklog? _backlog;
 
     /// <summary>
-    /// The backlog up to which requests are sent. It is 0, except after the limit has been lowered: it then starts at the backlog, and
-    /// falls by half of what is evicted. Writes thus continue at half the speed of eviction, instead of waiting for its end.
+    /// The backlog up to which requests are sent. It is 0, except after the limit has been lowered: it then rises by what that adds to the
+    /// backlog, and falls by half of what is evicted. Writes thus continue at half the speed of eviction, and do not wait for its end.
     /// </summary>
     private long _ceiling;
 
     /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, such as that of a large value.</summary>
     private long _shortCeiling;
 
-    /// <summary>When eviction, or the expiry that goes before paced eviction, last made room.</summary>
+    /// <summary>When room was last made.</summary>
     private Instant _evictedAt = Instant.LongAgo;
 
     /// <summary>When a request was last released, or began to wait in an empty queue.</summary>
@@ -61,13 +61,21 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         var previous = _backlog;
         _backlog = backlog;
         if (backlog is not var (max, bytes, evictedInAll, isPaced)) return;
-        var evicted = Math.Max(0, evictedInAll - (previous?.Evicted ?? evictedInAll)); // The counter restarts when the state is replaced.
-        if (evicted > 0 || (isPaced && bytes < previous?.Bytes)) _evictedAt = now;
-        var isNewLimit = max != previous?.Max;
-        _ceiling = Next(_ceiling, restarts: isNewLimit);
-        _shortCeiling = Next(_shortCeiling, restarts: isNewLimit || (isPaced && previous?.Bytes <= 0));
+        if (previous is not { } last)
+        {
+            _ceiling = _shortCeiling = Math.Max(0, bytes);
+            return;
+        }
 
-        long Next(long ceiling, bool restarts) => bytes <= 0 ? 0 : restarts ? bytes : Math.Max(0, ceiling - ((evicted + 1) / 2));
+        // The default limit changes all the time, so a change must allow no more than its own size.
+        var lowered = last.Max - max;
+        var evicted = Math.Max(0, evictedInAll - last.Evicted); // The counter restarts when the state is replaced.
+        var freed = Math.Max(evicted, last.Bytes + lowered - bytes); // Expiry also makes room.
+        if (freed > 0) _evictedAt = now;
+        _ceiling = Next(_ceiling);
+        _shortCeiling = isPaced && last.Bytes <= 0 ? Math.Max(0, bytes) : Next(_shortCeiling);
+
+        long Next(long ceiling) => bytes <= 0 ? 0 : Math.Clamp(ceiling + lowered - ((freed + 1) / 2), 0, Math.Max(ceiling, bytes));
     }
 
     /// <summary>Takes a request that must wait, or refuses it if too many do. Returns false if it may be sent now.</summary>

@@ -132,9 +132,11 @@ internal sealed class KeyEvictor(long seed)
         foreach (var address in _found)
         {
             var item = table.Heap.Read(address, hash: 0, _view)!;
-            if (!IsCandidate(item, policy) || (!policy.IsVolatile() && item.IsExpired(state.ExpiryTime))) continue;
+            if (!IsCandidate(item, policy)) continue;
             _sample.Add(new Candidate(address, database));
-            _scores.Add(ScoreOf(item, policy, state.UsageClock));
+
+            // While expiry lags behind, no live key must go in place of an expired one.
+            _scores.Add(item.IsExpired(state.ExpiryTime) ? 0 : ScoreOf(item, policy, state.UsageClock));
         }
 
         _found.Clear();

@@ -39,7 +39,12 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         if (_pacer is null || epoch != _pacedEpoch) (_pacer, _pacedEpoch) = (new RemovalPacer(state.Indexes), epoch);
         if (state.Indexes.Catalog.All.Count > 0) _pacer.Trim(state, _expired, expiredIn, _evicted);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
-        foreach (var (item, database) in _evicted) forwarder.Remove<EvictIfUnchanged>(item, database);
+        foreach (var (item, database) in _evicted)
+        {
+            if (item.IsExpired(state.ExpiryTime)) forwarder.Remove<ExpireIfUnchanged>(item, database);
+            else forwarder.Remove<EvictIfUnchanged>(item, database);
+        }
+
         if (state.StagingDeadline <= time.NowMilliseconds) forwarder.ExpireStaging();
         if (state.Indexes.Catalog.All.Count > 0) Announce(state.Indexes);
         forwarder.Propose(epoch, ready, now);

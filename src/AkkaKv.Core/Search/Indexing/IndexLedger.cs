@@ -48,6 +48,9 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The weight that writes have added to documents so far. Removals do not reduce it. It differs between replicas.</summary>
     public long AddedWeight { get; private set; }
 
+    /// <summary>Likewise, the number of writes that have not made their documents smaller.</summary>
+    public long GrowingWrites { get; private set; }
+
     public bool HasCharges => _elements > 0;
 
     /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
@@ -92,7 +95,7 @@ internal sealed class IndexLedger(Databases databases)
         // Only the last version is indexed, so a further write adds only its growth. The versions spare the first write the lookup.
         var isRepeated = old is not null && old.Type == item?.Type && old.Version == item.Version && !_rewritten.Add(item.Hash);
         var weight = isRepeated ? Math.Max(0, after - before) : before + after;
-        AddedWeight += Math.Max(0, after - before);
+        if (after >= before) (AddedWeight, GrowingWrites) = (AddedWeight + after - before, GrowingWrites + 1);
         if (!LargeWrites.TryAdd(table, old, item, weight)) AddWork(weight);
     }
 
