@@ -84,6 +84,20 @@ public sealed class EvictionQueueTests
     }
 
     [Fact]
+    public void Temporary_value_does_not_use_up_the_room_after_a_lowered_limit()
+    {
+        Fill(15_000);
+        _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };
+        RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "300000"))]);
+        RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("DEL", "k0", "k1", "k2"))]);
+
+        RunUntilAnswered([Set(0, "temporary", 100_000)]);
+        RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("DEL", "temporary"))]);
+
+        RunUntilAnswered([Set(0, "next", 10)]);
+    }
+
+    [Fact]
     public void Lowered_limit_is_reached_although_large_writes_continue()
     {
         Fill(15_000);

@@ -215,7 +215,7 @@ public sealed class IndexingDelayTests
         var reply = cluster.Submit(0, static writer => writer.Add("SET", "long", Value(300_000)));
         while (reply.Status is null) cluster.Run(1);
 
-        Assert.Equal((ReplyStatus.Committed, 0), (reply.Status, state.EvictedBytes));
+        Assert.Equal((ReplyStatus.Committed, 0), (reply.Status, state.EvictedCount));
         Assert.InRange(state.CountOf(0).Expiring, 300, 1_000);
 
         static string Value(int bytes) => new('v', bytes);

@@ -36,11 +36,8 @@ internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHA
 {
     protected override bool TryRemove(ref Execution x, Item item)
     {
-        // In a sparse table, a key's partition is larger than a small key, and goes with it.
-        var before = x.Keyspace.Table.Memory;
         x.Keyspace.Remove(item);
         x.Keyspace.Evicted++;
-        x.Keyspace.EvictedBytes += (before - x.Keyspace.Table.Memory).At(x.Rules);
         x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
         return true;
     }
@@ -69,7 +66,12 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;
         if (hasMoved) x.Keyspace.Drop(item!);
-        x.Reply.Integer(!hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item) ? 1 : 0);
+
+        // In a sparse table, a key's partition is larger than a small key, and goes with it.
+        var before = x.Keyspace.Table.Memory;
+        var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
+        if (isRemoved) x.Keyspace.FreedBytes += (before - x.Keyspace.Table.Memory).At(x.Rules);
+        x.Reply.Integer(isRemoved ? 1 : 0);
     }
 
     /// <summary>Removes an item that has the proposed version. Returns false if it stays unchanged.</summary>

@@ -7,9 +7,9 @@ namespace AkkaKv.Core.Replication;
 /// <summary>How far eviction lags behind writes.</summary>
 /// <param name="Max">The memory limit, plus the lag that is allowed.</param>
 /// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
-/// <param name="Evicted">See <see cref="State.KeyValueState.EvictedBytes"/>.</param>
+/// <param name="Freed">See <see cref="State.KeyValueState.FreedBytes"/>.</param>
 /// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
-internal readonly record struct EvictionBacklog(long Max, long Bytes, long Evicted, bool IsPaced);
+internal readonly record struct EvictionBacklog(long Max, long Bytes, long Freed, bool IsPaced);
 
 /// <summary>
 /// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
@@ -29,15 +29,15 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
 
     /// <summary>
     /// The backlog up to which requests are sent. It is 0, except after the limit has been lowered: it then rises by what that adds to the
-    /// backlog, and falls by half of what is evicted. Writes thus continue at half the speed of eviction, and do not wait for its end.
+    /// backlog, and falls by half of what is freed. Writes thus continue at half the speed of eviction, and do not wait for its end.
     /// </summary>
     private long _ceiling;
 
     /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, such as that of a large value.</summary>
     private long _shortCeiling;
 
-    /// <summary>When room was last made.</summary>
-    private Instant _evictedAt = Instant.LongAgo;
+    /// <summary>When eviction or expiry last freed memory.</summary>
+    private Instant _freedAt = Instant.LongAgo;
 
     /// <summary>When a request was last released, or began to wait in an empty queue.</summary>
     private Instant _movedAt = Instant.LongAgo;
@@ -50,7 +50,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>The time at which the waiting requests fail, unless eviction makes progress.</summary>
     public Instant Deadline => Count == 0
         ? Instant.Never
-        : Instant.Min(Instant.Max(_movedAt, _evictedAt) + settings.RequestTimeout, _movedAt + (settings.RequestTimeout * TimeoutsMax));
+        : Instant.Min(Instant.Max(_movedAt, _freedAt) + settings.RequestTimeout, _movedAt + (settings.RequestTimeout * TimeoutsMax));
 
     /// <summary>Returns true while a request may be later than its timeout because it has waited here.</summary>
     public bool IsDelaying(Instant now) => Count > 0 || now < _movedAt + settings.RequestTimeout;
@@ -60,7 +60,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     {
         var previous = _backlog;
         _backlog = backlog;
-        if (backlog is not var (max, bytes, evictedInAll, isPaced)) return;
+        if (backlog is not var (max, bytes, freedInAll, isPaced)) return;
         if (previous is not { } last)
         {
             _ceiling = _shortCeiling = Math.Max(0, bytes);
@@ -69,9 +69,8 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
 
         // The default limit changes all the time, so a change must allow no more than its own size.
         var lowered = last.Max - max;
-        var evicted = Math.Max(0, evictedInAll - last.Evicted); // The counter restarts when the state is replaced.
-        var freed = Math.Max(evicted, last.Bytes + lowered - bytes); // Expiry also makes room.
-        if (freed > 0) _evictedAt = now;
+        var freed = Math.Max(0, freedInAll - last.Freed); // The counter restarts when the state is replaced.
+        if (freed > 0) _freedAt = now;
         _ceiling = Next(_ceiling);
         _shortCeiling = isPaced && last.Bytes <= 0 ? Math.Max(0, bytes) : Next(_shortCeiling);
 

@@ -135,7 +135,7 @@ internal sealed class KeyEvictor(long seed)
             if (!IsCandidate(item, policy)) continue;
             _sample.Add(new Candidate(address, database));
 
-            // While expiry lags behind, no live key must go in place of an expired one.
+            // Expiry may lag behind, and what it has left goes before any live key.
             _scores.Add(item.IsExpired(state.ExpiryTime) ? 0 : ScoreOf(item, policy, state.UsageClock));
         }
 

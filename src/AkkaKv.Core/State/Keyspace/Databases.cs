@@ -95,8 +95,8 @@ internal sealed class Databases
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static keyspace => keyspace.Evicted);
 
-    /// <inheritdoc cref="Keyspace.EvictedBytes"/>
-    public long EvictedBytes => Sum(static keyspace => keyspace.EvictedBytes);
+    /// <inheritdoc cref="Keyspace.FreedBytes"/>
+    public long FreedBytes => Sum(static keyspace => keyspace.FreedBytes);
 
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired => Sum(static keyspace => keyspace.Expired);
