@@ -2,10 +2,12 @@ using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Sharding;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.Tests.Sharding;
 using AkkaKv.Core.Tests.State;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Search;
 
@@ -23,6 +25,23 @@ public sealed class ShardedIndexTests : IDisposable
     }
 
     public void Dispose() => _store.Dispose();
+
+    [Fact]
+    public void Pinned_transaction_is_refused_an_unknown_index_like_a_logged_one()
+    {
+        _store.Move("5", 1);
+        _store.Shards.Settle();
+        var commands = new OperationWriter();
+        commands.Add("FT.SEARCH", "unknown", "*");
+        using var transaction = new PinnedTransaction(commands.Written.ToArray(), _store[0].Log.State, now: 0);
+        using var reply = new ReplyWriter();
+
+        transaction.TryRead(reply, new ReadEnvironment(int.MaxValue));
+
+        var error = _store[0].Do("FT.SEARCH unknown *");
+        Assert.StartsWith("-ERR a script or transaction cannot read an index", error, StringComparison.Ordinal);
+        Assert.Equal($"[{error}]", TestLog.ResultsText(reply.Written.Span));
+    }
 
     [Theory]
     [InlineData("FT.CREATE other SCHEMA t TEXT")]

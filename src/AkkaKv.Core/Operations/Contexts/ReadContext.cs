@@ -27,6 +27,8 @@ internal readonly struct ReadContext
 
     public IndexSnapshot? Index => _readSet?.Index;
 
+    public bool IsInPinnedTransaction => _readSet?.IsInTransaction == true;
+
     public Search.PartCollector? Parts => _readSet?.Parts;
 
     public int Database => _readSet?.Database ?? Inputs.Database;

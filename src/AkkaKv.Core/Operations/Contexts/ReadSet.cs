@@ -74,6 +74,9 @@ internal sealed class ReadSet : IPinnedRead
 
     public bool IsSlow { get; }
 
+    /// <summary>True for a command of a pinned transaction.</summary>
+    internal bool IsInTransaction { get; private init; }
+
     internal int Database { get; }
 
     /// <summary>The view for a command that iterates over all keys as of one instant.</summary>
@@ -101,7 +104,7 @@ internal sealed class ReadSet : IPinnedRead
 
     /// <summary>Looks up the keys of a valid command. Its transaction owns the index, and must call <see cref="PinAll"/>.</summary>
     public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IndexSnapshot? index) =>
-        new(command.Operation, command.Arguments, state, command.Database, index);
+        new(command.Operation, command.Arguments, state, command.Database, index) { IsInTransaction = true };
 
     /// <summary>Pins the items of several reads. Returns the hold that they share, which the caller disposes, or null.</summary>
     public static BlockHold? PinAll(IReadOnlyCollection<ReadSet> readSets, KeyValueState state)

@@ -34,7 +34,9 @@ internal abstract class ShardedRead(int code, string line, string summary) : Ind
 
         // A command by itself gets here with a part of the slots only if the index is unknown, or closed to its user.
         var (opened, shard) = (x.Read.Index, x.Read.Index is { } snapshot ? snapshot.Shard : x.Shard);
-        var isPartial = opened is null ? shard is { ServesAll: false } : NeedsShards(shard, opened.Listed, x.Caller);
+        var isPartial = opened is null || x.Read.IsInPinnedTransaction
+            ? shard is { ServesAll: false }
+            : NeedsShards(shard, opened.Listed, x.Caller);
         return FindRefusal(shard) ?? (isPartial ? PartialError : base.Execute(ref x, budget));
     }
 
