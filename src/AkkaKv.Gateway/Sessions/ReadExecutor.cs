@@ -324,21 +324,28 @@ internal sealed class ReadExecutor : IDisposable
     private void ReadTransaction(KeyValueState state)
     {
         var (transaction, environment) = (_context.Client.Transaction!, FullEnvironment);
-        var isQuick = _isInline || transaction.CanBePinned;
-        if (transaction.Read(state, _context.Replies, isQuick ? environment.Inline : environment) is not { } work)
+        var hasInlineBudget = _isInline || transaction.CanBePinned;
+        if (transaction.Read(state, _context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
         {
             Outcome = ReadOutcome.SlotPaused;
             return;
         }
 
         // A transaction that exceeds its budget has no reply.
-        if (isQuick ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0)
+        if (hasInlineBudget ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0)
             return;
-        IsLarge |= !isQuick;
-        var pins = transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax);
-        var pinned = pins ? transaction.Pin(state, environment.Now) : null;
+        IsLarge |= !hasInlineBudget;
+        if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))
+            EscalateOrWait(transaction.Pin(state, environment.Now));
+        else
+            Escalate(null);
+    }
+
+    /// <summary>Hands a transaction to the thread pool, or releases it if one of its indexes is behind.</summary>
+    private void EscalateOrWait(PinnedTransaction pinned)
+    {
         Escalate(pinned);
-        if (pinned?.AwaitedIndex is null)
+        if (pinned.AwaitedIndex is null)
             return;
         (Outcome, _awaitedIndex) = (ReadOutcome.IndexBehind, pinned.AwaitedIndex);
         Unpin();

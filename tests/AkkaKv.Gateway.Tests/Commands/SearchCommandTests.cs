@@ -93,7 +93,7 @@ public sealed class SearchCommandTests : IDisposable
         Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
     }
 
-    /// <summary>So many records are held instead of copied.</summary>
+    /// <summary>The values are too large to be copied, so the transaction keeps their records from being reused.</summary>
     [Fact]
     public void Transaction_with_a_query_keeps_many_values_as_they_were()
     {

@@ -15,7 +15,7 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <summary>Looking up this many keys takes about as long as an ordinary command may. It may happen on the replica's thread.</summary>
     public const int LookupsMax = Limits.KeyArgumentsMax;
 
-    /// <summary>The same holds for decoding commands of this many bytes.</summary>
+    /// <summary>Decoding commands of this many bytes takes about as long as an ordinary command may.</summary>
     public const int BytesMax = Limits.TransactionWorkBytesMax;
 
     private readonly byte[] _commands;

@@ -33,7 +33,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// </summary>
     private long _ceiling;
 
-    /// <summary>The same for short requests. If eviction is paced, it starts at every new backlog, such as that of a large value.</summary>
+    /// <summary>The ceiling for short requests. With paced eviction it also rises to a backlog that has just begun.</summary>
     private long _shortCeiling;
 
     /// <summary>When eviction or expiry last freed memory.</summary>

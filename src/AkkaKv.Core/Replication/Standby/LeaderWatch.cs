@@ -51,6 +51,6 @@ internal sealed class LeaderWatch(ReplicationSettings settings, ProtocolRules ru
 
     public void OnLargeWorkStarted() => (_largeWorkSince, _patientUntil) = (clock.Now, Instant.Never);
 
-    /// <summary>Stays patient for as long again as the entry took, because the leader's server may be slower.</summary>
+    /// <summary>Stays patient for as long again as the work took, because the leader's server may be slower.</summary>
     public void OnLargeWorkEnded() => _patientUntil = clock.Now + (clock.Now - _largeWorkSince);
 }

@@ -48,7 +48,7 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The weight that writes have added to documents so far. Removals do not reduce it. It differs between replicas.</summary>
     public long AddedWeight { get; private set; }
 
-    /// <summary>Likewise, the number of writes that have not made their documents smaller.</summary>
+    /// <summary>The number of writes that have not made their documents smaller. It differs between replicas.</summary>
     public long GrowingWrites { get; private set; }
 
     public bool HasCharges => _elements > 0;
