@@ -84,7 +84,6 @@ internal sealed class KeyValueActor : ReplicationShell
     {
         Options.View.Clear();
         _writer?.Dispose();
-        _snapshots?.Close();
     }
 
     private protected override void Handle(object message)
@@ -251,7 +250,7 @@ internal sealed class KeyValueActor : ReplicationShell
         _storage = storage;
         _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
         _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
-        _snapshots = new SnapshotFiles(_storage);
+        _snapshots = recovered.Snapshots;
         _replica = recovered.Replica;
         if (_earlyClaim is not null)
             _replica.OnClaim(_earlyClaim);
@@ -336,12 +335,7 @@ internal sealed class KeyValueActor : ReplicationShell
     private void TakeSnapshot(Replica replica)
     {
         _schedule.OnStarted();
-        var view = replica.State.OpenView();
-        var (work, cluster) = (_snapshots!, replica.Status.ClusterId);
-
-        // Use a dedicated thread. A snapshot takes long, and remoting and clients need the thread pool's few threads.
-        Task.Factory.StartNew(
-            () => work.Take(view, cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).PipeTo(
+        _snapshots!.TakeAsync(replica.State.OpenView(), replica.Status.ClusterId).PipeTo(
             Self,
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure switch

@@ -16,8 +16,10 @@ internal sealed class StorageLoader : IAsyncDisposable
     // The recovered state may be replaced later, so this reference is cleared once the replica has taken it.
     private Task<(ReplicaStorage Storage, RecoveredReplica Content)>? _recovered;
     private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly CancellationTokenSource _closing = new();
     private Task _done;
     private ReplicaStorage? _storage;
+    private SnapshotFiles? _snapshots;
 
     private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
     {
@@ -59,21 +61,26 @@ internal sealed class StorageLoader : IAsyncDisposable
             opened =>
             {
                 var (storage, content) = opened.GetAwaiter().GetResult();
-                return new RecoveryResult(storage, createReplica(storage, content), Stopwatch.GetElapsedTime(_startedAt));
+                _snapshots = new SnapshotFiles(storage, _closing.Token);
+                return new RecoveryResult(storage, _snapshots, createReplica(storage, content), Stopwatch.GetElapsedTime(_startedAt));
             },
             CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
         _done = result.ContinueWith(static _ => { }, TaskScheduler.Default);
         return result;
     }
 
-    /// <summary>Waits for recovery to end and closes the storage, which must no longer be in use.</summary>
+    /// <summary>Waits for recovery and the background tasks to end, and closes the storage. The replica must have stopped.</summary>
     public async ValueTask DisposeAsync()
     {
+        await _closing.CancelAsync().ConfigureAwait(false);
         await _done.ConfigureAwait(false);
+        if (_snapshots is not null)
+            await _snapshots.CloseAsync().ConfigureAwait(false);
         await Rosters.DisposeAsync().ConfigureAwait(false);
         await Origins.DisposeAsync().ConfigureAwait(false);
         await Proofs.DisposeAsync().ConfigureAwait(false);
         _storage?.Dispose();
+        _closing.Dispose();
     }
 
     private (ReplicaStorage Storage, RecoveredReplica Content) Open(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
@@ -96,9 +103,10 @@ internal sealed class StorageLoader : IAsyncDisposable
 
 /// <summary>The result of recovery.</summary>
 /// <param name="Storage">The open storage.</param>
+/// <param name="Snapshots">Its snapshot tasks, which the loader ends before it closes the storage.</param>
 /// <param name="Replica">The replica, which has not run yet.</param>
 /// <param name="Duration">The duration of recovery.</param>
-internal sealed record RecoveryResult(ReplicaStorage Storage, Replica Replica, TimeSpan Duration)
+internal sealed record RecoveryResult(ReplicaStorage Storage, SnapshotFiles Snapshots, Replica Replica, TimeSpan Duration)
 {
     /// <summary>Starts a writer that appends to the storage's log.</summary>
     public LogWriter StartWriter(ILogWriterListener listener) => new(Storage, listener);

@@ -5,6 +5,9 @@ internal sealed class SerialTaskQueue
 {
     private Task _last = Task.CompletedTask;
 
+    /// <summary>Completes after the items that have been queued so far, and fails if the last one does.</summary>
+    public Task WhenIdle => _last;
+
     /// <summary>Queues a work item.</summary>
     /// <param name="work">The work to run.</param>
     /// <param name="report">Delivers the result. The next item waits for the returned task, so that results arrive in order.</param>

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
@@ -11,10 +10,13 @@ namespace AkkaKv.Actors;
 /// The slow snapshot I/O, which runs in background tasks. Each method returns the result that is passed to the replica. The open files of
 /// each transfer are held here between steps.
 /// </summary>
-internal sealed class SnapshotFiles(ReplicaStorage storage)
+/// <param name="storage">The storage, which must stay open until <see cref="CloseAsync"/> has completed.</param>
+/// <param name="closing">Makes the long tasks fail at their next frame, so that a server stops quickly whatever its size.</param>
+internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken closing)
 {
-    private readonly ConcurrentDictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = new();
+    private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = [];
     private IncomingFile? _incoming;
+    private Task _taking = Task.CompletedTask;
 
     /// <summary>The queue for work on incoming snapshots, which writes their chunks in order.</summary>
     public SerialTaskQueue Incoming { get; } = new();
@@ -24,15 +26,25 @@ internal sealed class SnapshotFiles(ReplicaStorage storage)
     /// </summary>
     public SerialTaskQueue Outgoing { get; } = new();
 
-    /// <summary>Writes a snapshot of the replica's own state.</summary>
+    /// <summary>
+    /// Writes a snapshot of the replica's own state, one at a time. It gets a dedicated thread, because it takes long, and remoting and
+    /// clients need the thread pool's few threads.
+    /// </summary>
     /// <returns>The snapshot's position and size.</returns>
-    public (LogPosition Position, long Length) Take(PointInTimeView view, ClusterId cluster)
+    public Task<(LogPosition Position, long Length)> TakeAsync(PointInTimeView view, ClusterId cluster)
     {
-        using (view)
+        var taking = Task.Factory.StartNew(Take, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _taking = taking;
+        return taking;
+
+        (LogPosition, long) Take()
         {
-            using var file = storage.Snapshots.Create(cluster, view.Position);
-            file.Complete(view);
-            return (view.Position, file.Length);
+            using (view)
+            {
+                using var file = storage.Snapshots.Create(cluster, view.Position, closing);
+                file.Complete(view);
+                return (view.Position, file.Length);
+            }
         }
     }
 
@@ -56,7 +68,7 @@ internal sealed class SnapshotFiles(ReplicaStorage storage)
     /// <summary>Ends an outgoing transfer, if it is open.</summary>
     public void Close(SnapshotTransfer transfer)
     {
-        if (_outgoing.TryRemove(transfer, out var reader))
+        if (_outgoing.Remove(transfer, out var reader))
             reader.Dispose();
     }
 
@@ -67,7 +79,7 @@ internal sealed class SnapshotFiles(ReplicaStorage storage)
         if (chunk.Offset == 0)
         {
             Discard();
-            _incoming = new IncomingFile(chunk.Transfer, storage.Snapshots.Receive(chunk.Cluster, chunk.Position));
+            _incoming = new IncomingFile(chunk.Transfer, storage.Snapshots.Receive(chunk.Cluster, chunk.Position, closing));
         }
 
         // Ignore a chunk of an abandoned transfer.
@@ -90,14 +102,14 @@ internal sealed class SnapshotFiles(ReplicaStorage storage)
         using (file)
             file.Complete();
         using var reader = storage.Snapshots.Open(position);
-        return (reader.ReadState(includeItems: false), reader.Length);
+        return (reader.ReadState(includeItems: false, closing), reader.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
     public KeyValueState Load(LogPosition position)
     {
         using var reader = storage.Snapshots.Open(position);
-        return Load(reader);
+        return reader.ReadState(includeItems: true, closing);
     }
 
     /// <summary>Loads the state from a snapshot file, or returns an empty state if there is none.</summary>
@@ -107,12 +119,15 @@ internal sealed class SnapshotFiles(ReplicaStorage storage)
     /// <summary>Loads the state from a snapshot file.</summary>
     public static KeyValueState Load(SnapshotFileReader file) => file.ReadState();
 
-    /// <summary>Closes all transfers when the server stops.</summary>
-    public void Close()
+    /// <summary>
+    /// Waits for all tasks and closes all transfers, after the replica has stopped. Otherwise a task could change the directory after it
+    /// has been unlocked, when it belongs to the next server.
+    /// </summary>
+    public async Task CloseAsync()
     {
-        Discard();
-        foreach (var transfer in _outgoing.Keys)
-            Close(transfer);
+        Incoming.Add(Discard);
+        Outgoing.Add(() => Array.ForEach([.. _outgoing.Keys], Close));
+        await Task.WhenAll(_taking, Incoming.WhenIdle, Outgoing.WhenIdle).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private sealed record IncomingFile(SnapshotTransfer Transfer, SnapshotFileWriter File);

@@ -30,13 +30,14 @@ internal sealed class SnapshotDirectory
     /// </summary>
     /// <param name="cluster">The cluster that the state belongs to.</param>
     /// <param name="position">The last position that the snapshot covers.</param>
+    /// <param name="cancellation">Makes the writer fail at its next frame.</param>
     /// <exception cref="StorageFailureException">The disk is full or has failed.</exception>
-    public SnapshotFileWriter Create(ClusterId cluster, LogPosition position) =>
-        Start(cluster, position, "", _createThrottle?.Invoke() ?? new IoThrottle(pause: null));
+    public SnapshotFileWriter Create(ClusterId cluster, LogPosition position, CancellationToken cancellation = default) =>
+        Start(cluster, position, "", _createThrottle?.Invoke() ?? new IoThrottle(pause: null), cancellation);
 
     /// <summary>Starts a snapshot that is received from another replica. It may be written concurrently with a local snapshot.</summary>
-    public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position) =>
-        Start(cluster, position, ".received", new IoThrottle(pause: null));
+    public SnapshotFileWriter Receive(ClusterId cluster, LogPosition position, CancellationToken cancellation = default) =>
+        Start(cluster, position, ".received", new IoThrottle(pause: null), cancellation);
 
     /// <summary>Opens a complete snapshot for loading or transfer.</summary>
     /// <exception cref="DamagedDataException">The snapshot is missing or its header is corrupt.</exception>
@@ -124,13 +125,13 @@ internal sealed class SnapshotDirectory
 
     /// <summary>Reads a new file back, and gives it its final name.</summary>
     /// <param name="verifier">Receives the content; null to verify only the file's checksums.</param>
-    internal void Publish(SnapshotFileWriter writer, IoThrottle throttle, SnapshotReader? verifier)
+    internal void Publish(SnapshotFileWriter writer, IoThrottle throttle, SnapshotReader? verifier, CancellationToken cancellation)
     {
         var name = FileNames.Snapshot(writer.Position.Index.Value);
         long length;
         using (var reader = new SnapshotFileReader(_files.Open(writer.TemporaryName), _files.PathOf(writer.TemporaryName)))
         {
-            reader.Verify(throttle, verifier);
+            reader.Verify(throttle, verifier, cancellation);
             length = reader.Length; // The writer counts its last frame as a full one.
         }
 
@@ -149,13 +150,14 @@ internal sealed class SnapshotDirectory
         if (_files.List().Contains(writer.TemporaryName)) _files.Delete(writer.TemporaryName);
     }
 
-    private SnapshotFileWriter Start(ClusterId cluster, LogPosition position, string suffix, IoThrottle throttle)
+    private SnapshotFileWriter Start(
+        ClusterId cluster, LogPosition position, string suffix, IoThrottle throttle, CancellationToken cancellation)
     {
         var name = FileNames.TemporaryFor(FileNames.Snapshot(position.Index.Value) + suffix);
         lock (_lock) Invariant.Holds(_temporaries.TryAdd(name, null));
         try
         {
-            var writer = new SnapshotFileWriter(this, _files.Create(name), cluster, position, throttle);
+            var writer = new SnapshotFileWriter(this, _files.Create(name), cluster, position, throttle, cancellation);
             lock (_lock) _temporaries[name] = writer;
             return writer;
         }

@@ -69,13 +69,14 @@ internal sealed class SnapshotFileReader : IDisposable
     /// <summary>Decodes the content, on all cores.</summary>
     /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public KeyValueState ReadState(bool includeItems = true)
+    public KeyValueState ReadState(bool includeItems = true, CancellationToken cancellation = default)
     {
         var reader = new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run };
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
         Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
         for (var first = 0L; first < _frames; first += FramesPerRead)
         {
+            cancellation.ThrowIfCancellationRequested();
             var count = (int)Math.Min(FramesPerRead, _frames - first);
             ParallelPieces.Run(count, piece => ReadFrame(first + piece, FrameAt(first + piece)));
             for (var i = 0; i < count; i++) reader.Append(FrameAt(first + i)[SnapshotFileFormat.FrameHeaderBytes..]);
@@ -86,15 +87,16 @@ internal sealed class SnapshotFileReader : IDisposable
 
     /// <summary>Reads the whole file to verify its checksums.</summary>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public void Verify() => Verify(new IoThrottle(pause: null), verifier: null);
+    public void Verify() => Verify(new IoThrottle(pause: null), verifier: null, CancellationToken.None);
 
     /// <param name="verifier">Receives the content; null to verify only the checksums.</param>
     /// <exception cref="SnapshotDamagedException">The verifier refuses the content.</exception>
-    internal void Verify(IoThrottle throttle, SnapshotReader? verifier)
+    internal void Verify(IoThrottle throttle, SnapshotReader? verifier, CancellationToken cancellation)
     {
         const int framesPerChunk = IoThrottle.ChunkBytes / SnapshotFileFormat.FrameBytes;
         for (var number = 0L; number < _frames; number++)
         {
+            cancellation.ThrowIfCancellationRequested();
             var content = Load(number);
             verifier?.Append(content);
             if ((number + 1) % framesPerChunk == 0) throttle.Pause();

@@ -18,6 +18,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     private readonly SnapshotDirectory _storage;
     private readonly IFile _file;
     private readonly IoThrottle _throttle;
+    private readonly CancellationToken _cancellation;
     private readonly byte[] _frame = new byte[SnapshotFileFormat.FrameHeaderBytes + SnapshotFileFormat.FrameBytes];
     private readonly uint _seed;
     private byte[] _scratch = [];
@@ -27,11 +28,13 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
     private long _unsynced;
     private bool _isClosed;
 
-    internal SnapshotFileWriter(SnapshotDirectory storage, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle)
+    internal SnapshotFileWriter(
+        SnapshotDirectory storage, IFile file, ClusterId cluster, LogPosition position, IoThrottle throttle, CancellationToken cancellation)
     {
         _storage = storage;
         _file = file;
         _throttle = throttle;
+        _cancellation = cancellation;
         Position = position;
         Span<byte> header = stackalloc byte[SnapshotFileFormat.HeaderBytes];
         _seed = SnapshotFileFormat.WriteHeader(cluster, position, header);
@@ -117,12 +120,13 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         WriteFrame(isLast: true);
         _file.Sync();
         _file.Dispose();
-        _storage.Publish(this, _throttle, verifier);
+        _storage.Publish(this, _throttle, verifier, _cancellation);
         _isClosed = true;
     }
 
     private void WriteFrame(bool isLast)
     {
+        _cancellation.ThrowIfCancellationRequested();
         var frame = _frame.AsSpan(0, SnapshotFileFormat.FrameHeaderBytes + _fill);
         SnapshotFileFormat.SealFrame(_seed, _frames, isLast, frame);
         _storage.Reserve.Write(_file, SnapshotFileFormat.FrameOffset(_frames), frame);

@@ -7,9 +7,19 @@ namespace AkkaKv.Actors.Tests.Replication;
 
 public sealed class StorageLoaderTests : IDisposable
 {
-    private readonly TemporaryFolder _folder = new();
+    private const string SnapshotPrefix = "snapshot-";
 
-    public void Dispose() => _folder.Dispose();
+    private readonly TemporaryFolder _folder = new();
+    private readonly ManualResetEventSlim _gate = new(initialState: true);
+    private readonly GatedFiles _files;
+
+    public StorageLoaderTests() => _files = new GatedFiles(new OsFileSystem(_folder.Root), SnapshotPrefix, _gate);
+
+    public void Dispose()
+    {
+        _gate.Dispose();
+        _folder.Dispose();
+    }
 
     [Fact]
     public async Task Dispose_closes_storage_that_no_replica_has_taken()
@@ -41,11 +51,80 @@ public sealed class StorageLoaderTests : IDisposable
         await opening.DisposeAsync();
     }
 
+    [Fact]
+    public async Task Directory_stays_locked_until_a_running_snapshot_has_been_cancelled_and_deleted()
+    {
+        var opening = Begin();
+        var recovered = await opening.Take(CreateReplica);
+        _gate.Reset();
+
+        await AssertCancelledBeforeUnlockingAsync(opening, TakeSnapshotAsync(recovered));
+
+        Assert.Empty(SnapshotNames());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Dispose_deletes_a_snapshot_that_is_being_received_or_installed(bool isInstalling)
+    {
+        var opening = Begin();
+        var snapshots = (await opening.Take(CreateReplica)).Snapshots;
+        var chunk = new Effect.WriteSnapshot(default, ClusterId.None, LogPosition.Start, 0, new byte[100]);
+        await Queue(snapshots, () => snapshots.Write(chunk));
+        Assert.Single(SnapshotNames());
+        _gate.Reset();
+
+        if (isInstalling)
+            await AssertCancelledBeforeUnlockingAsync(opening, Queue(snapshots, () => snapshots.Install(chunk.Transfer, chunk.Position)));
+        else
+            await opening.DisposeAsync();
+
+        Assert.Empty(SnapshotNames());
+    }
+
+    [Fact]
+    public async Task Dispose_cancels_the_loading_of_a_snapshot()
+    {
+        var opening = Begin();
+        var recovered = await opening.Take(CreateReplica);
+        var (position, _) = await TakeSnapshotAsync(recovered);
+        _gate.Reset();
+
+        await AssertCancelledBeforeUnlockingAsync(opening, Queue(recovered.Snapshots, () => recovered.Snapshots.Load(position)));
+    }
+
+    private static Task<(LogPosition Position, long Length)> TakeSnapshotAsync(RecoveryResult recovered) =>
+        recovered.Snapshots.TakeAsync(recovered.Replica.State.OpenView(), ClusterId.None);
+
+    private static Task<T> Queue<T>(SnapshotFiles snapshots, Func<T> work)
+    {
+        Task<T>? queued = null;
+        snapshots.Incoming.Add(work, done => queued = done);
+        return queued!;
+    }
+
     private static Replica CreateReplica(ReplicaStorage storage, RecoveredReplica recovered) =>
         new(new() { Self = storage.Identity.Server, Roster = Roster.Configured(1), Configuration = 1 }, recovered, nonce: 1,
             new BootClock());
 
+    /// <summary>Disposes the loader while a task waits at the gate.</summary>
+    private async Task AssertCancelledBeforeUnlockingAsync(StorageLoader opening, Task task)
+    {
+        await _files.WhenReached.WaitAsync(Wait.Timeout);
+        var closing = opening.DisposeAsync().AsTask();
+        await Task.WhenAny(closing, Task.Delay(200));
+        Assert.Throws<StorageRefusedException>(() => _files.Lock(FileNames.Lock));
+
+        _gate.Set();
+        await closing.WaitAsync(Wait.Timeout);
+        Assert.IsType<OperationCanceledException>(task.Exception?.InnerException);
+    }
+
+    private IEnumerable<string> SnapshotNames() =>
+        _files.List().Where(static name => name.StartsWith(SnapshotPrefix, StringComparison.Ordinal));
+
     private StorageLoader Begin() => StorageLoader.Begin(
-        new OsFileSystem(_folder.Root),
+        _files,
         new StorageOptions { Server = new ReplicaId(0), NewStoreId = new StoreId(Guid.NewGuid()), SegmentBytes = 4 * 1024 * 1024 });
 }

@@ -6,6 +6,7 @@ using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.FileSystem;
 
 namespace AkkaKv.Actors.Tests.Replication;
 
@@ -35,7 +36,7 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     public void Replica_replies_loading_before_recovery_completes()
     {
         using var gate = new ManualResetEventSlim();
-        var options = _servers.All[0].Options(_servers.All[0].Id, files => new GatedFiles(files, gate));
+        var options = _servers.All[0].Options(_servers.All[0].Id, files => new GatedFiles(files, FileNames.Lock, gate));
         var replica = Sys.ActorOf(KeyValueActor.Props(options));
         replica.Tell(Put());
         replica.Tell(Get());
@@ -93,34 +94,6 @@ public sealed class UnavailableReplicaTests : Akka.TestKit.Xunit2.TestKit, IAsyn
     }
 
     private ClientRead Get() => new(ReadScope.Key, Encoding.UTF8.GetBytes("key"), new Sink(TestActor));
-
-    /// <summary>A slow disk, which cannot be locked until the gate opens.</summary>
-    private sealed class GatedFiles(IFileSystem files, ManualResetEventSlim gate) : IFileSystem
-    {
-        public string Root => files.Root;
-
-        public IDisposable Lock(string name)
-        {
-            gate.Wait(Wait.Timeout);
-            return files.Lock(name);
-        }
-
-        public IReadOnlyList<string> List() => files.List();
-
-        public IFile Open(string name) => files.Open(name);
-
-        public IFile Create(string name) => files.Create(name);
-
-        public void Rename(string name, string newName) => files.Rename(name, newName);
-
-        public void Delete(string name) => files.Delete(name);
-
-        public void Preallocate(string name, long bytes) => files.Preallocate(name, bytes);
-
-        public void Quarantine(string name, string folder) => files.Quarantine(name, folder);
-
-        public void SyncDirectory() => files.SyncDirectory();
-    }
 
     private sealed class Sink(IActorRef test) : IClientReplySink, IClientReadSink
     {
