@@ -13,8 +13,8 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
     private long _abandoned;
 
     /// <summary>
-    /// Kills a shard's leader while keys are being copied, which needs a throttled move. A kill counts only if a server of the source
-    /// reports the same move before and after it; otherwise it is repeated.
+    /// Kills a shard's leader while keys are being copied, which needs a throttled move. A kill counts only if the source reports the
+    /// copying before it, and has not begun the hand-over after it; otherwise it is repeated.
     /// </summary>
     public async Task KillDuringCopyAsync(ProcessShard victim)
     {
@@ -29,7 +29,7 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
             }
 
             leader.Kill();
-            var isHit = (await FindCopyingMoveAsync(witness))?.Number == move.Number;
+            var isHit = await PrecedesHandOverAsync(witness, move);
             leader.Start();
             Report(victim, leader, move, isHit ? "during" : "after");
             if (victim == source)
@@ -63,6 +63,11 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
 
     private async Task<OutgoingMove?> FindCopyingMoveAsync(ServerUnderTest witness) =>
         (await source.ReportAsync(witness))?.State?.Outgoing is { Phase: MovePhase.Copying } move && move.Number > _abandoned ? move : null;
+
+    /// <summary>On a loaded machine, the next leader may have aborted the move, or begun it again, before the witness replies.</summary>
+    private async Task<bool> PrecedesHandOverAsync(ServerUnderTest witness, OutgoingMove move) =>
+        (await source.ReportAsync(witness) ?? await source.WaitForAsync("its state", static _ => true)).State is { } state
+        && move.Slots.Except(state.Owned).IsEmpty && state.Outgoing?.Phase != MovePhase.Frozen;
 
     private async Task<bool> HasDataArrivedAsync(OutgoingMove move) =>
         await shards[move.Target].WaitForAsync("its state", static _ => true) is { StagedBytes: > 0, State.Incoming: { } incoming }
