@@ -46,10 +46,16 @@ async function pollIndexes() {
   setTimeout(pollIndexes, 5000);
 }
 
-// Each value is decoded by itself and before it is cut, so that a vector does not turn the text beside it into hex.
+// A value may have megabytes, so only its start is decoded. That ends before a character, which has at most four bytes.
+function startOf(raw) {
+  const bytesMax = 4 * (CHARACTERS_SHOWN + 2);
+  const text = toDisplayText(raw.length > bytesMax ? raw.slice(0, bytesMax).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') : raw);
+  return text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN).toWellFormed()}...` : text;
+}
+
+// Each value is decoded by itself, so that a vector does not turn the text beside it into hex.
 function documentRow({ id, score, extra_attributes: fields }) {
-  const cut = text => text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN).toWellFormed()}...` : text;
-  const lines = pairs(fields).map(([name, value]) => `${toDisplayText(name)}: ${cut(toDisplayText(`${value ?? 'none'}`))}`);
+  const lines = pairs(fields).map(([name, value]) => `${toDisplayText(name)}: ${startOf(`${value ?? 'none'}`)}`);
   return row(toDisplayText(id), `score ${Number(score).toPrecision(3)}`, lines.join('\n'));
 }
 
