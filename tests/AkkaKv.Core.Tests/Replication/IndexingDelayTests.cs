@@ -1,4 +1,3 @@
-using AkkaKv.Core.Operations;
 using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.Search;
@@ -115,8 +114,7 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Documents_that_expire_together_are_removed_in_short_rounds()
     {
-        var expiry = $"{_cluster.Clock.UnixMilliseconds + 200}";
-        WriteTexts(300, (writer, key) => writer.Add("PEXPIREAT", key, expiry));
+        WriteTexts(_cluster, 300, expiresAfter: 200);
 
         Assert.InRange(LargestRoundOfRemovals(), 10, 100);
         Assert.Equal(0, State.Count);
@@ -125,7 +123,7 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Documents_beyond_a_lowered_limit_are_evicted_in_short_rounds()
     {
-        WriteTexts(600, static (_, _) => { });
+        WriteTexts(_cluster, 600, expiresAfter: null);
         _cluster.Run(1_000);
         var max = State.MemoryBytes / 2;
 
@@ -173,15 +171,8 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Short_write_does_not_wait_for_all_the_eviction_that_a_large_value_causes()
     {
-        var cluster = TestCluster.Running(configure: static settings => settings with { EvictionLagBytes = 100_000 });
-        var state = cluster.Servers[0].Replica!.State;
-        cluster.Submit(0, static writer => writer.Add(SearchStore.Split(CreateText)));
-        cluster.Submit(0, static writer => Array.ForEach([.. Enumerable.Range(0, 600)], key => writer.Add("HSET", $"k{key}", "w", Words)));
-        cluster.Run(1_000);
-        cluster.Latency = TimeSpan.FromMilliseconds(1);
+        var (cluster, state) = FullCache(600);
         var max = state.MemoryBytes;
-        cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", $"{max}"));
-        cluster.Run(100);
         var large = cluster.Submit(0, writer => writer.Add("SETRANGE", "large", $"{max / 2}", "x"));
         while (large.Status is null) cluster.Run(1);
 
@@ -195,19 +186,7 @@ public sealed class IndexingDelayTests
     [Fact]
     public void Expired_documents_make_room_for_long_and_short_writes_before_any_key_is_evicted()
     {
-        var cluster = TestCluster.Running(configure: static settings => settings with { EvictionLagBytes = 100_000 });
-        var state = cluster.Servers[0].Replica!.State;
-        var expiry = $"{cluster.Clock.UnixMilliseconds + 1_000}";
-        cluster.Submit(0, static writer => writer.Add(SearchStore.Split(CreateText)));
-        cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, 1_000)], key =>
-        {
-            writer.Add("HSET", $"k{key}", "w", Words);
-            writer.Add("PEXPIREAT", $"k{key}", expiry);
-        }));
-        cluster.Run(900);
-        cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", $"{state.MemoryBytes}"));
-        cluster.Latency = TimeSpan.FromMilliseconds(1);
-        cluster.Run(100);
+        var (cluster, state) = FullCache(1_000, expiresAfter: 1_000);
         var first = cluster.Submit(0, static writer => writer.Add("SETRANGE", "first", "1000000", "x"));
         while (first.Status is null) cluster.Run(1);
         foreach (var key in Enumerable.Range(0, 200)) cluster.Submit(0, writer => writer.Add("SET", $"s{key}", Value(50_000)));
@@ -249,20 +228,34 @@ public sealed class IndexingDelayTests
         return expired;
     }
 
+    /// <summary>Submits an index and its documents, which all expire at the same time.</summary>
+    private static void WriteTexts(TestCluster cluster, int count, int? expiresAfter)
+    {
+        var expiry = cluster.Clock.UnixMilliseconds + expiresAfter;
+        cluster.Submit(0, static writer => writer.Add(SearchStore.Split(CreateText)));
+        cluster.Latency = TimeSpan.FromMilliseconds(1);
+        cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, count)], key =>
+        {
+            writer.Add("HSET", $"k{key}", "w", Words);
+            if (expiry is not null) writer.Add("PEXPIREAT", $"k{key}", $"{expiry}");
+        }));
+    }
+
+    /// <summary>Returns a cache whose limit is the size of its indexed documents, one second after they were submitted.</summary>
+    private static (TestCluster Cluster, KeyValueState State) FullCache(int documents, int? expiresAfter = null)
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with { EvictionLagBytes = 100_000 });
+        var state = cluster.Servers[0].Replica!.State;
+        WriteTexts(cluster, documents, expiresAfter);
+        cluster.Run(900);
+        cluster.Submit(0, writer => writer.Add("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", $"{state.MemoryBytes}"));
+        cluster.Run(100);
+        return (cluster, state);
+    }
+
     private static Item Find(SearchStore store, string key) => store.Log.State.Find(TestLog.Bytes(key))!;
 
     private void Submit(string line) => _cluster.Submit(0, writer => writer.Add(SearchStore.Split(line)));
-
-    private void WriteTexts(int count, Action<OperationWriter, string> afterEach)
-    {
-        Submit(CreateText);
-        _cluster.Latency = TimeSpan.FromMilliseconds(1);
-        _cluster.Submit(0, writer => Array.ForEach([.. Enumerable.Range(0, count)], key =>
-        {
-            writer.Add("HSET", $"k{key}", "w", Words);
-            afterEach(writer, $"k{key}");
-        }));
-    }
 
     /// <summary>Runs for a second, and returns the most keys that disappeared in one step.</summary>
     private long LargestRoundOfRemovals()

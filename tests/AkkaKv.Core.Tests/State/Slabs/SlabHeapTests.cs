@@ -65,6 +65,26 @@ public sealed class SlabHeapTests
     }
 
     [Fact]
+    public void Reads_that_ended_behind_a_long_one_release_their_blocks_with_it_and_a_later_read_keeps_its_own()
+    {
+        SetAll(static _ => true, 1_000);
+        var full = SlabBytes;
+        var first = _log.State.HoldRecords();
+        for (var part = 0; part < 10; part++)
+            using (_log.State.HoldRecords()) SetAll(i => i % 10 == part, 1_000);
+        using var later = _log.State.HoldRecords();
+        var held = _log.State.Find("7"u8, database: 0, ItemAccess.Open)!;
+        SetAll(static i => i == 7, 999);
+        Assert.True(SlabBytes > full * 1.9);
+
+        first.Dispose();
+        SetAll(static i => i >= 100, 1_000);
+
+        Assert.InRange(SlabBytes, full, full * 2.1);
+        Assert.Equal("7".PadRight(1_000), TestLog.Text(held.Value));
+    }
+
+    [Fact]
     public void Memory_follows_a_change_of_sizes_while_some_read_always_holds_records()
     {
         var hold = _log.State.HoldRecords();
