@@ -60,7 +60,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     {
         var graphFiles = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => _log.Warning("{0}", problem)) : null;
         _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
-        _graphBuilder = new GraphBuilder(_gateway, _log);
+        _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
         _admission = new AdmissionControl(_gateway.Clients, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
         var self = Self;

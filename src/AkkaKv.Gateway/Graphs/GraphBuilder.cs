@@ -9,7 +9,7 @@ namespace AkkaKv.Gateway.Graphs;
 /// Runs the thread that keeps a server's vector graphs up to date (rule R35). The thread exists only while there are graphs or their files.
 /// The gateway's actor calls the methods.
 /// </summary>
-internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
+internal sealed class GraphBuilder(GatewayContext gateway, GraphDirectory? files, ILoggingAdapter log)
 {
     /// <summary>The time between two looks at the state while there is work. Writers learn no sooner that they may continue.</summary>
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(10);
@@ -19,9 +19,6 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
 
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan FailurePause = TimeSpan.FromMinutes(1);
-
-    /// <summary>The longest wait for a step to end. A save that takes longer may finish after the server has stopped.</summary>
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     private readonly object _pause = new();
     private volatile bool _isStopped;
@@ -36,7 +33,7 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
     /// <summary>Starts the thread if it is needed.</summary>
     public void Check()
     {
-        var mayHaveFiles = !_hasLookedForFiles && gateway.Settings.GraphDirectory is not null;
+        var mayHaveFiles = !_hasLookedForFiles && files is not null;
         if (_thread?.IsAlive == true || !(mayHaveFiles || Graphs.HasWorkIn(gateway.View.State)))
             return;
         _hasLookedForFiles = true;
@@ -44,6 +41,7 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
         _thread.Start();
     }
 
+    /// <summary>Waits for the thread, which must not touch a file once the data directory is unlocked.</summary>
     public void Stop()
     {
         lock (_pause)
@@ -52,7 +50,8 @@ internal sealed class GraphBuilder(GatewayContext gateway, ILoggingAdapter log)
             Monitor.Pulse(_pause);
         }
 
-        _thread?.Join(StopTimeout);
+        files?.Close();
+        _thread?.Join();
     }
 
     private void Pause(TimeSpan time)

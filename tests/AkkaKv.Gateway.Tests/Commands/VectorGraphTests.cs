@@ -71,6 +71,28 @@ public sealed class VectorGraphTests : IDisposable
         Assert.Equal(4, warnings.Count);
     }
 
+    [Fact]
+    public void Closing_the_directory_ends_a_save_and_a_load_and_keeps_only_complete_files()
+    {
+        var (directory, piece, written) = (new GraphDirectory(_folder.At("graphs"), Assert.Fail), new byte[1_000], 0);
+        void WriteMegabytes(Stream output)
+        {
+            for (written = 0; written < 4_000_000; written += piece.Length) output.Write(piece.AsSpan());
+        }
+
+        Assert.True(directory.TryWrite("1", bytes: 1, WriteMegabytes));
+
+        Assert.Throws<OperationCanceledException>(() => directory.TryWrite("2", bytes: 1, output =>
+        {
+            directory.Close();
+            WriteMegabytes(output);
+        }));
+        Assert.Throws<OperationCanceledException>(() => directory.Read("1", input => $"{input.Read(piece.AsSpan())}"));
+
+        Assert.InRange(written, 0, 1_000_000);
+        Assert.Equal(["1"], directory.List());
+    }
+
     private static string VectorOf(int number) => Encoding.Latin1.GetString(BitConverter.GetBytes((float)number));
 
     private static void Create(ProcessorClient client) => client.Execute(
