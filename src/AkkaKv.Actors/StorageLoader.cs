@@ -2,7 +2,9 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 using AkkaKv.Storage;
+using AkkaKv.Storage.Snapshots;
 using AkkaKv.Storage.Wal;
 
 namespace AkkaKv.Actors;
@@ -69,7 +71,7 @@ internal sealed class StorageLoader : IAsyncDisposable
         return result;
     }
 
-    /// <summary>Waits for recovery and the background tasks to end, and closes the storage. The replica must have stopped.</summary>
+    /// <summary>Cancels and awaits recovery and the snapshot tasks, and closes the storage. The replica must have stopped.</summary>
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
@@ -85,10 +87,12 @@ internal sealed class StorageLoader : IAsyncDisposable
 
     private (ReplicaStorage Storage, RecoveredReplica Content) Open(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
     {
-        var storage = ReplicaStorage.Open(files, options, SnapshotFiles.Load);
+        var closing = _closing.Token;
+        KeyValueState Load(SnapshotFileReader file) => file.ReadState(includeItems: true, closing);
+        var storage = ReplicaStorage.Open(files, options, Load);
         try
         {
-            var content = storage.Load(file => SnapshotFiles.Load(file, storage.Identity.ClusterId));
+            var content = storage.Load(file => file is null ? new KeyValueState(storage.Identity.ClusterId) : Load(file));
             var origin = OriginFile.Prepare(files, content.StoreId, content.Mode, mayBootstrapItself);
             _storage = storage;
             return (storage, content with { Origin = origin, Proven = ProofFile.Read(files) });

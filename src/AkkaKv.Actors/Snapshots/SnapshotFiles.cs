@@ -112,13 +112,6 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken cl
         return reader.ReadState(includeItems: true, closing);
     }
 
-    /// <summary>Loads the state from a snapshot file, or returns an empty state if there is none.</summary>
-    public static KeyValueState Load(SnapshotFileReader? file, ClusterId cluster) =>
-        file is null ? new KeyValueState(cluster) : Load(file);
-
-    /// <summary>Loads the state from a snapshot file.</summary>
-    public static KeyValueState Load(SnapshotFileReader file) => file.ReadState();
-
     /// <summary>
     /// Waits for all tasks and closes all transfers, after the replica has stopped. Otherwise a task could change the directory after it
     /// has been unlocked, when it belongs to the next server.

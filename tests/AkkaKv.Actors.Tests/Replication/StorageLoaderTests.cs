@@ -94,6 +94,32 @@ public sealed class StorageLoaderTests : IDisposable
         await AssertCancelledBeforeUnlockingAsync(opening, Queue(recovered.Snapshots, () => recovered.Snapshots.Load(position)));
     }
 
+    [Fact]
+    public async Task Dispose_cancels_the_loading_of_the_snapshot_at_startup()
+    {
+        await using (var first = Begin())
+        {
+            var storage = (await first.Take(CreateReplica)).Storage;
+            using var file = storage.Snapshots.Create(ClusterId.None, LogPosition.Start with { Index = new LogIndex(1) });
+            file.Complete();
+        }
+
+        _gate.Reset();
+        var opening = Begin();
+
+        await AssertCancelledBeforeUnlockingAsync(opening, opening.Take(CreateReplica));
+    }
+
+    [Fact]
+    public async Task Cancelled_snapshot_fails_at_its_next_frame()
+    {
+        await using var opening = Begin();
+        var storage = (await opening.Take(CreateReplica)).Storage;
+        using var file = storage.Snapshots.Create(ClusterId.None, LogPosition.Start, new CancellationToken(canceled: true));
+
+        Assert.Throws<OperationCanceledException>(() => file.Append(new byte[4 * 1024 * 1024]));
+    }
+
     private static Task<(LogPosition Position, long Length)> TakeSnapshotAsync(RecoveryResult recovered) =>
         recovered.Snapshots.TakeAsync(recovered.Replica.State.OpenView(), ClusterId.None);
 
