@@ -150,8 +150,8 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The number of keys evicted since this state was created or loaded.</summary>
     public long EvictedCount => _databases.Evicted;
 
-    /// <inheritdoc cref="Keyspace.FreedBytes"/>
-    internal long FreedBytes => _databases.FreedBytes;
+    /// <inheritdoc cref="Databases.FreedBytes"/>
+    internal (long Evicted, long Expired) FreedBytes => _databases.FreedBytes;
 
     /// <summary>The number of keys removed by expiry since this state was created or loaded.</summary>
     public long ExpiredCount => _databases.Expired;

@@ -1,5 +1,7 @@
+using System.Buffers;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Replication;
 using AkkaKv.Resp;
 
@@ -83,17 +85,22 @@ public sealed class EvictionQueueTests
         Assert.InRange(Used, 300_000 + (2 * Lag), Max);
     }
 
-    [Fact]
-    public void Temporary_value_does_not_use_up_the_room_after_a_lowered_limit()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Temporary_value_does_not_use_up_the_room_after_a_lowered_limit(bool expires)
     {
         Fill(15_000);
         _cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };
         RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "300000"))]);
         RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("DEL", "k0", "k1", "k2"))]);
-
         RunUntilAnswered([Set(0, "temporary", 100_000)]);
-        RunUntilAnswered([_cluster.Submit(0, static writer => writer.Add("DEL", "temporary"))]);
+        RunUntilAnswered([_cluster.Submit(0, writer => writer.Add(expires ? ["PEXPIRE", "temporary", "20"] : ["DEL", "temporary"]))]);
+        _cluster.Run(50);
 
+        if (expires) ProposeExpiryAlone("temporary");
+
+        Assert.Equal(expires, _cluster.Servers[0].Replica!.State.FreedBytes.Expired > 100_000);
         RunUntilAnswered([Set(0, "next", 10)]);
     }
 
@@ -216,6 +223,17 @@ public sealed class EvictionQueueTests
     {
         while (replies.Exists(static reply => reply.Status is null)) _cluster.Run(2);
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
+    }
+
+    /// <summary>The leader's own proposal has evictions too, which would make room.</summary>
+    private void ProposeExpiryAlone(string key)
+    {
+        var (replica, commands, request) = (_cluster.Servers[0].Replica!, new OperationWriter(), new ArrayBufferWriter<byte>());
+        RemovalIfUnchanged.Write<ExpireIfUnchanged>(commands, replica.State.Find(TestCluster.Bytes(key))!, database: 0);
+        RequestCodec.Write(request, 0, 1, 0, commands.Count, commands.Written);
+        var forward = new Message.Forward(replica.Status.Epoch, request.WrittenMemory, SkipDeduplication: false);
+        _cluster.Servers[0].Leader!.Step(new ReplicaId(0), forward);
+        _cluster.Run(50);
     }
 
     /// <summary>Exceeds the limit, and loses all proposals to evict.</summary>

@@ -70,7 +70,9 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         // In a sparse table, a key's partition is larger than a small key, and goes with it.
         var before = x.Keyspace.Table.Memory;
         var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
-        if (isRemoved) x.Keyspace.FreedBytes += (before - x.Keyspace.Table.Memory).At(x.Rules);
+        var freed = isRemoved ? (before - x.Keyspace.Table.Memory).At(x.Rules) : 0;
+        if (this is EvictIfUnchanged) x.Keyspace.EvictedBytes += freed;
+        else x.Keyspace.ExpiredBytes += freed;
         x.Reply.Integer(isRemoved ? 1 : 0);
     }
 

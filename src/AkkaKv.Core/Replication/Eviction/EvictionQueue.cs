@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Replication;
 /// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
 /// <param name="Freed">See <see cref="State.KeyValueState.FreedBytes"/>.</param>
 /// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
-internal readonly record struct EvictionBacklog(long Max, long Bytes, long Freed, bool IsPaced);
+internal readonly record struct EvictionBacklog(long Max, long Bytes, (long Evicted, long Expired) Freed, bool IsPaced);
 
 /// <summary>
 /// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
@@ -60,7 +60,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     {
         var previous = _backlog;
         _backlog = backlog;
-        if (backlog is not var (max, bytes, freedInAll, isPaced)) return;
+        if (backlog is not var (max, bytes, freed, isPaced)) return;
         if (previous is not { } last)
         {
             _ceiling = _shortCeiling = Math.Max(0, bytes);
@@ -69,12 +69,19 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
 
         // The default limit changes all the time, so a change must allow no more than its own size.
         var lowered = last.Max - max;
-        var freed = Math.Max(0, freedInAll - last.Freed); // The counter restarts when the state is replaced.
-        if (freed > 0) _freedAt = now;
+
+        // The counters restart when the state is replaced.
+        var (evicted, expired) = (Math.Max(0, freed.Evicted - last.Freed.Evicted), Math.Max(0, freed.Expired - last.Freed.Expired));
+        if (evicted + expired > 0) _freedAt = now;
         _ceiling = Next(_ceiling);
         _shortCeiling = isPaced && last.Bytes <= 0 ? Math.Max(0, bytes) : Next(_shortCeiling);
 
-        long Next(long ceiling) => bytes <= 0 ? 0 : Math.Clamp(ceiling + lowered - ((freed + 1) / 2), 0, Math.Max(ceiling, bytes));
+        long Next(long ceiling)
+        {
+            // Expiry counts only below the ceiling. Above it, it may merely undo the write of a large temporary value.
+            var gained = evicted + Math.Clamp(ceiling + lowered - bytes, 0, expired);
+            return bytes <= 0 ? 0 : Math.Clamp(ceiling + lowered - ((gained + 1) / 2), 0, Math.Max(ceiling, bytes));
+        }
     }
 
     /// <summary>Takes a request that must wait, or refuses it if too many do. Returns false if it may be sent now.</summary>

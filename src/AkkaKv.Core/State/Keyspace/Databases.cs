@@ -95,8 +95,9 @@ internal sealed class Databases
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static keyspace => keyspace.Evicted);
 
-    /// <inheritdoc cref="Keyspace.FreedBytes"/>
-    public long FreedBytes => Sum(static keyspace => keyspace.FreedBytes);
+    /// <summary>The sums of <see cref="Keyspace.EvictedBytes"/> and <see cref="Keyspace.ExpiredBytes"/>.</summary>
+    public (long Evicted, long Expired) FreedBytes =>
+        (Sum(static keyspace => keyspace.EvictedBytes), Sum(static keyspace => keyspace.ExpiredBytes));
 
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired => Sum(static keyspace => keyspace.Expired);
