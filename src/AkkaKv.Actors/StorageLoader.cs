@@ -71,7 +71,7 @@ internal sealed class StorageLoader : IAsyncDisposable
         return result;
     }
 
-    /// <summary>Cancels and awaits recovery and the snapshot tasks, and closes the storage. The replica must have stopped.</summary>
+    /// <summary>Cancels and awaits the snapshot tasks, awaits recovery, and closes the storage. The replica must have stopped.</summary>
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);

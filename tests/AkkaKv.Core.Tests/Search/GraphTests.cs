@@ -228,6 +228,16 @@ public sealed class GraphTests
     }
 
     [Fact]
+    public void Graph_can_be_released_after_reading_the_files_has_failed()
+    {
+        _fixture.Files["1"] = null!; // Reading it throws, as any read does when the server stops.
+        _fixture.Open();
+        Assert.Throws<ArgumentNullException>(() => _fixture.Saved.Expire(now: 0, mayBeNeeded: false));
+
+        Assert.Null(Record.Exception(() => _fixture.Saved.Release(_fixture.Graph)));
+    }
+
+    [Fact]
     public async Task Queries_are_right_while_another_thread_changes_the_graph()
     {
         Build(2500);

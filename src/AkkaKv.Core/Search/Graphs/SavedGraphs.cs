@@ -3,7 +3,7 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
 
-/// <summary>The files in which a server saves its graphs. Nothing depends on them, so a failure does not throw.</summary>
+/// <summary>The files in which a server saves its graphs. Nothing depends on them, so a call throws only if the server stops.</summary>
 internal interface IGraphFiles
 {
     IEnumerable<string> List();
@@ -27,11 +27,12 @@ internal sealed class SavedGraphs(IGraphFiles files)
     /// <summary>A file is deleted when no graph has owned it for this many milliseconds.</summary>
     public const long UnusedMillisecondsMax = 10 * 60 * 1000;
 
+    private List<SavedGraph>? _all;
     private long _lastNumber;
 
     public bool IsEmpty => All.Count == 0;
 
-    private List<SavedGraph> All => field ??= ReadSummaries();
+    private List<SavedGraph> All => _all ??= ReadSummaries();
 
     /// <summary>Prepares the search for a tree's graph; null if no file has the options of this empty one.</summary>
     public GraphMatch? NewMatch(HnswGraph empty, Tree tree)
@@ -70,9 +71,11 @@ internal sealed class SavedGraphs(IGraphFiles files)
     }
 
     /// <summary>Notes that a graph is no longer in use. Its file stays for a while.</summary>
+    /// <remarks>It reads no file, because it also cleans up after reading has failed.</remarks>
     public void Release(TreeGraph owner)
     {
-        foreach (var saved in All)
+        if (_all is null) return;
+        foreach (var saved in _all)
             if (saved.Owner == owner) saved.Owner = null;
     }
 
