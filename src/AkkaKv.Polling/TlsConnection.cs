@@ -65,6 +65,9 @@ internal sealed class TlsConnection : PolledConnection
         var error => error.Message,
     };
 
+    /// <summary>True if the handshake failed because the peer closed the connection, as a probe does, or a peer that timed out.</summary>
+    public bool WasHandshakeAbandoned => _isHandshakeDone && _handshake!.Exception?.GetBaseException() is IOException;
+
     /// <inheritdoc/>
     public override int Descriptor => _socket.Descriptor;
 

@@ -64,7 +64,8 @@ internal sealed class IncomingStream : LoopMember, IDisposable
                 break;
             if (received <= 0)
             {
-                if (_connection is TlsConnection { HandshakeError: { } problem })
+                // The warning is rate-limited, so an abandoned handshake would hide a rejected certificate.
+                if (_connection is TlsConnection { HandshakeError: { } problem, WasHandshakeAbandoned: false })
                     _streams.WarnUnauthenticated(problem);
                 Dispose();
                 return;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using AkkaKv.Actors.Tests.Streams;
 using AkkaKv.Polling;
 
@@ -63,6 +64,22 @@ public sealed class SecureStreamTests : IDisposable
 
         using var good = new StreamServer(2, endpoints, CertificateOf(_certificates));
         good.AwaitConnection(listener);
+    }
+
+    [Fact]
+    public async Task Connection_that_ends_during_the_handshake_does_not_hide_a_rejected_certificate()
+    {
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var listener = new StreamServer(1, endpoints, CertificateOf(_certificates));
+        using var probe = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await probe.ConnectAsync(endpoints[1]);
+        probe.Shutdown(SocketShutdown.Send);
+        Assert.Equal(0, await probe.ReceiveAsync(new byte[1]).WaitAsync(StreamServer.Timeout));
+        using var sender = new StreamServer(0, endpoints, CertificateOf(_certificates, isExpired: true));
+
+        SendUntil(sender, () => listener.Log.Lines.Length > 0);
+
+        Assert.Contains("NotTimeValid", Assert.Single(listener.Log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
