@@ -11,7 +11,7 @@ namespace AkkaKv.Actors;
 /// each transfer are held here between steps.
 /// </summary>
 /// <param name="storage">The storage, which must stay open until <see cref="CloseAsync"/> has completed.</param>
-/// <param name="closing">Makes the long tasks fail at their next frame, so that a server stops quickly whatever its size.</param>
+/// <param name="closing">Cancels the long tasks, so that a server stops quickly whatever the size of its data.</param>
 internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken closing)
 {
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = [];
@@ -91,14 +91,20 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken cl
     }
 
     /// <summary>Deletes the file of the incoming snapshot, if there is one.</summary>
-    public void Discard() => Interlocked.Exchange(ref _incoming, null)?.File.Dispose();
+    public void Discard()
+    {
+        var file = _incoming?.File;
+        _incoming = null;
+        file?.Dispose();
+    }
 
     /// <summary>Completes an incoming snapshot.</summary>
     /// <returns>The snapshot's metadata-only state and its size.</returns>
     public (KeyValueState State, long Length) Install(SnapshotTransfer transfer, LogPosition position)
     {
-        if (Interlocked.Exchange(ref _incoming, null) is not var (open, file) || open != transfer)
+        if (_incoming is not var (open, file) || open != transfer)
             throw new InvalidOperationException("The snapshot transfer to install is not open.");
+        _incoming = null;
         using (file)
             file.Complete();
         using var reader = storage.Snapshots.Open(position);
