@@ -46,7 +46,7 @@ async function pollIndexes() {
   setTimeout(pollIndexes, 5000);
 }
 
-// A value may have megabytes, so only its start is decoded. That ends before a character, which has at most four bytes.
+// A value may have megabytes, so only its start is decoded. The cut must not split a UTF-8 character, of up to four bytes.
 function startOf(raw) {
   const bytesMax = 4 * (CHARACTERS_SHOWN + 2);
   const text = toDisplayText(raw.length > bytesMax ? raw.slice(0, bytesMax).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') : raw);
