@@ -13,8 +13,8 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
     private long _abandoned;
 
     /// <summary>
-    /// Kills a shard's leader while keys are being copied, which needs a throttled move. A kill counts only if the source reports the
-    /// copying before it, and has not begun the hand-over after it; otherwise it is repeated.
+    /// Kills a shard's leader while keys are being copied, which needs a throttled move. The leader is stopped first, and killed only
+    /// if the source still reports the same copying. After a kill, the next leader could abort the move before that report.
     /// </summary>
     public async Task KillDuringCopyAsync(ProcessShard victim)
     {
@@ -28,15 +28,19 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
                 continue;
             }
 
-            leader.Kill();
-            var isHit = await PrecedesHandOverAsync(witness, move);
-            leader.Start();
-            Report(victim, leader, move, isHit ? "during" : "after");
+            leader.Freeze();
+            if ((await FindCopyingMoveAsync(witness))?.Number != move.Number)
+            {
+                leader.Thaw();
+                log($"Missed move {move.Number} with the leader of shard {victim.Id}");
+                await victim.WaitUntilReadyAsync();
+                continue;
+            }
+
+            Restart(victim, leader, move);
             if (victim == source)
                 _abandoned = move.Number;
-            if (isHit)
-                return;
-            await victim.WaitUntilReadyAsync();
+            return;
         }
 
         await command;
@@ -52,9 +56,7 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
         {
             if ((await source.ReportAsync(witness))?.State?.Outgoing is not { Phase: MovePhase.Frozen or MovePhase.Released } move)
                 continue;
-            leader.Kill();
-            leader.Start();
-            Report(victim, leader, move, "during");
+            Restart(victim, leader, move);
             return true;
         }
 
@@ -64,16 +66,15 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
     private async Task<OutgoingMove?> FindCopyingMoveAsync(ServerUnderTest witness) =>
         (await source.ReportAsync(witness))?.State?.Outgoing is { Phase: MovePhase.Copying } move && move.Number > _abandoned ? move : null;
 
-    /// <summary>On a loaded machine, the next leader may have aborted the move, or begun it again, before the witness replies.</summary>
-    private async Task<bool> PrecedesHandOverAsync(ServerUnderTest witness, OutgoingMove move) =>
-        (await source.ReportAsync(witness) ?? await source.WaitForAsync("its state", static _ => true)).State is { } state
-        && move.Slots.Except(state.Owned).IsEmpty && state.Outgoing?.Phase != MovePhase.Frozen;
-
     private async Task<bool> HasDataArrivedAsync(OutgoingMove move) =>
         await shards[move.Target].WaitForAsync("its state", static _ => true) is { StagedBytes: > 0, State.Incoming: { } incoming }
         && (incoming.Source, incoming.Number) == (source.Id, move.Number);
 
-    private void Report(ProcessShard victim, ServerUnderTest leader, OutgoingMove move, string when) => log(
-        $"Killed the leader of shard {victim.Id}, server {leader.Id}, {when} move {move.Number} "
-        + $"from shard {source.Id} to shard {move.Target} ({move.Phase}, {move.Slots.Count} slots)");
+    private void Restart(ProcessShard victim, ServerUnderTest leader, OutgoingMove move)
+    {
+        leader.Kill();
+        leader.Start();
+        log($"Killed the leader of shard {victim.Id}, server {leader.Id}, during move {move.Number} "
+            + $"from shard {source.Id} to shard {move.Target} ({move.Phase}, {move.Slots.Count} slots)");
+    }
 }
