@@ -41,6 +41,8 @@ internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHA
         x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
         return true;
     }
+
+    protected override void CountFreed(Keyspace keyspace, long bytes) => keyspace.EvictedBytes += bytes;
 }
 
 /// <summary>A removal that the leader's server proposes. It replies 1 if the key was removed, otherwise 0.</summary>
@@ -70,12 +72,12 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         // In a sparse table, a key's partition is larger than a small key, and goes with it.
         var before = x.Keyspace.Table.Memory;
         var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
-        var freed = isRemoved ? (before - x.Keyspace.Table.Memory).At(x.Rules) : 0;
-        if (this is EvictIfUnchanged) x.Keyspace.EvictedBytes += freed;
-        else x.Keyspace.ExpiredBytes += freed;
+        if (isRemoved) CountFreed(x.Keyspace, (before - x.Keyspace.Table.Memory).At(x.Rules));
         x.Reply.Integer(isRemoved ? 1 : 0);
     }
 
     /// <summary>Removes an item that has the proposed version. Returns false if it stays unchanged.</summary>
     protected abstract bool TryRemove(ref Execution x, Item item);
+
+    protected virtual void CountFreed(Keyspace keyspace, long bytes) => keyspace.ExpiredBytes += bytes;
 }
