@@ -91,6 +91,9 @@ internal class ProtocolRules
     /// <summary>R23: a write waits while eviction is behind. Otherwise fast writers would exceed the limit without a bound.</summary>
     public virtual bool WaitsForEviction(bool isBehind) => isBehind;
 
+    /// <summary>R23: short requests pass only a few large writes. Otherwise those that create large values would never wait.</summary>
+    public virtual bool ExemptsWrite(bool isDue) => isDue;
+
     /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
     public virtual bool PromiseCountsAsLeader => true;
 

@@ -168,13 +168,18 @@ public sealed class IndexingDelayTests
         Assert.Equal(rounds, Enumerable.Range(0, 4).Select(Round));
     }
 
-    [Fact]
-    public void Short_write_does_not_wait_for_all_the_eviction_that_a_large_value_causes()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Short_write_does_not_wait_for_all_the_eviction_that_large_values_cause(int values)
     {
         var (cluster, state) = FullCache(600);
         var max = state.MemoryBytes;
-        var large = cluster.Submit(0, writer => writer.Add("SETRANGE", "large", $"{max / 2}", "x"));
-        while (large.Status is null) cluster.Run(1);
+        for (var key = 0; key < values; key++)
+        {
+            var large = cluster.Submit(0, writer => writer.Add("SETRANGE", $"large{key}", $"{max / 2 / values}", "x"));
+            while (large.Status is null) cluster.Run(1);
+        }
 
         var small = cluster.Submit(0, static writer => writer.Add("SET", "small", "1"));
         while (small.Status is null) cluster.Run(1);

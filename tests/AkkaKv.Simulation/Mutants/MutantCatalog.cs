@@ -173,6 +173,7 @@ internal static class MutantCatalog
         },
         new("a stalled transfer never ends") { Rules = static (_, _) => new MutantRules { KeepsStalledTransfers = true } },
         new("writes do not wait for eviction") { Rules = static (_, _) => new MutantRules { OutrunsEviction = true } },
+        new("short requests pass every large write") { Rules = static (_, _) => new MutantRules { ExemptsEveryWrite = true } },
         new("servers do not share their reads") { Tamper = static () => static sent => sent.Message is Message.KeysRead ? null : sent },
         new("one replica modifies shared collections in place", ChangedView)
         {

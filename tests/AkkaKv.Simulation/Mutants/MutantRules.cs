@@ -52,6 +52,8 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool OutrunsEviction { get; init; }
 
+    public bool ExemptsEveryWrite { get; init; }
+
     public bool KeepsStalledTransfers { get; init; }
 
     public bool BlamesPrimaryForPause { get; init; }
@@ -138,6 +140,8 @@ internal sealed class MutantRules : ProtocolRules
     public override bool WaitsForPrimary(bool couldNotHear) => couldNotHear && !BlamesPrimaryForPause;
 
     public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
+
+    public override bool ExemptsWrite(bool isDue) => isDue || ExemptsEveryWrite;
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 

@@ -24,18 +24,16 @@ internal static class CacheScenarios
     public static void WritersOutpaceEviction(ScenarioDriver driver)
     {
         driver.Begin(0);
-        driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
-        var writers = Enumerable.Range(0, 3).Select(ordinal => new Writer(driver.Servers[ordinal], $"page{ordinal}", 70, 4_000)).ToList();
-        for (var turn = 0; writers.Exists(static writer => !writer.IsDone); turn++)
-        {
-            driver.Run(20);
-            driver.Release(static _ => true);
-            if (turn > 1_000) throw new ScenarioFailedException("the writers make no progress");
-            if (driver.Servers[0].Replica!.State.MemoryBytes is > Max + 100_000 and var bytes)
-                throw new SafetyViolationException($"R23: the data has {bytes} bytes, and the limit is {Max}");
-        }
+        OutpaceEviction(driver);
+    }
 
-        driver.Finish();
+    /// <summary>The same with a search index, so that short requests may pass large writes.</summary>
+    public static void WritersOutpaceEvictionBesideAnIndex(ScenarioDriver driver)
+    {
+        driver.Begin(0);
+        if (driver.Execute(0, "FT.CREATE", "pages", "SCHEMA", "title", "TEXT") != ReplyStatus.Committed)
+            throw new ScenarioFailedException("the index is not created");
+        OutpaceEviction(driver);
     }
 
     /// <summary>Sessions are read only at a follower while pages pass through the cache. Then the third server leads.</summary>
@@ -71,6 +69,22 @@ internal static class CacheScenarios
             var writer = new Writer(driver.Servers[0], prefix, keys, bytes);
             driver.RunUntil(() => writer.IsDone, $"the keys of {prefix} are written");
         }
+    }
+
+    private static void OutpaceEviction(ScenarioDriver driver)
+    {
+        driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
+        var writers = Enumerable.Range(0, 3).Select(ordinal => new Writer(driver.Servers[ordinal], $"page{ordinal}", 70, 4_000)).ToList();
+        for (var turn = 0; writers.Exists(static writer => !writer.IsDone); turn++)
+        {
+            driver.Run(20);
+            driver.Release(static _ => true);
+            if (turn > 1_000) throw new ScenarioFailedException("the writers make no progress");
+            if (driver.Servers[0].Replica!.State.MemoryBytes is > Max + 100_000 and var bytes)
+                throw new SafetyViolationException($"R23: the data has {bytes} bytes, and the limit is {Max}");
+        }
+
+        driver.Finish();
     }
 
     /// <summary>A client that writes keys with an expiry, one at a time. Every write must succeed.</summary>

@@ -4,13 +4,6 @@ using AkkaKv.Core.Operations.Scripts;
 
 namespace AkkaKv.Core.Replication;
 
-/// <summary>How far eviction lags behind writes.</summary>
-/// <param name="Max">The memory limit, plus the lag that is allowed.</param>
-/// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
-/// <param name="Freed">See <see cref="State.KeyValueState.FreedBytes"/>.</param>
-/// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
-internal readonly record struct EvictionBacklog(long Max, long Bytes, (long Evicted, long Expired) Freed, bool IsPaced);
-
 /// <summary>
 /// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
 /// the applied state alone, so all find room at the same entries, and none starves. All times are <see cref="ServiceClock"/> times.
@@ -23,18 +16,10 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>As in the forwarder, short and long requests have their own queues, so that neither kind holds up the other.</summary>
     private readonly WaitingRequests _short = new();
     private readonly WaitingRequests _long = new();
+    private readonly BacklogCeilings _ceilings = new(rules);
 
     /// <summary>Null if eviction cannot help, so that no request waits.</summary>
     private EvictionBacklog? _backlog;
-
-    /// <summary>
-    /// The backlog up to which requests are sent. It is 0, except after the limit has been lowered: it then rises by what that adds to the
-    /// backlog, and falls by half of what is freed. Writes thus continue at half the speed of eviction, and do not wait for its end.
-    /// </summary>
-    private long _ceiling;
-
-    /// <summary>The ceiling for short requests. With paced eviction it also rises to a backlog that has just begun.</summary>
-    private long _shortCeiling;
 
     /// <summary>When eviction or expiry last freed memory.</summary>
     private Instant _freedAt = Instant.LongAgo;
@@ -60,28 +45,15 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     {
         var previous = _backlog;
         _backlog = backlog;
-        if (backlog is not var (max, bytes, freed, isPaced)) return;
+        if (backlog is not { } next) return;
         if (previous is not { } last)
         {
-            _ceiling = _shortCeiling = Math.Max(0, bytes);
+            _ceilings.Begin(next);
             return;
         }
 
-        // The default limit changes all the time, so a change must allow no more than its own size.
-        var lowered = last.Max - max;
-
-        // The counters restart when the state is replaced.
-        var (evicted, expired) = (Math.Max(0, freed.Evicted - last.Freed.Evicted), Math.Max(0, freed.Expired - last.Freed.Expired));
-        if (evicted + expired > 0) _freedAt = now;
-        _ceiling = Next(_ceiling);
-        _shortCeiling = isPaced && last.Bytes <= 0 ? Math.Max(0, bytes) : Next(_shortCeiling);
-
-        long Next(long ceiling)
-        {
-            // Expiry counts only below the ceiling. Above it, it may merely undo the write of a large temporary value.
-            var gained = evicted + Math.Clamp(ceiling + lowered - bytes, 0, expired);
-            return bytes <= 0 ? 0 : Math.Clamp(ceiling + lowered - ((gained + 1) / 2), 0, Math.Max(ceiling, bytes));
-        }
+        if (next.FreedSince(last) != (0, 0)) _freedAt = now;
+        _ceilings.Follow(last, next);
     }
 
     /// <summary>Takes a request that must wait, or refuses it if too many do. Returns false if it may be sent now.</summary>
@@ -121,7 +93,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     private bool HasRoom(WaitingRequests queue)
     {
         var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes;
-        return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= (queue == _short ? _shortCeiling : _ceiling);
+        return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= (queue == _short ? _ceilings.Short : _ceilings.Long);
     }
 
     private static bool MayGrow(ReadOnlySpan<byte> commands)

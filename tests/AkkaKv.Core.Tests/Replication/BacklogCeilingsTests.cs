@@ -1,0 +1,114 @@
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Core.Tests.Replication;
+
+/// <summary>Tests the backlogs up to which writes are sent while eviction is paced (rule R23).</summary>
+public sealed class BacklogCeilingsTests
+{
+    private const long MiB = 1024 * 1024;
+    private const long Round = 64 * 1024;
+
+    private readonly BacklogCeilings _ceilings = new(ProtocolRules.Default);
+    private EvictionBacklog _backlog = new(Max: 1_000 * MiB, Bytes: 0, Freed: default, IsPaced: true);
+
+    private bool ShortMayPass => _backlog.Bytes <= _ceilings.Short;
+
+    private bool LongMayPass => _backlog.Bytes <= _ceilings.Long;
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public void Temporary_value_after_a_lowered_limit_holds_no_short_write(bool isEvicted, bool isSeen)
+    {
+        Change(lowered: 100 * MiB);
+        if (isSeen) Change(written: 8 * MiB);
+        Assert.True(ShortMayPass);
+
+        Change(written: isSeen ? 0 : 8 * MiB, evicted: isEvicted ? 8 * MiB : 0, expired: isEvicted ? 0 : 8 * MiB);
+
+        Assert.True(ShortMayPass);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100 * MiB)]
+    public void Large_values_after_many_small_ones_hold_only_long_writes(long lowered)
+    {
+        Change(lowered: lowered);
+        for (var i = 0; i < 10; i++) Change(written: 1_000, evicted: 500);
+
+        Change(written: 9 * MiB);
+        Change(evicted: Round);
+        Change(written: 12 * MiB);
+        Change(written: 6 * MiB);
+        Change(evicted: Round);
+
+        Assert.Equal((true, false), (ShortMayPass, LongMayPass));
+    }
+
+    [Theory]
+    [InlineData(1_000, 4)]
+    [InlineData(8 * MiB, 4)]
+    [InlineData(100 * MiB, 2)]
+    [InlineData(500 * MiB, 1)]
+    public void Exemptions_run_out_and_return_when_eviction_has_caught_up(long value, int exempted)
+    {
+        for (var turn = 0; turn < 2; turn++)
+        {
+            while (ShortMayPass) Change(written: value);
+
+            Assert.Equal((exempted + 1) * value, _backlog.Bytes);
+            Change(evicted: _backlog.Bytes);
+        }
+    }
+
+    [Fact]
+    public void No_write_is_exempted_from_eviction_at_full_speed()
+    {
+        _backlog = _backlog with { IsPaced = false };
+
+        Change(written: 8 * MiB);
+
+        Assert.False(ShortMayPass);
+    }
+
+    /// <summary>Each writer writes whenever it may. The short one makes up for a whole round of eviction at least.</summary>
+    [Theory]
+    [InlineData(Round, 0)]
+    [InlineData(5 * MiB, 0)]
+    [InlineData(Round, 8 * MiB)]
+    [InlineData(5 * MiB, 200_000)]
+    public void Lowered_limit_is_reached_and_long_writes_get_turns_beside_a_saturating_writer(long shortValue, long longValue)
+    {
+        const long Lowered = 400 * MiB;
+        Change(lowered: Lowered);
+        var (turns, rounds) = (0, 0);
+
+        for (; _ceilings.Long > 0; rounds++)
+        {
+            var hasTurn = LongMayPass;
+            if (ShortMayPass) Change(written: shortValue);
+            if (hasTurn) Change(written: longValue);
+            Change(evicted: Round);
+            turns += hasTurn ? 1 : 0;
+            Assert.InRange(_backlog.Bytes - _ceilings.Long, -Round, (6 * shortValue) + (2 * longValue));
+        }
+
+        Assert.InRange(rounds * Round, 2 * Lowered, 4 * Lowered);
+        Assert.InRange(turns, 10, rounds);
+    }
+
+    private void Change(long written = 0, long evicted = 0, long expired = 0, long lowered = 0)
+    {
+        var last = _backlog;
+        _backlog = last with
+        {
+            Max = last.Max - lowered,
+            Bytes = last.Bytes + written + lowered - evicted - expired,
+            Freed = (last.Freed.Evicted + evicted, last.Freed.Expired + expired),
+        };
+        _ceilings.Follow(last, _backlog);
+    }
+}
