@@ -59,6 +59,8 @@ internal static class CommandTable
 
     public static readonly CommandSpec Exec = Find("exec"u8)!;
 
+    public static readonly CommandSpec Ping = Find("ping"u8)!;
+
     public static readonly CommandSpec Select = Find("select"u8)!;
 
     public static readonly CommandSpec Watch = Find("watch"u8)!;

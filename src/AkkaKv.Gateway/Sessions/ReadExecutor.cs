@@ -157,7 +157,7 @@ internal sealed class ReadExecutor : IDisposable
         using (pinned)
         {
             var isWithinLimits = pinned is PinnedTransaction transaction
-                ? transaction.TryRead(_context.Replies, environment)
+                ? PinnedReply.TryWrite(_context, transaction, environment)
                 : Operation.TryReadPinned(_requests.Arguments, (ReadSet)pinned, _context.Replies, environment);
             if (isWithinLimits || IsLarge)
                 return Outcome = ReadOutcome.Done;
@@ -331,8 +331,9 @@ internal sealed class ReadExecutor : IDisposable
             return;
         }
 
-        // A transaction that exceeds its budget has no reply.
-        if (hasInlineBudget ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0)
+        // A transaction that exceeds its budget has no reply. Only a pinned one has the replies of its local commands.
+        var isWithinBudget = hasInlineBudget ? ReadSet.FitsInlineBudget(work, _context.ReplyBytes) : _context.ReplyBytes > 0;
+        if (isWithinBudget && (transaction.LocalCommands is null || !TransactionReply.IsExecuted(_context.Reply)))
             return;
         IsLarge |= !hasInlineBudget;
         if (transaction.CanBePinned && (!_isInline || transaction.Lookups <= ReadSet.InlineKeysMax))

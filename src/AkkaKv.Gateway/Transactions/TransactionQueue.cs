@@ -40,6 +40,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private bool _needsCaller;
     private bool _hasQueries;
     private bool _hasMessages;
+
+    /// <summary>True if a write is queued, or a local command that no read can have.</summary>
+    private bool _needsLog;
     private bool _changesSubscriptions;
 
     /// <summary>In cluster mode, the slot of the first queued key.</summary>
@@ -58,8 +61,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
     public bool IsAborted { get; private set; }
 
-    /// <summary>True if no write and no local command is queued, so EXEC can be served by one consistent read.</summary>
-    public bool OnlyReads { get; private set; } = true;
+    /// <summary>True if EXEC can be served by one consistent read. With <see cref="LocalCommands"/>, that must be pinned.</summary>
+    public bool OnlyReads => !_needsLog && (LocalCommands is null || CanBePinned);
 
     /// <summary>The sum of <see cref="PinnedTransaction.LookupsOf"/> of the queued reads; null if one of them cannot be pinned.</summary>
     public long? Lookups { get; private set; } = 0;
@@ -152,8 +155,8 @@ internal sealed class TransactionQueue(GatewayContext gateway)
             HasScripts |= operation is ScriptOperation;
             _needsCaller |= operation.NeedsCaller;
             _hasQueries |= operation.IsQuery;
-            OnlyReads &= operation.IsReadOnly(arguments);
-            Lookups += OnlyReads ? PinnedTransaction.LookupsOf(operation, arguments) : null;
+            _needsLog |= !operation.IsReadOnly(arguments);
+            Lookups += _needsLog ? null : PinnedTransaction.LookupsOf(operation, arguments);
             Writes |= ClientPause.IsWrite(operation, arguments);
             _flags |= operation.Flags;
             return;
@@ -168,7 +171,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         _localBytes += requestBytes + LocalCommandBytes;
         _expensiveCommands += IsExpensive(command, isSlow) ? 1 : 0;
         HasSlowReply |= isSlow || LocalCommands.Count > InlineCommandsMax;
-        OnlyReads = false;
+        _needsLog |= !PinnedReply.Allows(command);
         Writes |= ClientPause.IsWrite(command, arguments);
     }
 
@@ -283,7 +286,7 @@ internal sealed class TransactionQueue(GatewayContext gateway)
         return transaction.Operation.Read(transaction.Arguments, readSet, replies, environment);
     }
 
-    /// <summary>Pins a transaction for which <see cref="Read"/> has just exceeded its budget, after checking the watched keys.</summary>
+    /// <summary>Pins a transaction for which <see cref="Read"/> has just checked the slot and the watched keys.</summary>
     public PinnedTransaction Pin(KeyValueState state, long now) => new(_commands.Written.ToArray(), state, now);
 
     /// <summary>True if the slot of a queued SPUBLISH or SSUBSCRIBE has left. The log checks only the slots of keys.</summary>

@@ -13,12 +13,15 @@ namespace AkkaKv.Gateway.Transactions;
 /// <param name="locals">The local commands.</param>
 internal sealed class TransactionReply(CommandContext context, int count, IReadOnlyList<QueuedCommand> locals)
 {
+    /// <summary>Returns false if a transaction's reply is an error or nil.</summary>
+    public static bool IsExecuted(ReadOnlySpan<byte> reply) => reply.StartsWith("*"u8) && !reply.StartsWith("*-"u8);
+
     /// <summary>Consumes the reply to the replicated commands, and writes it merged with the replies of the local ones.</summary>
     public void Write(scoped ref ReadOnlySpan<byte> replies, ReplyWriter writer)
     {
-        if (replies.StartsWith("-"u8) || replies.StartsWith("*-"u8))
+        if (!IsExecuted(replies))
         {
-            ReplyTranscoder.Copy(ref replies, writer); // The transaction was not executed.
+            ReplyTranscoder.Copy(ref replies, writer);
             return;
         }
 

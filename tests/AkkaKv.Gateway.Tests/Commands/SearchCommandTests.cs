@@ -93,6 +93,37 @@ public sealed class SearchCommandTests : IDisposable
         Assert.False(_fixture.Replica.State.Indexes.Catalog.Find("own"u8)!.Index.HasReaders);
     }
 
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    public void Transaction_with_a_query_stays_out_of_the_log_with_SELECT_and_PING(bool isLong, bool hasLease)
+    {
+        if (isLong) Fill();
+        Do(_client, "SET k zero", "SELECT 2", "SET k two", "SELECT 1", "SET k one");
+        _fixture.Replica.HasLease = hasLease;
+        var submissions = _fixture.Replica.Submissions.Count;
+
+        var reply = Do(
+            _client, "MULTI", "PING", "GET k", "SELECT 0", "FT.SEARCH own @n:[0,inf] SORTBY n LIMIT 0 0", "SELECT x", "PING hello", "GET k",
+            "SELECT 2", "EXEC");
+
+        Assert.Equal($"[PONG, one, OK, [{(isLong ? 5000 : 0)}], -ERR value is not an integer or out of range, hello, zero, OK]", reply);
+        Assert.Equal(("two", submissions), (Do(_client, "GET k"), _fixture.Replica.Submissions.Count));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void SELECT_in_a_transaction_with_a_query_has_no_effect_if_a_watched_key_has_changed(int protocol)
+    {
+        using var writer = new ProcessorClient(_fixture.Context);
+        Do(_client, $"HELLO {protocol}", "WATCH k", "MULTI", "FT.SEARCH own *", "SELECT 1");
+        Do(writer, "SET k zero");
+
+        Assert.Equal(("nil", "zero"), (Do(_client, "EXEC"), Do(_client, "GET k")));
+    }
+
     /// <summary>The values are too large to be copied, so the transaction keeps their records from being reused.</summary>
     [Fact]
     public void Transaction_with_a_query_keeps_many_values_as_they_were()

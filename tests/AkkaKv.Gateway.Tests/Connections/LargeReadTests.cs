@@ -89,6 +89,19 @@ public sealed class LargeReadTests : GatewayTestBase
     }
 
     [Fact]
+    public void A_pinned_transaction_beyond_its_limit_does_not_change_the_database()
+    {
+        var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(100)), 1 << 30);
+        using var fixture = new GatewayFixture(settings => settings with { LargeReadLimits = limits });
+        var client = ConnectWithTexts(fixture);
+        client.Run("SELECT 1 => OK", "MULTI => OK", "SELECT 0 => QUEUED", "VSIM none ELE e => QUEUED");
+        client.Run([.. Enumerable.Repeat("LCS long long LEN => QUEUED", 3)]);
+
+        Assert.Equal("-" + LargeCommandBudget.TimeError, client.Do("EXEC"));
+        client.Run("EXISTS long => 0");
+    }
+
+    [Fact]
     public void A_transaction_beyond_the_limit_is_refused_below_level_3()
     {
         using var fixture = new GatewayFixture(level: FeatureLevel.V2);

@@ -6,6 +6,15 @@ using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Transactions;
 
+/// <summary>The commands that the client's server executes itself among the reads of a <see cref="PinnedTransaction"/>.</summary>
+internal interface IInterleavedCommands
+{
+    int Count { get; }
+
+    /// <summary>Executes the commands that directly follow this many reads, and writes their replies.</summary>
+    void RunAfter(int reads);
+}
+
 /// <summary>
 /// The keys and indexes that the commands of a read-only transaction name, looked up at one instant (rule R21). The commands then run on
 /// any thread and for any time, without delaying a write. Pinning takes longer than a simple read, so it serves only queries.
@@ -55,14 +64,15 @@ internal sealed class PinnedTransaction : IPinnedRead
         : null;
 
     /// <summary>Executes the commands within the limits of one read. Returns false, with an error as the reply, beyond them.</summary>
-    public bool TryRead(ReplyWriter reply, in ReadEnvironment environment)
+    public bool TryRead(ReplyWriter reply, in ReadEnvironment environment, IInterleavedCommands? others = null)
     {
         var (inputs, begin, reader) = (environment with { Now = _now }, reply.Length, new OperationReader());
         var x = new Execution(new ReadContext(inputs, item: null), default, reply);
         ReadOnlySpan<byte> rest = _commands;
-        reply.Array(_readSets.Count);
+        reply.Array(_readSets.Count + (others?.Count ?? 0));
         for (var i = 0; !x.Budget.IsExceeded && reader.TryRead(ref rest, out var command); i++)
         {
+            others?.RunAfter(i);
             var operation = command.Operation;
             if (_readSets[i] is not { } readSet)
             {
@@ -75,6 +85,7 @@ internal sealed class PinnedTransaction : IPinnedRead
             operation.Run(ref x);
         }
 
+        others?.RunAfter(_readSets.Count);
         return x.Budget.TryEndRead(begin);
     }
 

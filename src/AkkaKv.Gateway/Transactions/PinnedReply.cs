@@ -1,0 +1,37 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Transactions;
+using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Transactions;
+
+/// <summary>Builds the EXEC reply of a pinned transaction. Its local commands run at their position in the reply.</summary>
+internal sealed class PinnedReply(CommandContext context, IReadOnlyList<QueuedCommand> locals) : IInterleavedCommands
+{
+    private int _next;
+
+    public int Count => locals.Count;
+
+    /// <summary>
+    /// Returns true for the local commands that a pinned transaction may have: those whose effect can be undone if it exceeds a limit.
+    /// Client libraries add them on their own, as StackExchange.Redis adds SELECT after each command that it does not know.
+    /// </summary>
+    public static bool Allows(CommandSpec command) => command == CommandTable.Select || command == CommandTable.Ping;
+
+    /// <inheritdoc cref="PinnedTransaction.TryRead"/>
+    public static bool TryWrite(CommandContext context, PinnedTransaction transaction, in ReadEnvironment environment)
+    {
+        var (client, database) = (context.Client, context.Client.Database);
+        var others = client.Transaction!.LocalCommands is { } locals ? new PinnedReply(context, locals) : null;
+        if (transaction.TryRead(context.Replies, environment, others))
+            return true;
+        client.Database = database;
+        return false;
+    }
+
+    public void RunAfter(int reads)
+    {
+        for (; _next < locals.Count && locals[_next].Index == reads + _next; _next++)
+            locals[_next].Command.Run(context, locals[_next].Arguments);
+    }
+}
