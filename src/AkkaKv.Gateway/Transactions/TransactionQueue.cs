@@ -40,10 +40,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     private bool _needsCaller;
     private bool _hasQueries;
     private bool _hasMessages;
+    private bool _changesSubscriptions;
 
     /// <summary>True if a write is queued, or a local command that no read can have.</summary>
     private bool _needsLog;
-    private bool _changesSubscriptions;
 
     /// <summary>In cluster mode, the slot of the first queued key.</summary>
     private int? _slot;

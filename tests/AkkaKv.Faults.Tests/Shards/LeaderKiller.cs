@@ -13,7 +13,7 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
     private long _abandoned;
 
     /// <summary>
-    /// Kills a shard's leader while keys are being copied, which needs a throttled move. The leader is stopped first, and killed only
+    /// Kills a shard's leader while keys are being copied, which needs a throttled move. The leader is frozen first, and killed only
     /// if the source still reports the same copying. After a kill, the next leader could abort the move before that report.
     /// </summary>
     public async Task KillDuringCopyAsync(ProcessShard victim)
