@@ -13,8 +13,8 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
     private long _abandoned;
 
     /// <summary>
-    /// Kills a shard's leader while keys are being copied, which needs a throttled move. The leader is frozen first, and killed only
-    /// if the source still reports the same copying. After a kill, the next leader could abort the move before that report.
+    /// Kills a shard's leader while keys are being copied, which needs a throttled move. A kill counts only if the source reports the same
+    /// move before and after the leader has stopped; otherwise it is repeated.
     /// </summary>
     public async Task KillDuringCopyAsync(ProcessShard victim)
     {
@@ -28,19 +28,15 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
                 continue;
             }
 
+            // A frozen leader is replaced later than a dead one, so the witness replies before the next leader aborts the move.
             leader.Freeze();
-            if ((await FindCopyingMoveAsync(witness))?.Number != move.Number)
-            {
-                leader.Thaw();
-                log($"Missed move {move.Number} with the leader of shard {victim.Id}");
-                await victim.WaitUntilReadyAsync();
-                continue;
-            }
-
-            Restart(victim, leader, move);
+            var isHit = (await FindCopyingMoveAsync(witness))?.Number == move.Number;
+            Restart(victim, leader, move, isHit ? "during" : "after");
             if (victim == source)
                 _abandoned = move.Number;
-            return;
+            if (isHit)
+                return;
+            await victim.WaitUntilReadyAsync();
         }
 
         await command;
@@ -56,7 +52,7 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
         {
             if ((await source.ReportAsync(witness))?.State?.Outgoing is not { Phase: MovePhase.Frozen or MovePhase.Released } move)
                 continue;
-            Restart(victim, leader, move);
+            Restart(victim, leader, move, "during");
             return true;
         }
 
@@ -70,11 +66,11 @@ internal sealed class LeaderKiller(IReadOnlyList<ProcessShard> shards, ProcessSh
         await shards[move.Target].WaitForAsync("its state", static _ => true) is { StagedBytes: > 0, State.Incoming: { } incoming }
         && (incoming.Source, incoming.Number) == (source.Id, move.Number);
 
-    private void Restart(ProcessShard victim, ServerUnderTest leader, OutgoingMove move)
+    private void Restart(ProcessShard victim, ServerUnderTest leader, OutgoingMove move, string when)
     {
         leader.Kill();
         leader.Start();
-        log($"Killed the leader of shard {victim.Id}, server {leader.Id}, during move {move.Number} "
+        log($"Killed the leader of shard {victim.Id}, server {leader.Id}, {when} move {move.Number} "
             + $"from shard {source.Id} to shard {move.Target} ({move.Phase}, {move.Slots.Count} slots)");
     }
 }
