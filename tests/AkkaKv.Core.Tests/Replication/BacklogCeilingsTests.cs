@@ -96,8 +96,31 @@ public sealed class BacklogCeilingsTests
             Assert.InRange(_backlog.Bytes - _ceilings.Long, -Round, (6 * shortValue) + (2 * longValue));
         }
 
-        Assert.InRange(rounds * Round, 2 * Lowered, 4 * Lowered);
+        Assert.Equal(4 * Lowered, rounds * Round);
         Assert.InRange(turns, 10, rounds);
+    }
+
+    [Fact]
+    public void Long_ceiling_is_the_same_at_a_server_that_applies_several_entries_at_once()
+    {
+        var (other, seen) = (new BacklogCeilings(ProtocolRules.Default), _backlog);
+        Change(lowered: 100 * MiB);
+
+        for (var round = 0; round < 300; round++)
+        {
+            if (round % 10 == 0) Follow();
+            if (ShortMayPass) Change(written: 2 * Round);
+            Change(evicted: Round);
+        }
+
+        Follow();
+        Assert.Equal(_ceilings.Long, other.Long);
+
+        void Follow()
+        {
+            other.Follow(seen, _backlog);
+            seen = _backlog;
+        }
     }
 
     private void Change(long written = 0, long evicted = 0, long expired = 0, long lowered = 0)

@@ -26,7 +26,7 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
 
     /// <summary>
     /// The ceiling for long requests. It is 0, except after the limit has been lowered: it then rises by what that adds to the backlog, and
-    /// falls by half of what is freed. Writes thus continue at half the speed of eviction, and do not wait for its end.
+    /// falls by half of what is freed, or a quarter if that is paced. Writes thus continue, and do not wait for the end of eviction.
     /// </summary>
     public long Long { get; private set; }
 
@@ -46,8 +46,9 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
         var (bytes, lowered) = (next.Bytes, last.Max - next.Max);
         var (evicted, expired) = next.FreedSince(last);
 
-        // The higher ceiling must catch up with the lower one, or short requests would keep the long ones out.
-        Long = Lower(Long, divisor: Short > Long ? 4 : 2);
+        // The short ceiling must be able to catch up, or short requests would keep the long ones out. The pace must not depend on the
+        // exemptions, which differ between servers: writers at the server with the highest ceiling would keep the others out.
+        Long = Lower(Long, divisor: next.IsPaced ? 4 : 2);
         if (bytes <= Long || !next.IsPaced)
         {
             (Short, _exempted) = (Long, 0);
