@@ -15,7 +15,7 @@ internal readonly record struct EvictionBacklog(long Max, long Bytes, (long Evic
 /// <summary>The backlogs of eviction up to which requests are sent (rule R23).</summary>
 internal sealed class BacklogCeilings(ProtocolRules rules)
 {
-    /// <summary>A write is exempted only if its size times this number exceeds the exemptions so far, so that they come to an end.</summary>
+    /// <summary>A write is exempted only if its size times this number exceeds the exemptions so far, which limits them.</summary>
     private const int ExemptionFactor = 4;
 
     /// <summary>No further write is exempted once the exemptions reach this size, or an eighth of the limit if that is more.</summary>
