@@ -6,7 +6,8 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// The requests that need memory and wait for eviction to catch up (rule R23). They have not been sent. Every server derives its room from
-/// the applied state alone, so all find room at the same entries, and none starves. All times are <see cref="ServiceClock"/> times.
+/// the applied state alone, so all find room at the same entries, and none starves. A server whose search indexes lag finds it a little
+/// earlier or later. All times are <see cref="ServiceClock"/> times.
 /// </summary>
 internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules rules, RequestForwarder forwarder)
 {
