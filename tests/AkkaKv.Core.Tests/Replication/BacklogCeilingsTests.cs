@@ -7,9 +7,10 @@ public sealed class BacklogCeilingsTests
 {
     private const long MiB = 1024 * 1024;
     private const long Round = 64 * 1024;
+    private const long Lag = 8 * MiB;
 
     private readonly BacklogCeilings _ceilings = new(ProtocolRules.Default);
-    private EvictionBacklog _backlog = new(Max: 1_000 * MiB, Bytes: 0, Freed: default, IsPaced: true);
+    private EvictionBacklog _backlog = new(Max: 1_000 * MiB, Lag, Bytes: 0, Freed: default, IsPaced: true);
 
     private bool ShortMayPass => _backlog.Bytes <= _ceilings.Short;
 
@@ -49,19 +50,62 @@ public sealed class BacklogCeilingsTests
     }
 
     [Theory]
-    [InlineData(1_000, 4)]
-    [InlineData(8 * MiB, 4)]
-    [InlineData(100 * MiB, 2)]
-    [InlineData(500 * MiB, 1)]
-    public void Exemptions_run_out_and_return_when_eviction_has_caught_up(long value, int exempted)
+    [InlineData(1_000, 1_000, 4)]
+    [InlineData(1_000, 8 * MiB, 4)]
+    [InlineData(1_000, 100 * MiB, 2)]
+    [InlineData(1_000, 500 * MiB, 1)]
+    [InlineData(100, 30 * MiB, 3)]
+    public void Exemptions_run_out_and_return_when_eviction_has_caught_up(long maxMiB, long value, int exempted)
     {
+        _backlog = _backlog with { Max = maxMiB * MiB };
         for (var turn = 0; turn < 2; turn++)
         {
             while (ShortMayPass) Change(written: value);
 
             Assert.Equal((exempted + 1) * value, _backlog.Bytes);
-            Change(evicted: _backlog.Bytes);
+            Change(evicted: _backlog.Bytes + (Lag / 2));
+            Change(written: Lag / 2);
         }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400 * MiB)]
+    public void Long_writes_get_as_many_turns_as_short_ones_that_keep_creating_large_values(long lowered)
+    {
+        Change(lowered: lowered);
+        var (shortTurns, longTurns) = (0, 0);
+
+        while (shortTurns < 100)
+        {
+            var (isShortSent, isLongSent) = (ShortMayPass, LongMayPass);
+            if (isShortSent) Change(written: MiB);
+            if (isLongSent) Change(written: 300_000);
+            Change(evicted: Round);
+            (shortTurns, longTurns) = (shortTurns + (isShortSent ? 1 : 0), longTurns + (isLongSent ? 1 : 0));
+        }
+
+        Assert.InRange(longTurns, 85, 100);
+    }
+
+    [Fact]
+    public void Lowered_limit_does_not_make_a_write_large_enough_to_be_exempted()
+    {
+        Change(written: 16 * MiB);
+
+        Change(written: 2 * MiB, lowered: 5 * MiB);
+
+        Assert.False(ShortMayPass);
+    }
+
+    [Fact]
+    public void Expiry_does_not_make_a_write_too_small_to_be_exempted()
+    {
+        Change(written: 16 * MiB);
+
+        Change(written: 8 * MiB, expired: 5 * MiB);
+
+        Assert.True(ShortMayPass);
     }
 
     [Fact]
@@ -96,7 +140,8 @@ public sealed class BacklogCeilingsTests
             Assert.InRange(_backlog.Bytes - _ceilings.Long, -Round, (6 * shortValue) + (2 * longValue));
         }
 
-        Assert.Equal(4 * Lowered, rounds * Round);
+        // The ceiling ends with the backlog, which may be a round below it.
+        Assert.InRange(rounds * Round, 4 * (Lowered - Round), 4 * Lowered);
         Assert.InRange(turns, 10, rounds);
     }
 

@@ -1,11 +1,12 @@
 namespace AkkaKv.Core.Replication;
 
 /// <summary>How far eviction lags behind writes.</summary>
-/// <param name="Max">The memory limit, plus the lag that is allowed.</param>
-/// <param name="Bytes">The applied data beyond the lag that is allowed. A negative value is room.</param>
+/// <param name="Max">The memory limit, plus <paramref name="Lag"/>.</param>
+/// <param name="Lag">The bytes by which the data may exceed the limit before writes wait.</param>
+/// <param name="Bytes">The applied data beyond <paramref name="Max"/>. A negative value is room.</param>
 /// <param name="Freed">See <see cref="State.KeyValueState.FreedBytes"/>.</param>
 /// <param name="IsPaced">True if eviction may be slow, because search indexes must follow it (rule R34).</param>
-internal readonly record struct EvictionBacklog(long Max, long Bytes, (long Evicted, long Expired) Freed, bool IsPaced)
+internal readonly record struct EvictionBacklog(long Max, long Lag, long Bytes, (long Evicted, long Expired) Freed, bool IsPaced)
 {
     /// <summary>Returns what has been freed since an earlier backlog. The counters restart when the state is replaced.</summary>
     public (long Evicted, long Expired) FreedSince(EvictionBacklog last) =>
@@ -21,7 +22,7 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
     /// <summary>No further write is exempted once the exemptions reach this size, or an eighth of the limit if that is more.</summary>
     private const long ExemptedBytesMax = 64 * 1024 * 1024;
 
-    /// <summary>What exemptions have added to <see cref="Short"/> since the backlog was last within <see cref="Long"/>.</summary>
+    /// <summary>What exemptions have added to <see cref="Short"/> since half the lag was last unused.</summary>
     private long _exempted;
 
     /// <summary>
@@ -49,9 +50,12 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
         // The short ceiling must be able to catch up, or short requests would keep the long ones out. The pace must not depend on the
         // exemptions, which differ between servers: writers at the server with the highest ceiling would keep the others out.
         Long = Lower(Long, divisor: next.IsPaced ? 4 : 2);
+
+        // Unused room shows that no request waits at any server. Renewing the exemptions sooner would leave long requests few turns.
+        if (Long - bytes >= next.Lag / 2 || !next.IsPaced) _exempted = 0;
         if (bytes <= Long || !next.IsPaced)
         {
-            (Short, _exempted) = (Long, 0);
+            Short = Long;
             return;
         }
 

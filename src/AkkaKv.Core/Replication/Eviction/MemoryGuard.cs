@@ -108,7 +108,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         // What cannot be evicted may not lag: it would exceed the limit for good.
         var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
         var bytes = Math.Max(state.DataBytes + MovedBytes(state, max) - lag, KeyEvictor.UnevictableBytes(state, policy));
-        return new EvictionBacklog(max + lag, bytes - max, state.FreedBytes, IsPaced: state.Indexes.Catalog.All.Count > 0);
+        return new EvictionBacklog(max + lag, lag, bytes - max, state.FreedBytes, IsPaced: state.Indexes.Catalog.All.Count > 0);
     }
 
     /// <summary>Returns true if the other servers should learn which keys are read here.</summary>
