@@ -214,6 +214,22 @@ public sealed class GraphTests
     }
 
     [Fact]
+    public void Previous_file_is_used_after_a_crash_during_a_save()
+    {
+        Build(2500);
+        var (previous, intact) = Assert.Single(_fixture.Files);
+        Grow(300);
+        var (name, file) = Assert.Single(_fixture.Files);
+        (_fixture.Files[previous], _fixture.Files[name]) = (intact, file[..(file.Length / 2)]);
+
+        _fixture.Open();
+
+        Assert.InRange(_fixture.CatchUp(), 300, 1000);
+        Assert.InRange(_fixture.Recall(), 0.97, 1);
+        Assert.Single(_fixture.Files);
+    }
+
+    [Fact]
     public void File_that_no_graph_uses_is_deleted_after_a_while()
     {
         Build(1200);

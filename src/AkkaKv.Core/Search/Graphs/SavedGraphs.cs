@@ -43,21 +43,25 @@ internal sealed class SavedGraphs(IGraphFiles files)
     }
 
     /// <summary>Reads the graph with the most of a tree's vectors (<see cref="GraphFile.TryRead"/>); null if there is none.</summary>
+    /// <remarks>A crash during <see cref="Save"/> leaves a torn file that ranks above the intact one before it.</remarks>
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
-        var best = All.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
+        var candidates = All.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
             .OrderBy(saved => match.ShareOf(saved.Summary) * saved.Summary.Nodes).ThenBy(static saved => saved.Owner is null)
-            .LastOrDefault();
-        if (best is null) return null;
-        var graph = match.Empty.NewEmpty();
-        if (files.Read(best.Name, input => GraphFile.TryRead(input, graph) ? graph : null) is null)
+            .Reverse().ToList();
+        foreach (var saved in candidates)
         {
-            Delete(best);
-            return null;
+            var graph = match.Empty.NewEmpty();
+            if (files.Read(saved.Name, input => GraphFile.TryRead(input, graph) ? graph : null) is not null)
+            {
+                saved.Owner ??= owner;
+                return graph;
+            }
+
+            Delete(saved);
         }
 
-        best.Owner ??= owner;
-        return graph;
+        return null;
     }
 
     /// <summary>Writes a new file, and then deletes the one that the graph has owned.</summary>
