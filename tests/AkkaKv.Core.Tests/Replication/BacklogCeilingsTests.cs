@@ -68,10 +68,11 @@ public sealed class BacklogCeilingsTests
         }
     }
 
+    /// <summary>The ceilings meet more slowly while the long one falls too.</summary>
     [Theory]
-    [InlineData(0)]
-    [InlineData(400 * MiB)]
-    public void Long_writes_get_as_many_turns_as_short_ones_that_keep_creating_large_values(long lowered)
+    [InlineData(0, 2)]
+    [InlineData(400 * MiB, 3)]
+    public void Long_writes_get_a_turn_after_a_few_short_ones_that_create_large_values(long lowered, int shortTurnsEach)
     {
         Change(lowered: lowered);
         var (shortTurns, longTurns) = (0, 0);
@@ -85,7 +86,21 @@ public sealed class BacklogCeilingsTests
             (shortTurns, longTurns) = (shortTurns + (isShortSent ? 1 : 0), longTurns + (isLongSent ? 1 : 0));
         }
 
-        Assert.InRange(longTurns, 85, 100);
+        Assert.InRange(longTurns, (shortTurns / shortTurnsEach) - 5, shortTurns / shortTurnsEach);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(400 * MiB)]
+    public void Long_writes_one_after_another_never_hold_a_short_write(long lowered)
+    {
+        Change(lowered: lowered);
+
+        for (var turn = 0; turn < 30; turn++)
+        {
+            Change(written: 4 * MiB);
+            for (; !LongMayPass; Change(written: 100, evicted: Round)) Assert.True(ShortMayPass);
+        }
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal readonly record struct EvictionBacklog(long Max, long Lag, long Bytes, 
 /// <summary>The backlogs of eviction up to which requests are sent (rule R23).</summary>
 internal sealed class BacklogCeilings(ProtocolRules rules)
 {
-    /// <summary>A write is exempted only if its size times this number exceeds the exemptions so far, which limits them.</summary>
+    /// <summary>A further write is exempted only if its size times this number exceeds the exemptions so far.</summary>
     private const int ExemptionFactor = 4;
 
     /// <summary>No further write is exempted once the exemptions reach this size, or an eighth of the limit if that is more.</summary>
@@ -46,6 +46,7 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
         // The default limit changes all the time, so a change must allow no more than its own size.
         var (bytes, lowered) = (next.Bytes, last.Max - next.Max);
         var (evicted, expired) = next.FreedSince(last);
+        var hadRoom = last.Bytes <= Long;
 
         // The short ceiling must be able to catch up, or short requests would keep the long ones out. The pace must not depend on the
         // exemptions, which differ between servers: writers at the server with the highest ceiling would keep the others out.
@@ -61,7 +62,9 @@ internal sealed class BacklogCeilings(ProtocolRules rules)
 
         Short = Math.Max(Long, Lower(Short, divisor: 2));
         var written = bytes - last.Bytes - lowered + evicted + expired;
-        var isDue = written * ExemptionFactor > _exempted && _exempted < Math.Max(ExemptedBytesMax, next.Max / 8);
+
+        // The write that ends the room needs no limit: the next such write comes only after the long requests' next turn.
+        var isDue = hadRoom || (written * ExemptionFactor > _exempted && _exempted < Math.Max(ExemptedBytesMax, next.Max / 8));
         var exemption = rules.ExemptsWrite(isDue) ? Math.Max(0, Math.Min(written, bytes - Short)) : 0;
         Short += exemption;
         _exempted += exemption;
