@@ -22,7 +22,7 @@ internal sealed class OutgoingStream(
 {
     private const int Resolved = 1;
 
-    /// <summary>The timeout for connecting and receiving the peer's greeting.</summary>
+    /// <summary>The timeout for connecting, and again for receiving the peer's greeting.</summary>
     private const long ConnectTimeoutMilliseconds = 1000;
 
     /// <summary>The maximum back-off between connection attempts, which bounds the time to reach a restarted server.</summary>
@@ -161,10 +161,10 @@ internal sealed class OutgoingStream(
     {
         if (EventLoop.Clock < _until)
             return;
-        if (_phase == Phase.Greeting)
+        if (_phase == Phase.Greeting && _attempts > 0)
             Warn("does not respond (it is frozen, or not an AkkaKv server)");
-        else if (_phase == Phase.Connecting)
-            Retry();
+        else if (_phase is Phase.Greeting or Phase.Connecting)
+            Retry(); // A single late greeting may just be a busy peer that verifies its first certificate.
     }
 
     /// <inheritdoc/>
@@ -208,6 +208,11 @@ internal sealed class OutgoingStream(
         _connection = certificate is null
             ? new PolledSocket(this, socket, NativeSocket.Out)
             : certificate.Connect(this, socket, endpoint.Host);
+        StartTimeout();
+    }
+
+    private void StartTimeout()
+    {
         _until = EventLoop.Clock + ConnectTimeoutMilliseconds;
         Loop.ScheduleTimer(this, _until);
     }
@@ -224,6 +229,7 @@ internal sealed class OutgoingStream(
 
         _phase = Phase.Greeting;
         _connection.SetInterest(NativeSocket.In);
+        StartTimeout();
     }
 
     private void ReceiveGreeting()

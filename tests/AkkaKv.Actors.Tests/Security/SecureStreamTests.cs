@@ -59,7 +59,7 @@ public sealed class SecureStreamTests : IDisposable
         SendUntil(sender, () => Environment.TickCount64 > enough);
 
         Assert.Contains(warning, Assert.Single(listener.Log.Lines), StringComparison.Ordinal);
-        Assert.InRange(sender.Log.Lines.Length, 0, 1);
+        Assert.True(sender.Log.Lines.Length <= 1, string.Join(Environment.NewLine, sender.Log.Lines));
         Assert.Equal(0, listener.ReceivedCount);
 
         using var good = new StreamServer(2, endpoints, CertificateOf(_certificates));
