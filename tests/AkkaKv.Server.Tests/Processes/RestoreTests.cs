@@ -104,13 +104,16 @@ public sealed class RestoreTests(ImportTarget shared) : ProcessTestBase
         Send(0, "RPUSH", "jobs", "restored");
         Send(0, "SET", "watched", "1");
         var file = Backup();
-        Send(0, "DEL", "jobs");
+        Assert.Equal("1", Send(0, "DEL", "jobs"));
         using var client = new FailoverConnection(_servers);
         client.Execute("WATCH", "watched");
         var before = client.Execute("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
         using var worker = new FailoverConnection(_servers);
+        worker.EnsureConnected();
         var blocked = Task.Run(() => worker.Execute("BLPOP", "jobs", "0"));
-        await Wait.UntilAsync(() => Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal));
+        await Wait.UntilAsync(
+            () => blocked.IsCompleted || Send(0, "INFO", "clients").Contains("blocked_clients:1", StringComparison.Ordinal));
+        if (blocked.IsCompleted) Assert.Fail($"BLPOP did not block: {await blocked}");
 
         Restore(file);
 
