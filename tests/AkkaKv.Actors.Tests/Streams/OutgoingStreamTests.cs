@@ -85,6 +85,25 @@ public sealed class OutgoingStreamTests
         Assert.Contains("does not respond (it is frozen", Assert.Single(sender.Log.Lines), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void One_late_greeting_is_retried_without_a_warning()
+    {
+        var endpoints = StreamServer.CreateEndpoints(2);
+        using var sender = new StreamServer(0, endpoints);
+        var warningsAtConnect = new ConcurrentQueue<int>();
+        using var silentPeer = new FakePeer(endpoints[1], socket =>
+        {
+            warningsAtConnect.Enqueue(sender.Log.Lines.Length);
+            while (socket.Receive(new byte[StreamFormat.GreetingBytes]) > 0)
+            {
+            }
+        });
+
+        sender.PingUntil(1, () => warningsAtConnect.Count >= 3);
+
+        Assert.Equal([0, 0, 1], warningsAtConnect.Take(3));
+    }
+
     [Theory]
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n", "is not an AkkaKv server")]
     [InlineData("", "does not respond (it is frozen, or not an AkkaKv server)")]
