@@ -41,9 +41,6 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
     /// <summary>Set once a submission is blocked at <see cref="Gate"/>.</summary>
     public ManualResetEventSlim AtGate { get; } = new();
 
-    /// <summary>Called on the replica's thread when a request has been executed, before its entry is visible.</summary>
-    public Action? OnExecuted { get; set; }
-
     /// <summary>Blocks local multi-key reads on their calling thread while it is not set.</summary>
     public ManualResetEventSlim StoreGate { get; } = new(initialState: true);
 
@@ -259,11 +256,8 @@ internal sealed class FakeReplica : IReplicaView, ILocalReads, ILogView
 
         public IClientReplySink? OriginOf(long sessionId, long sequence) => _origin;
 
-        public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work)
-        {
+        public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
             (_outcome, _results) = (outcome, results);
-            _replica.OnExecuted?.Invoke();
-        }
 
         private void RaiseLevel(int level, OperationWriter commands)
         {

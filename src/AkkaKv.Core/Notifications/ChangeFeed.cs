@@ -35,6 +35,14 @@ internal interface IChangeListener
     /// <summary>Reports the wanted changes of an entry, in order, after the entry has become visible to all readers.</summary>
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);
 
+    /// <summary>
+    /// Called after every entry has become visible, whether or not the listener is active. A client that follows the whole log needs
+    /// this: it checks no pending marks, so it would miss the entry that was being applied when it started listening.
+    /// </summary>
+    void OnAnyEntryApplied()
+    {
+    }
+
     /// <summary>Reports that a snapshot replaced the state. Any key may have changed, and no details are known.</summary>
     void OnReplaced();
 }
@@ -78,6 +86,16 @@ public sealed class ChangeFeed
         // therefore seen as listening here.
         Interlocked.MemoryBarrier();
         return Array.Exists(_listeners, static listener => listener.IsListening);
+    }
+
+    /// <summary>Notifies all listeners that an entry has become visible.</summary>
+    internal void NotifyAnyEntryApplied()
+    {
+        if (_listeners.Length == 0) return;
+
+        // The applied index was stored before this fence. A client that registered and then read the previous index is therefore seen.
+        Interlocked.MemoryBarrier();
+        foreach (var listener in _listeners) listener.OnAnyEntryApplied();
     }
 
     /// <summary>Notifies all listeners that a snapshot replaced the state.</summary>

@@ -22,7 +22,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
     private readonly Dictionary<byte[], WaitQueue[]>?[] _queues = new Dictionary<byte[], WaitQueue[]>?[Limits.DatabasesMax];
     private int _count;
 
-    /// <summary>The number of clients blocked on the change stream, which any change wakes.</summary>
+    /// <summary>The number of clients blocked on the change stream, which every entry wakes.</summary>
     private int _changeStreamReaders;
 
     /// <summary>The number of blocked clients.</summary>
@@ -118,8 +118,6 @@ internal sealed class BlockedClientRegistry : IChangeListener
 
     public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent)
     {
-        if (Volatile.Read(ref _changeStreamReaders) > 0)
-            return true;
         lock (_lock)
             return Find(database, key).Length > 0;
     }
@@ -140,7 +138,10 @@ internal sealed class BlockedClientRegistry : IChangeListener
                     queue.Wake(change.Type);
             }
         }
+    }
 
+    public void OnAnyEntryApplied()
+    {
         if (Volatile.Read(ref _changeStreamReaders) == 0)
             return;
         lock (_lock)

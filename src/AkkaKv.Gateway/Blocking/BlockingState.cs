@@ -31,8 +31,8 @@ internal enum BlockingAction
 /// </summary>
 internal sealed class BlockingState(GatewayContext gateway, IClientConnection connection)
 {
-    /// <summary>The interval for polling entries that are being applied or written to the local disk, in milliseconds.</summary>
-    private const int PollMilliseconds = 5;
+    /// <summary>The interval for polling entries that are being written to the local disk, in milliseconds.</summary>
+    private const int DiskPollMilliseconds = 5;
 
     private volatile BlockedClient? _blocked;
 
@@ -41,10 +41,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
 
     /// <summary>The end of the timeout; null until the command first blocks. It keeps running while the client is not queued.</summary>
     private long? _deadline;
-    private long _pollAt = Deadline.Never;
-
-    /// <summary>For a reader of the change stream, the entry that may have begun to be applied before the client listened.</summary>
-    private LogIndex _unnotifiedEntry;
+    private long _diskPollAt = Deadline.Never;
 
     /// <summary>True while the client is in the wait queues of its keys.</summary>
     public bool IsBlocked => _blocked is not null;
@@ -52,7 +49,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     /// <summary>True if the client keeps waiting after an attempt that finds nothing.</summary>
     public bool MayRetry => IsBlocked && !HasMadeLastAttempt;
 
-    public long RecheckAt => Math.Min(_deadline ?? Deadline.Never, _pollAt);
+    public long RecheckAt => Math.Min(_deadline ?? Deadline.Never, _diskPollAt);
 
     /// <summary>The error of CLIENT UNBLOCK, if any.</summary>
     public string? Error => _unblockError is { Length: > 0 } error ? error : null;
@@ -86,10 +83,8 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
         _deadline ??= Deadline.OfTimeout(now, command.TimeoutIn(arguments)!.Value);
         HasMadeLastAttempt = false;
         _unblockError = null;
-        var (readsChanges, state) = (ChangeLog.IsReadBy(operation, arguments), gateway.View.State);
-        var blocked = new BlockedClient(connection, command, readsChanges ? 0 : database, keys);
+        var blocked = new BlockedClient(connection, command, ChangeLog.IsReadBy(operation, arguments) ? 0 : database, keys);
         gateway.BlockedClients.Enter(blocked, arguments);
-        _unnotifiedEntry = readsChanges ? LogIndex.Min(state.AppliedIndex.Next, state.LastLogIndex) : LogIndex.Zero;
         _blocked = blocked;
     }
 
@@ -98,14 +93,11 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     public BlockingAction Next(RequestArguments arguments, long now, bool mayWait)
     {
         var blocked = _blocked!;
-        if (now >= _pollAt)
+        if (now >= _diskPollAt)
         {
-            _pollAt = Deadline.Never;
+            _diskPollAt = Deadline.Never;
             blocked.Wake(0);
         }
-
-        if (gateway.View.State.AppliedIndex < _unnotifiedEntry)
-            Poll(now);
 
         // A slot that left before the client joined the queues wakes nobody. The attempt gets the redirect.
         if (AccessTo(blocked, arguments) == SlotAccess.Elsewhere
@@ -129,8 +121,8 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
             gateway.BlockedClients.WakeNext(blocked);
     }
 
-    /// <summary>Schedules another check, for entries that notify no client when they are applied or reach the disk.</summary>
-    public void Poll(long now) => _pollAt = now + PollMilliseconds;
+    /// <summary>Schedules another attempt, because the awaited entries are still being written to disk, which notifies no client.</summary>
+    public void PollDisk(long now) => _diskPollAt = now + DiskPollMilliseconds;
 
     /// <summary>Unblocks the client before its timeout. Returns false if it is not blocked.</summary>
     /// <param name="error">The error to reply with; null to reply as on a timeout.</param>
@@ -155,7 +147,7 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     {
         if (_deadline is null)
             return;
-        (_deadline, _pollAt) = (null, Deadline.Never);
+        (_deadline, _diskPollAt) = (null, Deadline.Never);
         LeaveQueues();
     }
 

@@ -440,7 +440,7 @@ internal sealed class ReadExecutor : IDisposable
         var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, OrdinaryReplyBytesMax);
         _requests.Rewritten = rest ?? _requests.Rewritten;
         if (log.IsAwaitingDisk && blocking.IsBlocked)
-            blocking.Poll(_context.Now);
+            blocking.PollDisk(_context.Now);
         if (log.IsAtEnd && (!log.IsAwaitingDisk || blocking.IsBlocked))
             return ReadOutcome.Done;
         if (log.IsAwaitingDisk)

@@ -181,6 +181,17 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
+    public void Inactive_listener_learns_of_every_entry_once_it_is_visible()
+    {
+        _listener.IsListening = false;
+        _log.Do("SET", "a", "1");
+        var first = _log.State.AppliedIndex;
+        _log.Do("DEL", "none");
+
+        Assert.Equal([first, first.Next], _listener.Entries);
+    }
+
+    [Fact]
     public void Listener_does_not_receive_changes_wanted_only_by_others()
     {
         var (filtered, absent) =
@@ -215,6 +226,10 @@ public sealed class ChangeFeedTests
         public bool WantsOverwrites { get; set; }
 
         public bool IsExpecting { get; private set; }
+
+        public List<LogIndex> Entries { get; } = [];
+
+        public void OnAnyEntryApplied() => Entries.Add(state.AppliedIndex);
 
         public void OnChanging()
         {

@@ -109,26 +109,6 @@ public sealed class ChangeLogTests : IDisposable
         Assert.True(_client.Request("XREAD", "BLOCK", "10", "STREAMS", "akkakv:changes", "$").IsNull);
     }
 
-    [Fact]
-    public void Consumer_that_blocks_while_an_entry_is_being_applied_gets_its_change()
-    {
-        _client.Run("SET a 1 => OK");
-        var (last, isExecuted, mayEnd) = (Read("0").Single().Id, new TaskCompletionSource(), new TaskCompletionSource());
-        _fixture.Replica.OnExecuted = () =>
-        {
-            isExecuted.TrySetResult();
-            SpinWait.SpinUntil(() => mayEnd.Task.IsCompleted, RawClient.Timeout);
-        };
-        _client.Send("SET b 2\r\n");
-        Assert.True(SpinWait.SpinUntil(() => isExecuted.Task.IsCompleted, RawClient.Timeout));
-
-        var consumer = _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes {last}");
-        Thread.Sleep(100); // The consumer's first read should find nothing.
-        mayEnd.SetResult();
-
-        Assert.Equal("set 0 b", Changes(consumer.Read()).Single().Summary);
-    }
-
     /// <summary>A consumer that has missed changes must not continue unaware of the gap.</summary>
     [Fact]
     public void Reading_compacted_changes_returns_an_error()
