@@ -59,6 +59,9 @@ internal sealed class OutgoingStream(
     private IPAddress[] _addresses = [];
     private int _attempts;
 
+    /// <summary>The greetings that have timed out since the stream was last open.</summary>
+    private int _lateGreetings;
+
     /// <summary>The deadline of the current phase, or the end of the back-off.</summary>
     private long _until;
     private string? _lastWarning;
@@ -161,7 +164,7 @@ internal sealed class OutgoingStream(
     {
         if (EventLoop.Clock < _until)
             return;
-        if (_phase == Phase.Greeting && _attempts > 0)
+        if (_phase == Phase.Greeting && ++_lateGreetings > 1)
             Warn("does not respond (it is frozen, or not an AkkaKv server)");
         else if (_phase is Phase.Greeting or Phase.Connecting)
             Retry(); // A single late greeting may just be a busy peer that verifies its first certificate.
@@ -273,7 +276,7 @@ internal sealed class OutgoingStream(
     private void Open()
     {
         _phase = Phase.Open;
-        _attempts = 0;
+        (_attempts, _lateGreetings) = (0, 0);
         _inFlightBytes = 0;
         _lastWarning = null;
         Send();

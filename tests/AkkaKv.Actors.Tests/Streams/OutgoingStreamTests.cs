@@ -85,6 +85,7 @@ public sealed class OutgoingStreamTests
         Assert.Contains("does not respond (it is frozen", Assert.Single(sender.Log.Lines), StringComparison.Ordinal);
     }
 
+    /// <summary>The first connection just closes, as when the peer restarts.</summary>
     [Fact]
     public void One_late_greeting_is_retried_without_a_warning()
     {
@@ -94,14 +95,14 @@ public sealed class OutgoingStreamTests
         using var silentPeer = new FakePeer(endpoints[1], socket =>
         {
             warningsAtConnect.Enqueue(sender.Log.Lines.Length);
-            while (socket.Receive(new byte[StreamFormat.GreetingBytes]) > 0)
+            while (warningsAtConnect.Count > 1 && socket.Receive(new byte[StreamFormat.GreetingBytes]) > 0)
             {
             }
         });
 
-        sender.PingUntil(1, () => warningsAtConnect.Count >= 3);
+        sender.PingUntil(1, () => warningsAtConnect.Count >= 4);
 
-        Assert.Equal([0, 0, 1], warningsAtConnect.Take(3));
+        Assert.Equal([0, 0, 0, 1], warningsAtConnect.Take(4));
     }
 
     [Theory]

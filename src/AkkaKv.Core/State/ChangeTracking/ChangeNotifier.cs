@@ -95,7 +95,6 @@ internal sealed class ChangeNotifier
         }
 
         Feed?.Subscribers?.OnApplied(index);
-        Feed?.NotifyAnyEntryApplied();
         if (_interested.Count == 0) return;
         foreach (var listener in _interested)
         {
