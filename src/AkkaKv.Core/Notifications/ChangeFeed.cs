@@ -36,10 +36,10 @@ internal interface IChangeListener
     void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes);
 
     /// <summary>
-    /// Called after every entry has become visible, whether or not the listener is active. A client that follows the whole log needs
-    /// this: it checks no pending marks, so it would miss the entry that was being applied when it started listening.
+    /// Called after an entry that changed any data has become visible, whether or not the listener is active. A client that follows all
+    /// changes needs this: it checks no pending marks, so it would miss the entry that was being applied when it started listening.
     /// </summary>
-    void OnAnyEntryApplied()
+    void OnAnyChange()
     {
     }
 
@@ -88,14 +88,14 @@ public sealed class ChangeFeed
         return Array.Exists(_listeners, static listener => listener.IsListening);
     }
 
-    /// <summary>Notifies all listeners that an entry has become visible.</summary>
-    internal void NotifyAnyEntryApplied()
+    /// <summary>Notifies all listeners that an entry which changed data has become visible.</summary>
+    internal void NotifyAnyChange()
     {
         if (_listeners.Length == 0) return;
 
         // The applied index was stored before this fence. A client that registered and then read the previous index is therefore seen.
         Interlocked.MemoryBarrier();
-        foreach (var listener in _listeners) listener.OnAnyEntryApplied();
+        foreach (var listener in _listeners) listener.OnAnyChange();
     }
 
     /// <summary>Notifies all listeners that a snapshot replaced the state.</summary>

@@ -216,6 +216,7 @@ public sealed partial class KeyValueState
         if (_lastLog < _applied) Volatile.Write(ref _lastLog, _applied);
         Volatile.Write(ref _sequence, _sequence + 1);
         _databases.Notifier.Notify(entry.Index, deliversMessages: entry.Index > ReplayedUpTo);
+        if (Outcomes.Last.Index == entry.Index) Feed?.NotifyAnyChange();
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
     private readonly Dictionary<byte[], WaitQueue[]>?[] _queues = new Dictionary<byte[], WaitQueue[]>?[Limits.DatabasesMax];
     private int _count;
 
-    /// <summary>The number of clients blocked on the change stream, which every entry wakes.</summary>
+    /// <summary>The number of clients blocked on the change stream, which any change wakes.</summary>
     private int _changeStreamReaders;
 
     /// <summary>The number of blocked clients.</summary>
@@ -140,7 +140,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         }
     }
 
-    public void OnAnyEntryApplied()
+    public void OnAnyChange()
     {
         if (Volatile.Read(ref _changeStreamReaders) == 0)
             return;

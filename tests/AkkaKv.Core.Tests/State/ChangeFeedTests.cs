@@ -181,14 +181,15 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    public void Inactive_listener_learns_of_every_entry_once_it_is_visible()
+    public void Inactive_listener_learns_of_each_visible_entry_that_changed_data()
     {
         _listener.IsListening = false;
         _log.Do("SET", "a", "1");
         var first = _log.State.AppliedIndex;
         _log.Do("DEL", "none");
+        _log.Do("FLUSHALL");
 
-        Assert.Equal([first, first.Next], _listener.Entries);
+        Assert.Equal([first, first.Next.Next], _listener.Entries);
     }
 
     [Fact]
@@ -229,7 +230,7 @@ public sealed class ChangeFeedTests
 
         public List<LogIndex> Entries { get; } = [];
 
-        public void OnAnyEntryApplied() => Entries.Add(state.AppliedIndex);
+        public void OnAnyChange() => Entries.Add(state.AppliedIndex);
 
         public void OnChanging()
         {

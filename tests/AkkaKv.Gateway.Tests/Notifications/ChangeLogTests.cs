@@ -69,6 +69,19 @@ public sealed class ChangeLogTests : IDisposable
         Assert.Equal(["set 0 long", "set 0 a"], Read("0").Select(change => change.Summary));
     }
 
+    [Theory]
+    [InlineData("COUNT 2")]
+    [InlineData("COUNT 2 BLOCK 0")]
+    public void Consumers_resume_within_the_last_entry(string options)
+    {
+        var last = RestoreAndWrite();
+        _client.Run("MULTI => OK", "SET a 1 => QUEUED", "SET b 1 => QUEUED", "SET c 1 => QUEUED", "EXEC => [OK, OK, OK]");
+        var ids = Read(last).ConvertAll(change => change.Id);
+
+        for (var i = 1; i < ids.Count; i++)
+            Assert.Equal(ids.Skip(i).Take(2), Read(ids[i - 1], options).Select(change => change.Id));
+    }
+
     [Fact]
     public void Consumers_get_each_change_once_when_they_resume_from_an_id()
     {
@@ -124,6 +137,26 @@ public sealed class ChangeLogTests : IDisposable
         Assert.Empty(Read("999999"));
     }
 
+    /// <summary>Workers that poll an empty queue fill the log without changing anything.</summary>
+    [Fact]
+    public void Consumer_with_all_changes_continues_after_a_pause_that_was_compacted()
+    {
+        _client.Run("SET a 1 => OK", "SET b 1 => OK");
+        var ids = Read("0").ConvertAll(change => change.Id);
+        var blocked = _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes {ids[1]}");
+        for (var i = 0; i < 1100; i++)
+            _client.Run("RPOP jobs => nil");
+        lock (_fixture.Replica.Entries)
+            _fixture.Replica.Entries.RemoveRange(0, 1000);
+
+        _client.Run("SET c 1 => OK");
+        Assert.Equal("set 0 c", Changes(blocked.Read()).Single().Summary);
+        _client.Run("SET d 1 => OK");
+
+        Assert.Equal(["set 0 c", "set 0 d"], Read(ids[1]).Select(change => change.Summary));
+        Assert.StartsWith("GONE", ReadReply(ids[0]).Text, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("SET akkakv:changes a", "is read-only")]
     [InlineData("XADD akkakv:changes * a b", "is read-only")]
@@ -131,6 +164,9 @@ public sealed class ChangeLogTests : IDisposable
     [InlineData("XREADGROUP GROUP g c STREAMS akkakv:changes >", "is read-only")]
     [InlineData("XREAD STREAMS akkakv:changes s 0 0", "not in a script or transaction")]
     [InlineData("XREAD STREAMS s akkakv:changes 0 0", "not in a script or transaction")]
+    [InlineData("XREAD BLOCK 0 STREAMS akkakv:changes s 99999 99999", "not in a script or transaction")]
+    [InlineData("XREAD BLOCK 0 STREAMS akkakv:changes s $ $", "not in a script or transaction")]
+    [InlineData("XREAD BLOCK 0 STREAMS s akkakv:changes $ $", "not in a script or transaction")]
     public void Change_stream_must_be_read_alone_and_cannot_be_written(string command, string error)
     {
         _client.Send(command + "\r\n");

@@ -57,8 +57,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         new StreamId((ulong)state.AppliedIndex.Value, ulong.MaxValue).Format(stackalloc byte[StreamId.TextMax]).ToArray();
 
     /// <summary>Returns true if a reader with this id has nothing to receive yet, neither a change nor an error.</summary>
-    internal static bool IsUpToDate(ReadOnlySpan<byte> id, KeyValueState state) =>
-        StreamId.TryParse(id, 0, out var seen) && seen.Time >= (ulong)state.AppliedIndex.Value && !new ChangeIds(state).IsForeign(id);
+    internal static bool IsUpToDate(ReadOnlySpan<byte> id, KeyValueState state)
+    {
+        var ids = new ChangeIds(state);
+        return StreamId.TryParse(id, 0, out var seen) && ids.ToPosition(seen) >= IdOf(state.Outcomes.Last) && !ids.IsForeign(id);
+    }
 
     /// <summary>Collects the changes after an id.</summary>
     /// <param name="start">The argument from which <paramref name="after"/> is derived.</param>
@@ -155,8 +158,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         if (after == StreamId.Zero || (first <= index.Next && after.Number >= int.MaxValue)) return LogIndex.Max(first, index.Next);
         if (first <= index) return index;
         if (IdOf(outcomes.Last) <= after) return state.AppliedIndex.Next;
-        var start = outcomes.Start;
-        return IdOf(start.Last) <= after && first <= start.After.Next ? start.After.Next : null;
+        return NextAfter(outcomes.Start) ?? NextAfter(outcomes.LastPause);
+
+        // Entries that are no longer retained may be skipped if none of them has a change for this reader.
+        LogIndex? NextAfter((LogIndex After, CommandPosition Last) known) =>
+            IdOf(known.Last) <= after && first <= known.After.Next ? known.After.Next : null;
     }
 
     private string CompactedError() => string.Create(

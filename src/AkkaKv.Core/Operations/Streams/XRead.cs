@@ -31,8 +31,11 @@ internal sealed class XRead() : Operation(
 
     public long CountAvailable(RequestArguments arguments, int key, Item? item, KeyValueState state)
     {
-        var id = arguments[FirstIdIn(arguments) + key];
-        return !ReadsChangeLog(arguments) ? CountAfter(id, item) : ChangeLog.IsUpToDate(id, state) ? 0 : 1;
+        var (keys, ids) = (Keys.FirstIn(arguments), FirstIdIn(arguments));
+        if (!arguments[keys + key].SequenceEqual(ChangeLog.Name)) return CountAfter(arguments[ids + key], item);
+
+        // Beside another stream, the change log gives an error, which is due at once.
+        return ids - keys == 1 && ChangeLog.IsUpToDate(arguments[ids], state) ? 0 : 1;
     }
 
     /// <summary>Counts only the entries after the id, so that following a long stream is as cheap as following a short one.</summary>

@@ -15,6 +15,9 @@ internal sealed class Outcomes : IWriteObserver
     /// <summary>The limit on the retained size, where a range counts as one and an entry as two. It amounts to about 4 MiB.</summary>
     internal const int RangesMax = 128 * 1024;
 
+    /// <summary>The fewest consecutive entries without a change that count as a pause.</summary>
+    private const int PauseEntriesMin = 1024;
+
     private readonly Lock _lock = new();
     private readonly List<CommandRange> _current = [];
     private List<NoOpCommands> _noOps = [];
@@ -23,6 +26,7 @@ internal sealed class Outcomes : IWriteObserver
     private LogIndex _first = LogIndex.Zero.Next;
     private CommandPosition _last;
     private (LogIndex After, CommandPosition Last) _start;
+    private (LogIndex After, CommandPosition Last) _lastPause;
 
     // The state of the entry that is being applied.
     private int _next;
@@ -44,6 +48,15 @@ internal sealed class Outcomes : IWriteObserver
     public (LogIndex After, CommandPosition Last) Start
     {
         get { lock (_lock) return _start; }
+    }
+
+    /// <summary>
+    /// The last entry of the latest pause that has ended, and the last change before it. A pause can outlast the retention of the log and
+    /// of its outcomes, and a reader that has that change must still be able to continue. Snapshots do not store this.
+    /// </summary>
+    public (LogIndex After, CommandPosition Last) LastPause
+    {
+        get { lock (_lock) return _lastPause; }
     }
 
     /// <summary>The first entry whose outcomes are known.</summary>
@@ -111,7 +124,7 @@ internal sealed class Outcomes : IWriteObserver
             lock (_lock)
             {
                 if (isNewEpoch) _epochs.Add(position);
-                if (_lastChange >= 0) _last = new CommandPosition(position.Index, _lastChange);
+                if (_lastChange >= 0) SetLast(new CommandPosition(position.Index, _lastChange));
                 if (_current.Count > 0) Retain(new NoOpCommands(position.Index, [.. _current]));
             }
         }
@@ -148,6 +161,12 @@ internal sealed class Outcomes : IWriteObserver
         (_first, _last, _start) = (image.First, image.Last, (position.Index, image.Last));
         (_epochs, _noOps) = ([.. image.Epochs], [.. image.NoOps]);
         _retainedSize = _noOps.Sum(static entry => entry.Size);
+    }
+
+    private void SetLast(CommandPosition change)
+    {
+        if (change.Index.Value - _last.Index.Value > PauseEntriesMin) _lastPause = (change.Index.Previous, _last);
+        _last = change;
     }
 
     private void Close()
