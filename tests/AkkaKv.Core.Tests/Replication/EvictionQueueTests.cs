@@ -219,6 +219,37 @@ public sealed class EvictionQueueTests
         Assert.Null(waiting.Status);
     }
 
+    /// <summary>The upload takes several request timeouts, and nothing is evicted.</summary>
+    [Theory]
+    [InlineData(1_100_000, true)]
+    [InlineData(1_500_000, false)]
+    public void Beside_an_index_a_long_request_needs_the_room_that_an_upload_leaves(int fillerBytes, bool leavesRoom)
+    {
+        var cluster = TestCluster.Running(configure: static settings => settings with
+        {
+            MemoryBytesMax = Max,
+            EvictionPolicy = EvictionPolicy.AllKeysLru,
+            EvictionLagBytes = Lag,
+            UploadChunkBytes = 4096,
+            RequestTimeout = TimeSpan.FromMilliseconds(200),
+        });
+        cluster.Submit(1, static writer => writer.Add("FT.CREATE", "i", "PREFIX", "1", "p:", "SCHEMA", "t", "TEXT"));
+        cluster.Submit(1, writer => writer.Set("filler"u8, new byte[fillerBytes]));
+        cluster.Run(1_000);
+        Assert.InRange(cluster.Servers[1].Replica!.State.MemoryBytes - fillerBytes, 350_000, 450_000);
+        cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };
+        cluster.Latency = TimeSpan.FromMilliseconds(10);
+
+        var upload = cluster.Submit(1, static writer => writer.Set("upload"u8, new byte[300_000]));
+        cluster.Run(300);
+        Assert.Null(upload.Status);
+        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
+        cluster.Run(5_000);
+
+        Assert.Equal(ReplyStatus.Committed, upload.Status);
+        Assert.Equal(leavesRoom ? ReplyStatus.Committed : ReplyStatus.EvictionStalled, next.Status);
+    }
+
     private void RunUntilAnswered(List<TestReply> replies)
     {
         while (replies.Exists(static reply => reply.Status is null)) _cluster.Run(2);

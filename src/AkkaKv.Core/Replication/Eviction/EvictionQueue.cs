@@ -25,7 +25,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>When eviction or expiry last freed memory.</summary>
     private Instant _freedAt = Instant.LongAgo;
 
-    /// <summary>When a request was last released, or began to wait in an empty queue.</summary>
+    /// <summary>When a request was last released, began to wait in an empty queue, or waited for an upload.</summary>
     private Instant _movedAt = Instant.LongAgo;
 
     /// <summary>The number of servers, which share the room.</summary>
@@ -37,6 +37,9 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     public Instant Deadline => Count == 0
         ? Instant.Never
         : Instant.Min(Instant.Max(_movedAt, _freedAt) + settings.RequestTimeout, _movedAt + (settings.RequestTimeout * TimeoutsMax));
+
+    /// <summary>With paced eviction an upload counts in full, because a second large write beside it would hold up short ones.</summary>
+    private long UploadBytes => _backlog is { IsPaced: true } ? forwarder.LargeCommands.UploadBytes : 0;
 
     /// <summary>Returns true while a request may be later than its timeout because it has waited here.</summary>
     public bool IsDelaying(Instant now) => Count > 0 || now < _movedAt + settings.RequestTimeout;
@@ -54,6 +57,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         }
 
         if (next.FreedSince(last) != (0, 0)) _freedAt = now;
+        if (UploadBytes > 0) _movedAt = now; // An upload has timeouts of its own.
         _ceilings.Follow(last, next);
     }
 
@@ -93,7 +97,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>Other servers may have as much in flight. The next request may exceed the room, so that any size gets its turn.</summary>
     private bool HasRoom(WaitingRequests queue)
     {
-        var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes;
+        var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes + UploadBytes;
         return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= (queue == _short ? _ceilings.Short : _ceilings.Long);
     }
 

@@ -39,6 +39,9 @@ internal sealed class LargeCommandScheduler
     /// <summary>The bytes of the waiting requests.</summary>
     public long Bytes => _commands.Bytes + _uploads.Bytes;
 
+    /// <inheritdoc cref="UploadQueue.CurrentBytes"/>
+    public long UploadBytes => _uploads.CurrentBytes;
+
     /// <inheritdoc cref="UploadQueue.Committing"/>
     public ClientRequest? Committing => _uploads.Committing;
 
