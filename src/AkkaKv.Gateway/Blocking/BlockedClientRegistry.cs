@@ -82,6 +82,9 @@ internal sealed class BlockedClientRegistry : IChangeListener
     /// </summary>
     public bool ShouldAttempt(BlockedClient client, RequestArguments arguments, KeyValueState state)
     {
+        // While a snapshot loads, every key looks absent. The loaded state wakes all clients.
+        if (state.IsMetadataOnly && !client.IsNew)
+            return false;
         var (start, end) = client.TakeHint();
         for (var i = start; i < end; i++)
         {

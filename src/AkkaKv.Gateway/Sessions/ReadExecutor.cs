@@ -439,9 +439,9 @@ internal sealed class ReadExecutor : IDisposable
         var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
         var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, OrdinaryReplyBytesMax);
         _requests.Rewritten = rest ?? _requests.Rewritten;
-        if (log.IsAwaitingDisk && blocking.IsBlocked)
+        if (log.IsAwaitingDisk && blocking.MayRetry)
             blocking.PollDisk(_context.Now);
-        if (log.IsAtEnd && (!log.IsAwaitingDisk || blocking.IsBlocked))
+        if (log.IsAtEnd && (!log.IsAwaitingDisk || blocking.MayRetry))
             return ReadOutcome.Done;
         if (log.IsAwaitingDisk)
             Thread.Sleep(1);

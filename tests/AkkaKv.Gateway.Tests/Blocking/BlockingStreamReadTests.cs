@@ -1,4 +1,9 @@
 using System.Net.Sockets;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Blocking;
 
@@ -9,6 +14,23 @@ public sealed class BlockingStreamReadTests : GatewayTestBase
     private readonly RawClient _other;
 
     public BlockingStreamReadTests() => _other = Fixture.Connect();
+
+    /// <summary>An attempt would fail with LOADING.</summary>
+    [Fact]
+    public void Group_reader_does_not_take_its_stream_for_deleted_while_a_snapshot_loads()
+    {
+        _other.Run("XGROUP CREATE s g 0 MKSTREAM => OK", "XGROUP CREATECONSUMER s g c => 1");
+        using var connection = new ProcessorClient(Fixture.Context);
+        var (registry, reader) = (new BlockedClientRegistry(), new BlockedClient(connection, new XReadGroup(), 0, ["s"u8.ToArray()]));
+        var request = RandomCommands.ArgumentsOf("XREADGROUP GROUP g c BLOCK 0 STREAMS s >".Split(' '));
+        registry.Enter(reader, request);
+        Assert.False(registry.ShouldAttempt(reader, request, Fixture.Replica.State));
+
+        registry.OnReplaced();
+
+        Assert.False(registry.ShouldAttempt(reader, request, new KeyValueState(ClusterId.None) { IsMetadataOnly = true }));
+        Assert.True(registry.ShouldAttempt(reader, request, new KeyValueState(ClusterId.None)));
+    }
 
     [Theory]
     [InlineData(true)]

@@ -122,6 +122,23 @@ public sealed class ChangeLogTests : IDisposable
         Assert.True(_client.Request("XREAD", "BLOCK", "10", "STREAMS", "akkakv:changes", "$").IsNull);
     }
 
+    [Fact]
+    public void Blocking_read_does_not_time_out_while_an_acknowledged_change_is_being_written_to_the_local_disk()
+    {
+        _client.Run("SET a 1 => OK", "SET b 1 => OK");
+        var (first, entries) = (Read("0")[0].Id, _fixture.Replica.Entries);
+        var unwritten = entries[^1];
+        lock (entries)
+            entries.Remove(unwritten);
+
+        var consumer = _fixture.SendAndBlock($"XREAD BLOCK 50 STREAMS akkakv:changes {first}");
+        Thread.Sleep(200);
+        lock (entries)
+            entries.Add(unwritten);
+
+        Assert.Equal("set 0 b", Changes(consumer.Read()).Single().Summary);
+    }
+
     /// <summary>A consumer that has missed changes must not continue unaware of the gap.</summary>
     [Fact]
     public void Reading_compacted_changes_returns_an_error()
