@@ -219,11 +219,40 @@ public sealed class EvictionQueueTests
         Assert.Null(waiting.Status);
     }
 
-    /// <summary>The upload takes several request timeouts, and nothing is evicted.</summary>
     [Theory]
     [InlineData(1_100_000, true)]
     [InlineData(1_500_000, false)]
     public void Beside_an_index_a_long_request_needs_the_room_that_an_upload_leaves(int fillerBytes, bool leavesRoom)
+    {
+        var cluster = WithIndexAndSlowUploads(fillerBytes);
+        var upload = cluster.Submit(1, static writer => writer.Set("upload"u8, new byte[300_000]));
+        cluster.Run(300);
+        Assert.Null(upload.Status);
+
+        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
+        cluster.Run(5_000);
+
+        Assert.Equal(ReplyStatus.Committed, upload.Status);
+        Assert.Equal(leavesRoom ? ReplyStatus.Committed : ReplyStatus.EvictionStalled, next.Status);
+    }
+
+    /// <summary>Such uploads do not queue here, so a series of them could overtake a waiting request for ever.</summary>
+    [Fact]
+    public void Beside_an_index_uploads_that_need_no_memory_do_not_extend_a_wait()
+    {
+        var cluster = WithIndexAndSlowUploads(fillerBytes: 1_500_000);
+        var uploads = Enumerable.Range(0, 3)
+            .Select(_ => cluster.Submit(1, static writer => writer.Add("SREM", "set", new string('x', 300_000)))).ToList();
+
+        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
+        cluster.Run(500);
+
+        Assert.Null(uploads[^1].Status);
+        Assert.NotNull(next.Status);
+    }
+
+    /// <summary>An upload of 300 kB takes several request timeouts, and nothing is evicted.</summary>
+    private static TestCluster WithIndexAndSlowUploads(int fillerBytes)
     {
         var cluster = TestCluster.Running(configure: static settings => settings with
         {
@@ -239,15 +268,7 @@ public sealed class EvictionQueueTests
         Assert.InRange(cluster.Servers[1].Replica!.State.MemoryBytes - fillerBytes, 350_000, 450_000);
         cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };
         cluster.Latency = TimeSpan.FromMilliseconds(10);
-
-        var upload = cluster.Submit(1, static writer => writer.Set("upload"u8, new byte[300_000]));
-        cluster.Run(300);
-        Assert.Null(upload.Status);
-        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
-        cluster.Run(5_000);
-
-        Assert.Equal(ReplyStatus.Committed, upload.Status);
-        Assert.Equal(leavesRoom ? ReplyStatus.Committed : ReplyStatus.EvictionStalled, next.Status);
+        return cluster;
     }
 
     private void RunUntilAnswered(List<TestReply> replies)

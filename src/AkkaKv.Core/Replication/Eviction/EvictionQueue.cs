@@ -39,7 +39,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         : Instant.Min(Instant.Max(_movedAt, _freedAt) + settings.RequestTimeout, _movedAt + (settings.RequestTimeout * TimeoutsMax));
 
     /// <summary>With paced eviction an upload counts in full, because a second large write beside it would hold up short ones.</summary>
-    private long UploadBytes => _backlog is { IsPaced: true } ? forwarder.LargeCommands.UploadBytes : 0;
+    private long UploadBytes => _backlog is { IsPaced: true } ? forwarder.LargeCommands.GrowingUploadBytes : 0;
 
     /// <summary>Returns true while a request may be later than its timeout because it has waited here.</summary>
     public bool IsDelaying(Instant now) => Count > 0 || now < _movedAt + settings.RequestTimeout;
@@ -57,7 +57,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         }
 
         if (next.FreedSince(last) != (0, 0)) _freedAt = now;
-        if (UploadBytes > 0) _movedAt = now; // An upload has timeouts of its own.
+        if (UploadBytes > 0) _movedAt = now; // It has timeouts of its own, and the next such upload must queue here.
         _ceilings.Follow(last, next);
     }
 
@@ -92,6 +92,14 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
 
     public void RefuseAll(ReplyStatus status) => Refuse(static _ => true, status);
 
+    /// <summary>Returns true if one of the commands must wait for eviction when there is no room.</summary>
+    public static bool MayGrow(ReadOnlySpan<byte> commands)
+    {
+        for (var reader = new OperationReader(); reader.TryRead(ref commands, out var command);)
+            if (MayGrow(command)) return true;
+        return false;
+    }
+
     private int Refuse(Predicate<ClientRequest> match, ReplyStatus status) => _short.Refuse(match, status) + _long.Refuse(match, status);
 
     /// <summary>Other servers may have as much in flight. The next request may exceed the room, so that any size gets its turn.</summary>
@@ -99,13 +107,6 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     {
         var inFlight = queue == _short ? forwarder.ShortBytes : forwarder.Bytes - forwarder.ShortBytes + UploadBytes;
         return _backlog is not { } backlog || backlog.Bytes + (inFlight * Servers) <= (queue == _short ? _ceilings.Short : _ceilings.Long);
-    }
-
-    private static bool MayGrow(ReadOnlySpan<byte> commands)
-    {
-        for (var reader = new OperationReader(); reader.TryRead(ref commands, out var command);)
-            if (MayGrow(command)) return true;
-        return false;
     }
 
     /// <summary>A lock does not wait, because a late renewal loses it.</summary>

@@ -39,8 +39,8 @@ internal sealed class LargeCommandScheduler
     /// <summary>The bytes of the waiting requests.</summary>
     public long Bytes => _commands.Bytes + _uploads.Bytes;
 
-    /// <inheritdoc cref="UploadQueue.CurrentBytes"/>
-    public long UploadBytes => _uploads.CurrentBytes;
+    /// <inheritdoc cref="UploadQueue.GrowingBytes"/>
+    public long GrowingUploadBytes => _uploads.GrowingBytes;
 
     /// <inheritdoc cref="UploadQueue.Committing"/>
     public ClientRequest? Committing => _uploads.Committing;
