@@ -99,7 +99,8 @@ internal sealed class GatewayFixture : IDisposable
         using var other = new RawClient(Endpoint, Tls());
         var waiting = BlockedClientCount(other);
         client.Send(command + "\r\n");
-        Assert.True(SpinWait.SpinUntil(() => BlockedClientCount(other) > waiting, RawClient.Timeout));
+        if (!SpinWait.SpinUntil(() => BlockedClientCount(other) > waiting, RawClient.Timeout))
+            Assert.Fail($"The command did not block, and replied {client.Read()}");
         return client;
     }
 

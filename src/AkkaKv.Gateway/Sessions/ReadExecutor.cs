@@ -245,8 +245,6 @@ internal sealed class ReadExecutor : IDisposable
         {
             case RouteKind.Watch:
                 return TransactionCommands.TryWatch(_context, _requests.Arguments, null) ? ReadOutcome.Done : ReadOutcome.NeedsReplica;
-            case RouteKind.ChangeLogRead:
-                return ReadChangeLog();
             case RouteKind.Exec:
                 Outcome = ReadOutcome.Done;
                 return OutcomeIf(TryReadStore() || (Outcome == ReadOutcome.Escalate && _pinned is null));
@@ -259,6 +257,8 @@ internal sealed class ReadExecutor : IDisposable
             return ReadOutcome.Done;
         }
 
+        if (_kind == RouteKind.ChangeLogRead)
+            return ReadChangeLog();
         if (Sharded is { Parts: { IsComplete: true } parts })
         {
             Escalate(ReadSet.Of(parts));

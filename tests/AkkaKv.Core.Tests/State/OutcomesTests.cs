@@ -37,7 +37,7 @@ public sealed class OutcomesTests
         var reader = new SnapshotReader();
         reader.Append(bytes.WrittenSpan);
         var restored = new TestLog(reader.Complete()) { Session = _log.Session };
-        Assert.Equal(_log.State.Applied.Index, restored.State.Outcomes.Start.After);
+        Assert.Equal(_log.State.Applied.Index, restored.State.Outcomes.UnchangedUpTo(_log.State.Outcomes.Last));
         Assert.Equal(Describe(_log.State), Describe(restored.State));
         Mix(_log, sequence: 1000);
         Mix(restored, sequence: 1000);
@@ -76,6 +76,32 @@ public sealed class OutcomesTests
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First.Previous), out _));
         Assert.False(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 6), image.First), out _));
         Assert.True(outcomes.TryFind(new LogPosition(new Epoch(1, 0, 7), image.First), out _));
+    }
+
+    [Fact]
+    public void Every_pause_within_the_retained_entries_is_known_and_none_hides_a_change()
+    {
+        const int Distance = 20;
+        var outcomes = new Outcomes();
+        for (var i = 1; i <= Outcomes.RangesMax; i++)
+        {
+            for (var number = 0; number < 2; number++)
+            {
+                outcomes.Enter();
+                if (i % Distance == 0) outcomes.OnReplace(database: 0);
+            }
+
+            outcomes.End(new LogPosition(new Epoch(1, 0, 7), new LogIndex(i)));
+        }
+
+        for (var end = outcomes.Last.Index.Value; end >= outcomes.First.Value; end -= Distance)
+        {
+            var change = new LogIndex(end - Distance);
+            Assert.Equal(new LogIndex(end - 1), outcomes.UnchangedUpTo(new CommandPosition(change, 1)));
+            Assert.True(outcomes.UnchangedUpTo(new CommandPosition(change, 0)) < change);
+        }
+
+        Assert.Equal(LogIndex.Zero, outcomes.UnchangedUpTo(new CommandPosition(new LogIndex(Distance), 1)));
     }
 
     private static void Mix(TestLog log, long sequence = 100)

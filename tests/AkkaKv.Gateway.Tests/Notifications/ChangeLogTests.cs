@@ -125,8 +125,9 @@ public sealed class ChangeLogTests : IDisposable
     [Fact]
     public void Blocking_read_does_not_time_out_while_an_acknowledged_change_is_being_written_to_the_local_disk()
     {
-        _client.Run("SET a 1 => OK", "SET b 1 => OK");
-        var (first, entries) = (Read("0")[0].Id, _fixture.Replica.Entries);
+        _client.Run("SET a 1 => OK");
+        var (first, entries) = (Read("0").Single().Id, _fixture.Replica.Entries);
+        _client.Run("SET b 1 => OK"); // It is not read yet, so the gateway has not cached it.
         var unwritten = entries[^1];
         lock (entries)
             entries.Remove(unwritten);
@@ -161,13 +162,15 @@ public sealed class ChangeLogTests : IDisposable
         _client.Run("SET a 1 => OK", "SET b 1 => OK");
         var ids = Read("0").ConvertAll(change => change.Id);
         var blocked = _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes {ids[1]}");
-        for (var i = 0; i < 1100; i++)
+        for (var i = 0; i < 50; i++)
             _client.Run("RPOP jobs => nil");
         lock (_fixture.Replica.Entries)
-            _fixture.Replica.Entries.RemoveRange(0, 1000);
+            _fixture.Replica.Entries.RemoveRange(0, 40);
 
         _client.Run("SET c 1 => OK");
         Assert.Equal("set 0 c", Changes(blocked.Read()).Single().Summary);
+        for (var i = 0; i < 50; i++)
+            _client.Run("RPOP jobs => nil");
         _client.Run("SET d 1 => OK");
 
         Assert.Equal(["set 0 c", "set 0 d"], Read(ids[1]).Select(change => change.Summary));
@@ -188,6 +191,37 @@ public sealed class ChangeLogTests : IDisposable
     {
         _client.Send(command + "\r\n");
         Assert.Contains(error, _client.Read().Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("XREAD STREAMS KEY (5-0")]
+    [InlineData("XREAD BLOCK 0 STREAMS KEY undefined")]
+    [InlineData("XREAD COUNT x STREAMS KEY 0")]
+    [InlineData("XREAD BLOCK -1 STREAMS KEY 0")]
+    [InlineData("XRANGE KEY x +")]
+    [InlineData("XRANGE KEY - + COUNT")]
+    [InlineData("XINFO STREAM KEY NONSENSE")]
+    public void Malformed_read_fails_as_for_any_stream(string command)
+    {
+        _client.Run("XADD KEY 1 f v => 1-0");
+        var expected = _client.Do(command.Split(' '));
+
+        Assert.StartsWith("-ERR", expected, StringComparison.Ordinal);
+        Assert.Equal(expected, _client.Do(command.Replace("KEY", "akkakv:changes", StringComparison.Ordinal).Split(' ')));
+    }
+
+    [Fact]
+    public void There_is_no_last_change_in_a_new_store_or_right_after_a_restore()
+    {
+        Assert.Empty(Read("+"));
+        _client.Do("STAGE", "BEGIN", "1");
+        _client.Run("STAGE COMMIT 1 0 0 => 0");
+        Assert.Empty(Read("+"));
+
+        var consumer = _fixture.SendAndBlock("XREAD BLOCK 0 STREAMS akkakv:changes +");
+        _client.Run("SET b 1 => OK");
+
+        Assert.Equal("set 0 b", Changes(consumer.Read()).Single().Summary);
     }
 
     /// <summary>The restored data may come from a cluster whose readers hold ids before, within or beyond this log.</summary>

@@ -125,6 +125,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>The id of the most recent change.</summary>
     internal StreamId LastId => _ids.ToId(IdOf(state.Outcomes.Last));
 
+    /// <summary>The id that only the most recent change follows. Right after all data was replaced, there is no such change.</summary>
+    internal StreamId BeforeLastId => state.Outcomes.Last is var last && (last == default || last.Number == int.MaxValue)
+        ? _ids.ToId(IdOf(last))
+        : _ids.ToId(IdOf(last)).Previous;
+
     /// <summary>The id at which the retained log begins.</summary>
     internal StreamId FirstId =>
         _ids.ToId(new((ulong)LogIndex.Max(log.First ?? state.AppliedIndex.Next, state.Outcomes.First).Value, 0));
@@ -155,14 +160,11 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var outcomes = state.Outcomes;
         var first = LogIndex.Max(log.First ?? state.AppliedIndex.Next, outcomes.First);
         var index = new LogIndex((long)Math.Min(after.Time, long.MaxValue));
+        var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, int.MaxValue))).Next;
+        if (afterPause > index && first <= afterPause) return afterPause;
         if (after == StreamId.Zero || (first <= index.Next && after.Number >= int.MaxValue)) return LogIndex.Max(first, index.Next);
         if (first <= index) return index;
-        if (IdOf(outcomes.Last) <= after) return state.AppliedIndex.Next;
-        return NextAfter(outcomes.Start) ?? NextAfter(outcomes.LastPause);
-
-        // Entries that are no longer retained may be skipped if none of them has a change for this reader.
-        LogIndex? NextAfter((LogIndex After, CommandPosition Last) known) =>
-            IdOf(known.Last) <= after && first <= known.After.Next ? known.After.Next : null;
+        return IdOf(outcomes.Last) <= after ? state.AppliedIndex.Next : null;
     }
 
     private string CompactedError() => string.Create(

@@ -72,7 +72,7 @@ internal sealed class XRead() : Operation(
     public OwnedArguments? ReadLog(RequestArguments arguments, ChangeLog log, ReplyWriter reply, int replyBytesMax)
     {
         var options = StreamReadOptions.Of(arguments, isGroupRead: false);
-        if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.LastId == StreamId.Zero ? after : log.LastId.Previous;
+        if (!StreamId.TryParse(arguments[^1], 0, out var after)) after = log.BeforeLastId;
         var error =
             options.Streams > 1 ? ChangeLog.UnsupportedRead : log.Find(arguments[^1], after, StreamId.Max, options.Count, out after);
         if (error is not null)

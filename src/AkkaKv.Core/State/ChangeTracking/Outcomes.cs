@@ -15,18 +15,25 @@ internal sealed class Outcomes : IWriteObserver
     /// <summary>The limit on the retained size, where a range counts as one and an entry as two. It amounts to about 4 MiB.</summary>
     internal const int RangesMax = 128 * 1024;
 
-    /// <summary>The fewest consecutive entries without a change that count as a pause.</summary>
-    private const int PauseEntriesMin = 1024;
+    /// <summary>The fewest consecutive entries without a change that count as a pause. Fewer cannot fill the retained log.</summary>
+    private const int PauseEntriesMin = 16;
+
+    /// <summary>Three quarters of this are more pauses than fit into the entries that <see cref="RangesMax"/> covers.</summary>
+    private const int PausesMax = 4096;
 
     private readonly Lock _lock = new();
     private readonly List<CommandRange> _current = [];
+
+    /// <summary>
+    /// The last change before each recent pause, and the pause's last entry. Snapshots do not store them, but a snapshot's own last change
+    /// and entry count as a pause, because the local log may start after it.
+    /// </summary>
+    private readonly List<(CommandPosition Before, LogIndex End)> _pauses = [];
     private List<NoOpCommands> _noOps = [];
     private List<LogPosition> _epochs = [];
     private int _retainedSize;
     private LogIndex _first = LogIndex.Zero.Next;
     private CommandPosition _last;
-    private (LogIndex After, CommandPosition Last) _start;
-    private (LogIndex After, CommandPosition Last) _lastPause;
 
     // The state of the entry that is being applied.
     private int _next;
@@ -41,28 +48,20 @@ internal sealed class Outcomes : IWriteObserver
         get { lock (_lock) return _last; }
     }
 
-    /// <summary>
-    /// The last entry of the snapshot that this state was loaded from, and the last change up to that entry. The local log may start after
-    /// it.
-    /// </summary>
-    public (LogIndex After, CommandPosition Last) Start
-    {
-        get { lock (_lock) return _start; }
-    }
-
-    /// <summary>
-    /// The last entry of the latest pause that has ended, and the last change before it. A pause can outlast the retention of the log and
-    /// of its outcomes, and a reader that has that change must still be able to continue. Snapshots do not store this.
-    /// </summary>
-    public (LogIndex After, CommandPosition Last) LastPause
-    {
-        get { lock (_lock) return _lastPause; }
-    }
-
     /// <summary>The first entry whose outcomes are known.</summary>
     public LogIndex First
     {
         get { lock (_lock) return _first; }
+    }
+
+    /// <summary>
+    /// Returns an entry up to which no change follows a command; an earlier entry than the command's if none is known. A reader that has
+    /// the command can skip those entries, even if the pause has outlasted the retention of the log or of its outcomes.
+    /// </summary>
+    public LogIndex UnchangedUpTo(CommandPosition seen)
+    {
+        lock (_lock)
+            return _pauses.FindLast(pause => (pause.Before.Index, pause.Before.Number).CompareTo((seen.Index, seen.Number)) <= 0).End;
     }
 
     /// <summary>Starts the next command.</summary>
@@ -158,14 +157,17 @@ internal sealed class Outcomes : IWriteObserver
     public void Restore(LogPosition position, OutcomesImage? image)
     {
         image ??= OutcomesImage.After(position);
-        (_first, _last, _start) = (image.First, image.Last, (position.Index, image.Last));
+        (_first, _last) = (image.First, image.Last);
+        _pauses.Clear();
+        _pauses.Add((image.Last, position.Index));
         (_epochs, _noOps) = ([.. image.Epochs], [.. image.NoOps]);
         _retainedSize = _noOps.Sum(static entry => entry.Size);
     }
 
     private void SetLast(CommandPosition change)
     {
-        if (change.Index.Value - _last.Index.Value > PauseEntriesMin) _lastPause = (change.Index.Previous, _last);
+        if (change.Index - _last.Index > PauseEntriesMin) _pauses.Add((_last, change.Index.Previous));
+        if (_pauses.Count > PausesMax) _pauses.RemoveRange(0, PausesMax / 4);
         _last = change;
     }
 
