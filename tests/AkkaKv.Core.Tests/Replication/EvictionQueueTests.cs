@@ -251,6 +251,24 @@ public sealed class EvictionQueueTests
         Assert.NotNull(next.Status);
     }
 
+    /// <summary>Each request that times out leaves room for the next, which is no progress.</summary>
+    [Theory]
+    [InlineData(true, 300_000)]
+    [InlineData(false, 200_000)]
+    public void Without_a_majority_the_waiting_requests_fail_together(bool areUploads, int bytes)
+    {
+        var cluster = areUploads ? WithIndexAndSlowUploads(fillerBytes: 1_500_000) : _cluster;
+        if (!areUploads) Set(1, "filler", 1_500_000);
+        cluster.Run(1_000);
+        cluster.Isolate(1);
+        cluster.Run(3_000);
+
+        var replies = Enumerable.Range(0, 10).Select(i => cluster.Put(1, $"big{i}", new string('x', bytes))).ToList();
+        cluster.Run((int)(2.1 * cluster.Settings(new ReplicaId(1)).RequestTimeout.TotalMilliseconds));
+
+        Assert.All(replies, static reply => Assert.True(reply.Status is ReplyStatus.NoReplicas or ReplyStatus.TryAgain));
+    }
+
     /// <summary>An upload of 300 kB takes several request timeouts, and nothing is evicted.</summary>
     private static TestCluster WithIndexAndSlowUploads(int fillerBytes)
     {

@@ -28,6 +28,9 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>When a request was last released, began to wait in an empty queue, or waited for an upload.</summary>
     private Instant _movedAt = Instant.LongAgo;
 
+    /// <summary>Without a leader, room comes only from requests that time out, so releasing the next one is no progress.</summary>
+    private bool _hasLeader;
+
     /// <summary>The number of servers, which share the room.</summary>
     public int Servers { get; set; } = 1;
 
@@ -45,10 +48,10 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     public bool IsDelaying(Instant now) => Count > 0 || now < _movedAt + settings.RequestTimeout;
 
     /// <summary>Records the current backlog, on which the other methods decide.</summary>
-    public void Observe(EvictionBacklog? backlog, Instant now)
+    public void Observe(EvictionBacklog? backlog, bool hasLeader, Instant now)
     {
         var previous = _backlog;
-        _backlog = backlog;
+        (_backlog, _hasLeader) = (backlog, hasLeader);
         if (backlog is not { } next) return;
         if (previous is not { } last)
         {
@@ -57,7 +60,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         }
 
         if (next.FreedSince(last) != (0, 0)) _freedAt = now;
-        if (UploadBytes > 0) _movedAt = now; // It has timeouts of its own, and the next such upload must queue here.
+        if (hasLeader && UploadBytes > 0) _movedAt = now; // It has timeouts of its own, and the next such upload must queue here.
         _ceilings.Follow(last, next);
     }
 
@@ -82,7 +85,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     public bool TryRelease(Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
         request = _short.Count > 0 && HasRoom(_short) ? _short.Take() : _long.Count > 0 && HasRoom(_long) ? _long.Take() : null;
-        if (request is not null) _movedAt = now;
+        if (request is not null && _hasLeader) _movedAt = now;
         return request is not null;
     }
 

@@ -48,7 +48,7 @@ internal sealed class RequestAdmission(
     public void Advance(ReplyStatus? refusal, ReplyStatus refusalWithoutLeader, Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
-        _evictionQueue.Observe(memory.BacklogAt(State, now), serviceTime);
+        _evictionQueue.Observe(memory.BacklogAt(State, now), leader.IsServing, serviceTime);
         while (_evictionQueue.TryRelease(serviceTime, out var request))
             if (!TryRefuse(request, refusal)) Forward(request);
         if (serviceTime >= Deadline) RefuseWaiting(leader.IsServing ? ReplyStatus.EvictionStalled : refusalWithoutLeader);

@@ -23,8 +23,8 @@ internal sealed class UploadQueue(ReplicationSettings settings, ProtocolRules ru
     /// <summary>The bytes of the requests whose upload has not begun.</summary>
     public long Bytes => _waiting.Bytes;
 
-    /// <summary>The bytes of the request that is being uploaded, if it needs memory.</summary>
-    public long GrowingBytes => _current is { MayGrow: true } ? _current.Request.Commands.Length : 0;
+    /// <summary>The bytes of the request that is being uploaded, if it needs memory. Its client may reuse them after the reply.</summary>
+    public long GrowingBytes => _current is { IsAnswered: false } && _current.MayGrow ? _current.Request.Commands.Length : 0;
 
     /// <summary>The uploaded request whose commit is in flight; null if there is none.</summary>
     public ClientRequest? Committing => _current is { IsCommitting: true } ? _current.Request : null;
