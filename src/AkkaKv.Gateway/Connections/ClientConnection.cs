@@ -338,12 +338,12 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
 
     /// <summary>
     /// Paused clients are not read ahead, since a pause is short and would buffer the input of all clients. A client that only waits for
-    /// invalidations, messages, an index or a slot gets its replies even after a half-close. If the slot's move has stalled, the client has
-    /// more likely given up, and its command must not be executed later.
+    /// invalidations, messages, an index, the disk or a slot gets its replies even after a half-close. If the slot's move has stalled, the
+    /// client has more likely given up, and its command must not be executed later.
     /// </summary>
     private void WatchWhileWaiting() => _socket.Watch(_processor.Waits.Current.Reason switch
     {
-        WaitReason.Invalidations or WaitReason.Messages or WaitReason.Index => 0,
+        WaitReason.Invalidations or WaitReason.Messages or WaitReason.Index or WaitReason.Disk => 0,
         WaitReason.Slot when !_processor.IsSlotStalled => 0,
         WaitReason.Command when _sender.InputBytes < BlockedInputBytesMax => NativeSocket.In | NativeSocket.PeerClosed,
         _ => NativeSocket.PeerClosed,

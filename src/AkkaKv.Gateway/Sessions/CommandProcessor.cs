@@ -421,6 +421,7 @@ internal sealed class CommandProcessor : IDisposable
         ReadOutcome.NeedsReplica => Waits.Suspend(Continuation.AfterPermit),
         ReadOutcome.SlotPaused => WaitForSlot() ?? _current.Fail(StatusErrors.For(ReplyStatus.SlotPaused)),
         ReadOutcome.IndexBehind => WaitForIndex(),
+        ReadOutcome.DiskBehind => WaitForDisk(),
         ReadOutcome.NeedsShards => AskShards(),
         _ => ProcessorStep.Continue,
     };
@@ -449,6 +450,11 @@ internal sealed class CommandProcessor : IDisposable
         !Waits.IsDraining && _current.Index.NextCheck(_gateway.View.State, _reads.AwaitedIndex, _loop.Now) is { } until
             ? Waits.WaitFor(WaitReason.Index, until)
             : _current.Fail(IndexWait.ErrorFor(_gateway.View.State, _reads.AwaitedIndex));
+
+    private ProcessorStep WaitForDisk() =>
+        !Waits.IsDraining && _current.Disk.NextCheck(_loop.Now, _gateway.Settings.RequestTimeout) is { } until
+            ? Waits.WaitFor(WaitReason.Disk, until)
+            : _current.Fail(DiskWait.Error);
 
     /// <summary>This server's own part of the query may need the permit that the client holds.</summary>
     private ProcessorStep AskShards()

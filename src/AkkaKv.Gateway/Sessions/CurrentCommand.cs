@@ -30,6 +30,8 @@ internal sealed class CurrentCommand(
 
     public IndexWait Index { get; } = new();
 
+    public DiskWait Disk { get; } = new();
+
     public VectorThrottle Vectors { get; } = new();
 
     public Route ChooseRoute(CommandSpec command, RequestArguments arguments) =>
@@ -88,6 +90,7 @@ internal sealed class CurrentCommand(
         context.Condition.End();
         Slots.EndCommand();
         Index.End();
+        Disk.End();
         Vectors.EndCommand();
         reads.EndCommand();
         writes.ReleaseBuffer();

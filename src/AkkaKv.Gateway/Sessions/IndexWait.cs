@@ -12,8 +12,6 @@ internal sealed class IndexWait
     /// <summary>The wait for a build that lacks memory, which eviction may provide.</summary>
     private const int MillisecondsWithoutMemory = 1000;
 
-    private const int PollMillisecondsMax = 50;
-
     private long? _since;
 
     /// <summary>Returns the error for a query that waits no longer.</summary>
@@ -25,7 +23,7 @@ internal sealed class IndexWait
     {
         var waited = now - (_since ??= now);
         var isHopeless = waited >= MillisecondsMax || (waited >= MillisecondsWithoutMemory && LacksMemory(state, name));
-        return isHopeless ? null : now + Math.Clamp(waited / 8, 1, PollMillisecondsMax);
+        return isHopeless ? null : Deadline.OfNextPoll(_since.Value, now);
     }
 
     public void End() => _since = null;

@@ -56,4 +56,7 @@ internal enum WaitReason : byte
 
     /// <summary>The command's search index or vector graph is being built or updated, or a shard cannot answer yet.</summary>
     Index,
+
+    /// <summary>The change that the command reads is being written to the local disk.</summary>
+    Disk,
 }

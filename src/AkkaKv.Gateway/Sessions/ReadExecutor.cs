@@ -34,6 +34,9 @@ internal enum ReadOutcome : byte
     /// <summary>This server's search index is being built or updated, so the read must wait and start over.</summary>
     IndexBehind,
 
+    /// <summary>The next change is not yet in this server's log file, so the read must wait and start over.</summary>
+    DiskBehind,
+
     /// <summary>The read needs the indexes of all shards. It starts over once <see cref="ReadExecutor.Sharded"/> has asked them.</summary>
     NeedsShards,
 }
@@ -439,13 +442,11 @@ internal sealed class ReadExecutor : IDisposable
         var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
         var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, OrdinaryReplyBytesMax);
         _requests.Rewritten = rest ?? _requests.Rewritten;
-        if (log.IsAwaitingDisk && blocking.MayRetry)
-            blocking.PollDisk(_context.Now);
-        if (log.IsAtEnd && (!log.IsAwaitingDisk || blocking.MayRetry))
-            return ReadOutcome.Done;
+        if (log.IsAwaitingDisk && !blocking.MayRetry)
+            return ReadOutcome.DiskBehind;
         if (log.IsAwaitingDisk)
-            Thread.Sleep(1);
-        return ReadOutcome.Restart;
+            blocking.PollDisk(_context.Now);
+        return log.IsAtEnd ? ReadOutcome.Done : ReadOutcome.Restart;
     }
 
     private void Unpin()

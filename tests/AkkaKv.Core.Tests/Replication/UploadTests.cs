@@ -1,9 +1,9 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Server;
-using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.State;
+using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Tests.Replication;
@@ -276,17 +276,7 @@ public sealed class UploadTests
         var withoutFirstChunk = entries.SkipWhile(static entry => entry.Payload.Length < MiB).Skip(1).ToList();
         Assert.StartsWith("GONE", ReadChanges(new ListLog(withoutFirstChunk), "0").Text, StringComparison.Ordinal);
 
-        RespValue ReadChanges(ILogView log, string after)
-        {
-            var writer = new OperationWriter();
-            writer.Add("XRANGE", "akkakv:changes", after, "+", "COUNT", "1");
-            var bytes = writer.Written;
-            Assert.True(new OperationReader().TryRead(ref bytes, out var range));
-            using var reply = new ReplyWriter();
-            ((IChangeLogCommand)range.Operation).ReadLog(range.Arguments, new ChangeLog(state, log), reply, Limits.ValueBytesMax);
-            new ReplyReader().Read(reply.Written.Span, out var value, out _);
-            return value!;
-        }
+        RespValue ReadChanges(ListLog log, string after) => log.ReadChanges(state, $"XRANGE akkakv:changes {after} + COUNT 1");
     }
 
     private static (TestCluster Cluster, TestReply Reply) HalfUploaded()
@@ -299,11 +289,4 @@ public sealed class UploadTests
     }
 
     private static string TextOf(TestReply reply) => System.Text.Encoding.ASCII.GetString(reply.Reply!.Value.Results.Span);
-
-    private sealed class ListLog(IReadOnlyList<Entry> entries) : ILogView
-    {
-        public LogIndex? First => entries[0].Index;
-
-        public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) => [.. entries.Where(entry => entry.Index == from)];
-    }
 }

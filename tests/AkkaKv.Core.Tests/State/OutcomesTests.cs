@@ -104,6 +104,18 @@ public sealed class OutcomesTests
         Assert.Equal(LogIndex.Zero, outcomes.UnchangedUpTo(new CommandPosition(new LogIndex(Distance), 1)));
     }
 
+    [Fact]
+    public void Last_change_can_be_read_as_soon_as_it_is_recorded()
+    {
+        var entry = _log.NextEntry(_log.RequestBytes(_log.Session, 1, 1, static writer => writer.Add("SET", "newest", "1")));
+        _log.State.MarkPending(entry);
+        _log.State.Execute(entry, _log);
+
+        var reply = new ListLog([entry]).ReadChanges(_log.State, "XREAD STREAMS akkakv:changes +");
+
+        Assert.Contains("newest", reply.ToString(), StringComparison.Ordinal);
+    }
+
     private static void Mix(TestLog log, long sequence = 100)
     {
         for (var i = 0; i < 20; i++)

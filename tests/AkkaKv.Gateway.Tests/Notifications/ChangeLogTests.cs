@@ -1,4 +1,5 @@
 using System.Globalization;
+using AkkaKv.Core;
 
 namespace AkkaKv.Gateway.Tests.Notifications;
 
@@ -128,9 +129,7 @@ public sealed class ChangeLogTests : IDisposable
         _client.Run("SET a 1 => OK");
         var (first, entries) = (Read("0").Single().Id, _fixture.Replica.Entries);
         _client.Run("SET b 1 => OK"); // It is not read yet, so the gateway has not cached it.
-        var unwritten = entries[^1];
-        lock (entries)
-            entries.Remove(unwritten);
+        var unwritten = TakeLastEntryFromDisk(_fixture);
 
         var consumer = _fixture.SendAndBlock($"XREAD BLOCK 50 STREAMS akkakv:changes {first}");
         Thread.Sleep(200);
@@ -138,6 +137,36 @@ public sealed class ChangeLogTests : IDisposable
             entries.Add(unwritten);
 
         Assert.Equal("set 0 b", Changes(consumer.Read()).Single().Summary);
+    }
+
+    [Theory]
+    [InlineData("XREAD STREAMS akkakv:changes 0")]
+    [InlineData("XREAD BLOCK 10 STREAMS akkakv:changes 0")]
+    [InlineData("XRANGE akkakv:changes - +")]
+    public void Read_fails_if_the_local_disk_does_not_store_a_change_in_time(string command)
+    {
+        using var fixture = new GatewayFixture(static settings => settings with { RequestTimeout = TimeSpan.FromMilliseconds(100) });
+        var client = fixture.Connect();
+        client.Run("DEL none => 0", "SET written 1 => OK");
+        var unwritten = TakeLastEntryFromDisk(fixture);
+
+        Assert.StartsWith("-TRYAGAIN this server's disk", client.Do(command.Split(' ')), StringComparison.Ordinal);
+
+        Assert.Contains("blocked_clients:0", client.Do("INFO", "clients"), StringComparison.Ordinal);
+        lock (fixture.Replica.Entries)
+            fixture.Replica.Entries.Add(unwritten);
+        Assert.Contains("written", client.Request(command.Split(' ')).ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Consumer_with_all_changes_does_not_wait_for_the_disk()
+    {
+        _client.Run("SET a 1 => OK");
+        var last = Read("0").Single().Id;
+        _client.Run("RPOP jobs => nil");
+        TakeLastEntryFromDisk(_fixture);
+
+        Assert.Empty(Read(last));
     }
 
     /// <summary>A consumer that has missed changes must not continue unaware of the gap.</summary>
@@ -224,6 +253,35 @@ public sealed class ChangeLogTests : IDisposable
         Assert.Equal("set 0 b", Changes(consumer.Read()).Single().Summary);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(50)]
+    public void Consumer_that_began_in_a_new_store_gets_its_first_change(int compactedEntries)
+    {
+        var start = LastId();
+        Assert.Empty(Read(start));
+        for (var i = 0; i < compactedEntries; i++)
+            _client.Run("RPOP jobs => nil");
+        lock (_fixture.Replica.Entries)
+            _fixture.Replica.Entries.RemoveRange(0, compactedEntries);
+
+        _client.Run("SET a 1 => OK");
+
+        Assert.Equal("set 0 a", Read(start).Single().Summary);
+    }
+
+    [Fact]
+    public void Consumer_that_began_in_a_new_store_notices_a_restore()
+    {
+        var start = LastId();
+        var blocked = _fixture.SendAndBlock($"XREAD BLOCK 0 STREAMS akkakv:changes {start}");
+
+        RestoreAndWrite();
+
+        Assert.StartsWith("GONE", blocked.Read().Text, StringComparison.Ordinal);
+        Assert.StartsWith("GONE", ReadReply(start).Text, StringComparison.Ordinal);
+    }
+
     /// <summary>The restored data may come from a cluster whose readers hold ids before, within or beyond this log.</summary>
     [Theory]
     [InlineData("1-0")]
@@ -269,13 +327,25 @@ public sealed class ChangeLogTests : IDisposable
         }
     }
 
+    private static Entry TakeLastEntryFromDisk(GatewayFixture fixture)
+    {
+        var entries = fixture.Replica.Entries;
+        lock (entries)
+        {
+            var last = entries[^1];
+            entries.RemoveAt(entries.Count - 1);
+            return last;
+        }
+    }
+
+    private string LastId() => _client.Request("XINFO", "STREAM", "akkakv:changes").Items[1].Text;
+
     /// <summary>Returns the last id right after the restore.</summary>
     private string RestoreAndWrite()
     {
         _client.Do("STAGE", "BEGIN", "1");
         _client.Run("STAGE COMMIT 1 0 0 => 0");
-        _client.Send("XINFO STREAM akkakv:changes\r\n");
-        var start = _client.Read().Items[1].Text;
+        var start = LastId();
         for (var i = 0; i < 6; i++) _client.Run($"SET new{i} 1 => OK");
         return start;
     }

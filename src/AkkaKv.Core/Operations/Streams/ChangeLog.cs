@@ -39,6 +39,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private readonly OperationReader _queuedReader = new();
     private readonly List<ChangeRecord> _found = [];
     private readonly ChangeIds _ids = new(state);
+
+    /// <summary>Where this read ends. It is taken once, because entries are applied meanwhile.</summary>
+    private readonly StreamId _lastChange = LastChangeOf(state);
     private long _bytes;
 
     public static ReadOnlySpan<byte> Name => "akkakv:changes"u8;
@@ -60,7 +63,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     internal static bool IsUpToDate(ReadOnlySpan<byte> id, KeyValueState state)
     {
         var ids = new ChangeIds(state);
-        return StreamId.TryParse(id, 0, out var seen) && ids.ToPosition(seen) >= IdOf(state.Outcomes.Last) && !ids.IsForeign(id);
+        return StreamId.TryParse(id, 0, out var seen) && ids.ToPosition(seen) >= LastChangeOf(state) && !ids.IsForeign(id);
     }
 
     /// <summary>Collects the changes after an id.</summary>
@@ -85,8 +88,12 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private string? FindPositions(StreamId after, StreamId last, long countMax, out StreamId seen)
     {
         (seen, IsAtEnd) = (after, true);
-        var end = LogIndex.Min(state.AppliedIndex, new LogIndex((long)Math.Min(last.Time, long.MaxValue)));
+        if (after >= _lastChange) return null;
+        var end = new LogIndex((long)Math.Min(last.Time, _lastChange.Time));
         if (FirstToRead(after) is not { } next) return CompactedError();
+
+        // A reader that blocks with the id 0 needs a position, or it would not notice a later gap.
+        if (next > end) seen = new StreamId((ulong)next.Previous.Value, ulong.MaxValue);
         for (var scannedBytes = 0L; next <= end && !IsEnough(countMax);)
         {
             if (scannedBytes >= ScanBytesMax)
@@ -123,12 +130,10 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     public bool IsAwaitingDisk { get; private set; }
 
     /// <summary>The id of the most recent change.</summary>
-    internal StreamId LastId => _ids.ToId(IdOf(state.Outcomes.Last));
+    internal StreamId LastId => _ids.ToId(_lastChange);
 
-    /// <summary>The id that only the most recent change follows. Right after all data was replaced, there is no such change.</summary>
-    internal StreamId BeforeLastId => state.Outcomes.Last is var last && (last == default || last.Number == int.MaxValue)
-        ? _ids.ToId(IdOf(last))
-        : _ids.ToId(IdOf(last)).Previous;
+    /// <summary>The id that only the most recent change follows. A new store has no such change, nor has one just restored.</summary>
+    internal StreamId BeforeLastId => _lastChange.Number == int.MaxValue ? LastId : LastId.Previous;
 
     /// <summary>The id at which the retained log begins.</summary>
     internal StreamId FirstId =>
@@ -163,8 +168,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, int.MaxValue))).Next;
         if (afterPause > index && first <= afterPause) return afterPause;
         if (after == StreamId.Zero || (first <= index.Next && after.Number >= int.MaxValue)) return LogIndex.Max(first, index.Next);
-        if (first <= index) return index;
-        return IdOf(outcomes.Last) <= after ? state.AppliedIndex.Next : null;
+        return first <= index ? index : null;
     }
 
     private string CompactedError() => string.Create(
@@ -175,7 +179,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         CultureInfo.InvariantCulture,
         $"GONE the change at {index.Value}-0 exceeds {LoggedUpload.BytesMax} bytes or is no longer in this server's log; reload the data");
 
-    private static StreamId IdOf(CommandPosition change) => new((ulong)change.Index.Value, (ulong)change.Number);
+    /// <summary>Before the first change, this is the end of entry 0. It must not be 0-0, with which a reader accepts any gap.</summary>
+    private static StreamId LastChangeOf(KeyValueState state) =>
+        state.Outcomes.Last is var last && last == default ? new(0, int.MaxValue) : new((ulong)last.Index.Value, (ulong)last.Number);
 
     /// <summary>Collects the changes of one entry. Returns false at an uploaded command that cannot be reassembled.</summary>
     private bool TryCollect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)

@@ -1,0 +1,24 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Streams;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>The entries that a server has on its disk.</summary>
+internal sealed class ListLog(IReadOnlyList<Entry> entries) : ILogView
+{
+    public LogIndex? First => entries[0].Index;
+
+    public IReadOnlyList<Entry> Read(LogIndex from, int bytesMax) => [.. entries.Where(entry => entry.Index == from)];
+
+    /// <summary>Runs a command that reads the change stream.</summary>
+    public RespValue ReadChanges(KeyValueState state, string command)
+    {
+        var arguments = RandomCommands.ArgumentsOf(command.Split(' '));
+        using var reply = new ReplyWriter();
+        ((IChangeLogCommand)OperationTable.Find(arguments)!).ReadLog(arguments, new ChangeLog(state, this), reply, Limits.ValueBytesMax);
+        new ReplyReader().Read(reply.Written.Span, out var value, out _);
+        return value!;
+    }
+}
