@@ -142,12 +142,14 @@ public sealed class ChangeLogTests : IDisposable
     [Theory]
     [InlineData("XREAD STREAMS akkakv:changes 0")]
     [InlineData("XREAD BLOCK 10 STREAMS akkakv:changes 0")]
+    [InlineData("XREAD STREAMS akkakv:changes +")]
     [InlineData("XRANGE akkakv:changes - +")]
     public void Read_fails_if_the_local_disk_does_not_store_a_change_in_time(string command)
     {
         using var fixture = new GatewayFixture(static settings => settings with { RequestTimeout = TimeSpan.FromMilliseconds(100) });
         var client = fixture.Connect();
-        client.Run("DEL none => 0", "SET written 1 => OK");
+        client.Do("STAGE", "BEGIN", "1"); // After a restore, the id with which the read is retried needs a valid tag.
+        client.Run("STAGE COMMIT 1 0 0 => 0", "SET written 1 => OK");
         var unwritten = TakeLastEntryFromDisk(fixture);
 
         Assert.StartsWith("-TRYAGAIN this server's disk", client.Do(command.Split(' ')), StringComparison.Ordinal);
@@ -246,6 +248,7 @@ public sealed class ChangeLogTests : IDisposable
         _client.Do("STAGE", "BEGIN", "1");
         _client.Run("STAGE COMMIT 1 0 0 => 0");
         Assert.Empty(Read("+"));
+        _client.Run($"XRANGE akkakv:changes {LastId()} + => []");
 
         var consumer = _fixture.SendAndBlock("XREAD BLOCK 0 STREAMS akkakv:changes +");
         _client.Run("SET b 1 => OK");
@@ -268,6 +271,7 @@ public sealed class ChangeLogTests : IDisposable
         _client.Run("SET a 1 => OK");
 
         Assert.Equal("set 0 a", Read(start).Single().Summary);
+        Assert.Single(_client.Request("XRANGE", "akkakv:changes", start, "+").Items);
     }
 
     [Fact]

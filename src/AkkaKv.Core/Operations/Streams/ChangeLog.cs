@@ -35,6 +35,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>The number of log bytes scanned before a search yields to other clients.</summary>
     private const int ScanBytesMax = 16 * 1024 * 1024;
 
+    /// <summary>The number in the last id if there is no last change. No command has it.</summary>
+    private const ulong EndOfEntry = int.MaxValue;
+
     private readonly OperationReader _reader = new();
     private readonly OperationReader _queuedReader = new();
     private readonly List<ChangeRecord> _found = [];
@@ -88,6 +91,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private string? FindPositions(StreamId after, StreamId last, long countMax, out StreamId seen)
     {
         (seen, IsAtEnd) = (after, true);
+        if (after.Number == EndOfEntry - 1) after = after.Next; // A range that begins at the end of an entry does not need that entry.
         if (after >= _lastChange) return null;
         var end = new LogIndex((long)Math.Min(last.Time, _lastChange.Time));
         if (FirstToRead(after) is not { } next) return CompactedError();
@@ -133,7 +137,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     internal StreamId LastId => _ids.ToId(_lastChange);
 
     /// <summary>The id that only the most recent change follows. A new store has no such change, nor has one just restored.</summary>
-    internal StreamId BeforeLastId => _lastChange.Number == int.MaxValue ? LastId : LastId.Previous;
+    internal StreamId BeforeLastId => _ids.ToId(_lastChange.Number == EndOfEntry ? _lastChange : _lastChange.Previous);
 
     /// <summary>The id at which the retained log begins.</summary>
     internal StreamId FirstId =>
@@ -167,7 +171,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var index = new LogIndex((long)Math.Min(after.Time, long.MaxValue));
         var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, int.MaxValue))).Next;
         if (afterPause > index && first <= afterPause) return afterPause;
-        if (after == StreamId.Zero || (first <= index.Next && after.Number >= int.MaxValue)) return LogIndex.Max(first, index.Next);
+        if (after == StreamId.Zero || (first <= index.Next && after.Number >= EndOfEntry)) return LogIndex.Max(first, index.Next);
         return first <= index ? index : null;
     }
 
@@ -181,7 +185,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
 
     /// <summary>Before the first change, this is the end of entry 0. It must not be 0-0, with which a reader accepts any gap.</summary>
     private static StreamId LastChangeOf(KeyValueState state) =>
-        state.Outcomes.Last is var last && last == default ? new(0, int.MaxValue) : new((ulong)last.Index.Value, (ulong)last.Number);
+        state.Outcomes.Last is var last && last == default ? new(0, EndOfEntry) : new((ulong)last.Index.Value, (ulong)last.Number);
 
     /// <summary>Collects the changes of one entry. Returns false at an uploaded command that cannot be reassembled.</summary>
     private bool TryCollect(Entry entry, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last, long countMax)
