@@ -35,8 +35,10 @@ def subscribe(name):
     client.exists(name)  # A subscription does not follow MOVED, so this refreshes the slot map.
     with client.pubsub() as subscriber:
         subscriber.ssubscribe(name)
+        # Other threads update the slot map, so it may soon name another node than the one with the subscription.
+        node = client.get_node(node_name=next(iter(subscriber.node_pubsub_mapping)))
         while True:
-            message = subscriber.get_sharded_message(timeout=1, target_node=client.get_node_from_key(name)) or {"type": None}
+            message = subscriber.get_sharded_message(timeout=1, target_node=node) or {"type": None}
             if message["type"] == "smessage":
                 report(f"received {name} {message['data']}")
             elif message["type"] != "ssubscribe":
