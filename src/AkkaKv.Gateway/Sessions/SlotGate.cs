@@ -62,7 +62,7 @@ internal sealed class SlotGate
             shard?.Incoming is { IsSealed: true } copy ? copy.Number : (long?)null);
         if (now >= Deadline.After(since, timeout))
             _timedOutIn = pause;
-        return _timedOutIn == pause ? null : now + Math.Clamp((now - since) / 8, 1, PollMillisecondsMax);
+        return _timedOutIn == pause ? null : Deadline.OfNextPoll(since, now, PollMillisecondsMax);
     }
 
     /// <summary>Notes that a command has its reply, has joined the write batch, or blocks.</summary>

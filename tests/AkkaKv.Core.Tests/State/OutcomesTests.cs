@@ -1,5 +1,7 @@
 using System.Buffers;
+using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Tests.State;
 
@@ -114,6 +116,19 @@ public sealed class OutcomesTests
         var reply = new ListLog([entry]).ReadChanges(_log.State, "XREAD STREAMS akkakv:changes +");
 
         Assert.Contains("newest", reply.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Reader_that_found_nothing_after_the_id_0_notices_a_later_gap()
+    {
+        var disk = new ListLog([_log.NextEntry(default)]);
+        Assert.Null(new ChangeLog(_log.State, disk).Find("0"u8, StreamId.Zero, StreamId.Max, 1, out var seen));
+
+        _log.State.Outcomes.Cut();
+        _log.Do("SET", "moved", "1");
+
+        var reply = disk.ReadChanges(_log.State, $"XREAD STREAMS akkakv:changes {seen}");
+        Assert.StartsWith("GONE", reply.Text, StringComparison.Ordinal);
     }
 
     private static void Mix(TestLog log, long sequence = 100)

@@ -35,8 +35,8 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>The number of log bytes scanned before a search yields to other clients.</summary>
     private const int ScanBytesMax = 16 * 1024 * 1024;
 
-    /// <summary>The number in the last id if there is no last change. No command has it.</summary>
-    private const ulong EndOfEntry = int.MaxValue;
+    /// <inheritdoc cref="CommandPosition.EndOfEntry"/>
+    private const ulong EndOfEntry = CommandPosition.EndOfEntry;
 
     private readonly OperationReader _reader = new();
     private readonly OperationReader _queuedReader = new();
@@ -91,7 +91,9 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     private string? FindPositions(StreamId after, StreamId last, long countMax, out StreamId seen)
     {
         (seen, IsAtEnd) = (after, true);
-        if (after.Number == EndOfEntry - 1) after = after.Next; // A range that begins at the end of an entry does not need that entry.
+
+        // XRANGE passes the id before its start. If it starts at the end of an entry, that entry need not be retained.
+        if (after.Number == EndOfEntry - 1) after = after.Next;
         if (after >= _lastChange) return null;
         var end = new LogIndex((long)Math.Min(last.Time, _lastChange.Time));
         if (FirstToRead(after) is not { } next) return CompactedError();
@@ -136,7 +138,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>The id of the most recent change.</summary>
     internal StreamId LastId => _ids.ToId(_lastChange);
 
-    /// <summary>The id that only the most recent change follows. A new store has no such change, nor has one just restored.</summary>
+    /// <summary>The id just before the most recent change, or <see cref="LastId"/> if the store is new or was just restored.</summary>
     internal StreamId BeforeLastId => _ids.ToId(_lastChange.Number == EndOfEntry ? _lastChange : _lastChange.Previous);
 
     /// <summary>The id at which the retained log begins.</summary>
@@ -169,7 +171,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         var outcomes = state.Outcomes;
         var first = LogIndex.Max(log.First ?? state.AppliedIndex.Next, outcomes.First);
         var index = new LogIndex((long)Math.Min(after.Time, long.MaxValue));
-        var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, int.MaxValue))).Next;
+        var afterPause = outcomes.UnchangedUpTo(new CommandPosition(index, (int)Math.Min(after.Number, EndOfEntry))).Next;
         if (afterPause > index && first <= afterPause) return afterPause;
         if (after == StreamId.Zero || (first <= index.Next && after.Number >= EndOfEntry)) return LogIndex.Max(first, index.Next);
         return first <= index ? index : null;
@@ -183,7 +185,10 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         CultureInfo.InvariantCulture,
         $"GONE the change at {index.Value}-0 exceeds {LoggedUpload.BytesMax} bytes or is no longer in this server's log; reload the data");
 
-    /// <summary>Before the first change, this is the end of entry 0. It must not be 0-0, with which a reader accepts any gap.</summary>
+    /// <summary>
+    /// Returns the position of the most recent change, or the end of entry 0 in a new store. It is never 0-0, because that id means "the
+    /// oldest retained change", and so hides a gap.
+    /// </summary>
     private static StreamId LastChangeOf(KeyValueState state) =>
         state.Outcomes.Last is var last && last == default ? new(0, EndOfEntry) : new((ulong)last.Index.Value, (ulong)last.Number);
 
@@ -220,7 +225,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>Returns true if one of the commands changed data and has an id in the requested range.</summary>
     private static bool HasChange(LogIndex index, CommandRange commands, ReadOnlySpan<CommandRange> noOps, StreamId after, StreamId last)
     {
-        var requested = after.Time < (ulong)index.Value ? 0 : (long)Math.Min(after.Number, int.MaxValue) + 1;
+        var requested = after.Time < (ulong)index.Value ? 0 : (long)Math.Min(after.Number, EndOfEntry) + 1;
         var first = Math.Max(commands.Begin, requested);
         foreach (var range in noOps)
             if (range.Begin <= first && first < range.End) first = range.End;

@@ -28,7 +28,7 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
     /// <summary>When a request was last released, began to wait in an empty queue, or waited for an upload.</summary>
     private Instant _movedAt = Instant.LongAgo;
 
-    /// <summary>Without a leader, room comes only from requests that time out, so releasing the next one is no progress.</summary>
+    /// <summary>True while a leader serves. Otherwise room comes only from timeouts, which must not extend the deadline.</summary>
     private bool _hasLeader;
 
     /// <summary>The number of servers, which share the room.</summary>
@@ -60,7 +60,9 @@ internal sealed class EvictionQueue(ReplicationSettings settings, ProtocolRules 
         }
 
         if (next.FreedSince(last) != (0, 0)) _freedAt = now;
-        if (hasLeader && UploadBytes > 0) _movedAt = now; // It has timeouts of its own, and the next such upload must queue here.
+
+        // The wait for an upload is bounded: the upload has its own timeouts, and the next one that needs memory must queue here.
+        if (hasLeader && UploadBytes > 0) _movedAt = now;
         _ceilings.Follow(last, next);
     }
 

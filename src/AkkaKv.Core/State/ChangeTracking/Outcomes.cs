@@ -18,7 +18,9 @@ internal sealed class Outcomes : IWriteObserver
     /// <summary>The fewest consecutive entries without a change that count as a pause. Fewer cannot fill the retained log.</summary>
     private const int PauseEntriesMin = 16;
 
-    /// <summary>Three quarters of this are more pauses than fit into the entries that <see cref="RangesMax"/> covers.</summary>
+    /// <summary>
+    /// The most pauses that are kept. Beyond it, the oldest quarter is discarded; the rest still span all entries with known outcomes.
+    /// </summary>
     private const int PausesMax = 4096;
 
     private readonly Lock _lock = new();
@@ -212,7 +214,11 @@ internal sealed class Outcomes : IWriteObserver
 /// <summary>Identifies a command in the log.</summary>
 /// <param name="Index">The index of its entry.</param>
 /// <param name="Number">Its number within the entry.</param>
-internal readonly record struct CommandPosition(LogIndex Index, int Number);
+internal readonly record struct CommandPosition(LogIndex Index, int Number)
+{
+    /// <summary>The number that stands for the position after all commands of an entry. Snapshots store it.</summary>
+    public const int EndOfEntry = int.MaxValue;
+}
 
 /// <summary>A range of consecutive commands of one entry.</summary>
 /// <param name="Begin">The number of the first command.</param>
