@@ -24,7 +24,7 @@ internal readonly struct ChangeIds(KeyValueState state)
     /// <summary>Returns a command's number within its entry from the second part of an id.</summary>
     public static ulong NumberIn(ulong idPart) => idPart % TagUnit;
 
-    /// <summary>Returns the id of a position. The end of an entry needs no tag, because no reader is ever given it.</summary>
+    /// <summary>Returns the id of a position. The number <see cref="ulong.MaxValue"/> needs no tag: no reader is given it.</summary>
     public StreamId ToId(StreamId position) =>
         _isTagged && position.Number < TagUnit ? new StreamId(position.Time, (_ownTag * TagUnit) + position.Number) : position;
 

@@ -138,7 +138,7 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
     /// <summary>The id of the most recent change.</summary>
     internal StreamId LastId => _ids.ToId(_lastChange);
 
-    /// <summary>The id just before the most recent change, or <see cref="LastId"/> if the store is new or was just restored.</summary>
+    /// <summary>The id just before the most recent change, or <see cref="LastId"/> if that is the end of an entry.</summary>
     internal StreamId BeforeLastId => _ids.ToId(_lastChange.Number == EndOfEntry ? _lastChange : _lastChange.Previous);
 
     /// <summary>The id at which the retained log begins.</summary>
@@ -186,8 +186,8 @@ internal sealed class ChangeLog(KeyValueState state, ILogView log)
         $"GONE the change at {index.Value}-0 exceeds {LoggedUpload.BytesMax} bytes or is no longer in this server's log; reload the data");
 
     /// <summary>
-    /// Returns the position of the most recent change, or the end of entry 0 in a new store. It is never 0-0, because that id means "the
-    /// oldest retained change", and so hides a gap.
+    /// Returns the position of the most recent change, or the end of the entry of a later restore or slot move. In a new store it is the
+    /// end of entry 0, and not 0-0, because that id means "the oldest retained change", and so hides a gap.
     /// </summary>
     private static StreamId LastChangeOf(KeyValueState state) =>
         state.Outcomes.Last is var last && last == default ? new(0, EndOfEntry) : new((ulong)last.Index.Value, (ulong)last.Number);

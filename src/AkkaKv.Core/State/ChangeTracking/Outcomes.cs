@@ -19,7 +19,8 @@ internal sealed class Outcomes : IWriteObserver
     private const int PauseEntriesMin = 16;
 
     /// <summary>
-    /// The most pauses that are kept. Beyond it, the oldest quarter is discarded; the rest still span all entries with known outcomes.
+    /// The most pauses that are kept. Beyond it, the oldest quarter is discarded; the rest span more entries than
+    /// <see cref="RangesMax"/> allows to have no-ops.
     /// </summary>
     private const int PausesMax = 4096;
 
