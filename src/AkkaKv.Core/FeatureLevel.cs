@@ -22,6 +22,9 @@ internal static class FeatureLevel
     /// <summary>The level of release 0.3.0.</summary>
     public const int V6 = 6;
 
+    /// <summary>The level of release 0.4.0. Its rules may change until that is released.</summary>
+    public const int V7 = 7;
+
     /// <summary>The highest level that this build supports.</summary>
-    public const int Current = V6;
+    public const int Current = V7;
 }

@@ -72,10 +72,17 @@ internal sealed record Rules
         UsesLegacyErrors = false,
     };
 
-    /// <summary>The rules of the highest level that this build supports.</summary>
-    public static readonly Rules Current = V6;
+    public static readonly Rules V7 = V6 with
+    {
+        Level = FeatureLevel.V7,
+        HasMemoryLimits = true,
+        ChargesTemporaryMemory = true,
+    };
 
-    private static readonly Rules[] ByLevel = [V1, V2, V3, V4, V5, V6];
+    /// <summary>The rules of the highest level that this build supports.</summary>
+    public static readonly Rules Current = V7;
+
+    private static readonly Rules[] ByLevel = [V1, V2, V3, V4, V5, V6, V7];
 
     private Rules()
     {
@@ -202,6 +209,12 @@ internal sealed record Rules
 
     /// <summary>An increment of a field that has expired, but has not been removed yet, is stored instead of only being replied.</summary>
     public bool IncrementsExpiredFields { get; private init; }
+
+    /// <summary>The state holds the memory limits, which are enforced when an entry is applied (rule R23).</summary>
+    public bool HasMemoryLimits { get; private init; }
+
+    /// <summary>A command pays for all memory that it holds on the way to its result, including what a rollback would need.</summary>
+    public bool ChargesTemporaryMemory { get; private init; }
 
     /// <summary>Commands reply with the <see cref="Operations.Legacy.LegacyErrors"/>.</summary>
     public bool UsesLegacyErrors { get; private init; }
