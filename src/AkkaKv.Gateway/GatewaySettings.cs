@@ -75,6 +75,9 @@ internal sealed record GatewaySettings
     /// <summary>The bytes of the <see cref="RequestBudget"/>.</summary>
     public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
 
+    /// <summary>The shares of this server's heap. The replica has the same table, and reports the size of the data to it.</summary>
+    public HeapTable Heap { get; init; } = new();
+
     /// <summary>
     /// Lowers three limits as the data grows: <see cref="RequestBufferBytesMax"/>, the memory of <see cref="LargeReadLimits"/>, and with it
     /// <see cref="OutputBytesMax"/>.

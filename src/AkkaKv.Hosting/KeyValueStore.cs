@@ -59,6 +59,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
 
         // An invalid list of servers is the better explanation of an unknown server id.
         Options = options = StartingRoster.Apply(RosterFile.ExistsIn(options.DataDirectory) ? options : options.Validate()).Validate();
+        Heap = new HeapTable(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, options.MaxMemory);
         _servers = new ServerList(options.Roster);
         Peers = new PeerAddresses(options.Roster, RosterAddress.ToPeer);
         PortGuard = new ClusterPortGuard(options);
@@ -184,6 +185,9 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     /// <summary>The former name of <see cref="ReadStatistics"/>.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Moment Look() => ReadStatistics();
+
+    /// <summary>The shares of the heap, which the replica and the gateway have in common.</summary>
+    internal HeapTable Heap { get; }
 
     /// <summary>The latency of each stage of a write.</summary>
     public WriteTimes WriteTimes { get; } = new() { AreTraced = static () => CommandActivities.HasListeners || StoreClient.IsTraced };

@@ -79,7 +79,7 @@ internal sealed class ServerActors
         var options = store.Options;
         return new ReplicaOptions
         {
-            Replication = options.Replication with { Roster = store.Servers.Roster, Times = store.WriteTimes },
+            Replication = options.Replication with { Roster = store.Servers.Roster, Times = store.WriteTimes, Heap = store.Heap },
             Peers = store.Peers,
             BindHost = options.Self.BindHost,
             OwnAddress = RosterAddress.Format(options.Self),
@@ -118,6 +118,7 @@ internal sealed class ServerActors
             KeyBytesMax = options.MaxKeySize,
             ValueBytesMax = options.MaxValueSize,
             LargeReadLimits = new LargeCommandLimits(LargeCommandLimits.WorkOf(options.MaxCommandTime), options.CommandMemoryBytesMax),
+            Heap = store.Heap,
             HeapRoom = options.HeapRoom,
             OutputBytesMax = options.OutputBytes,
             RequestTimeout = options.RequestTimeout,

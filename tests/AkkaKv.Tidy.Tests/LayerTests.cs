@@ -12,7 +12,7 @@ public sealed class LayerTests
     /// <summary>The folders of each layer, from the lowest. A file belongs to the longest folder that contains it.</summary>
     private static readonly (string Name, string[] Folders)[] Layers =
     [
-        ("foundation", ["", "Checksums/", "Cluster/", "Log/", "Time/"]),
+        ("foundation", ["", "Checksums/", "Cluster/", "Log/", "Memory/", "Time/"]),
         ("state machine",
             ["Access/", "Clients/", "DataTypes/", "Notifications/", "Operations/", "Search/", "Sharding/", "Staging/", "State/"]),
         ("protocol", ["Replication/"]),

@@ -322,6 +322,7 @@ internal sealed class Replica : IReplicaView
         if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, Unloadable);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
+        if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, State.MemoryBytes);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
         if (!IsExecutingLargeWork && State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);

@@ -111,6 +111,9 @@ internal sealed record ReplicationSettings
     /// <summary>The memory that one command may use, in bytes. The smallest value of all servers applies (rule R27).</summary>
     public long CommandMemoryBytesMax { get; init; } = 256 * 1024 * 1024;
 
+    /// <summary>The shares of this server's heap. The gateway has the same table.</summary>
+    public HeapTable Heap { get; init; } = new();
+
     /// <summary>Lowers the <see cref="CommandMemoryBytesMax"/> that this server reports to the leader.</summary>
     public HeapRoom HeapRoom { get; init; }
 

@@ -68,6 +68,15 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     /// <summary>The budget of the current command if it is a large one (rule R27); otherwise null.</summary>
     public LargeCommandBudget? LargeBudget { get; set; }
 
+    /// <summary>The memory that the heaps have for the current command, whether it is a large one or not (rule R23).</summary>
+    public long CommandMemoryMax { get; set; } = long.MaxValue;
+
+    /// <summary>The bytes by which the current command may grow the data before that passes the hard limit (rule R23).</summary>
+    public long GrowthMax { get; set; } = long.MaxValue;
+
+    /// <summary>True if the store was full when the current command began, so that a script may not create data (rule R23).</summary>
+    public bool IsFull { get; set; }
+
     /// <summary>The work that one atomic scope may do.</summary>
     public long AtomicWorkMax => LargeBudget?.Limits.WorkBytes ?? databases.Budget.AtomicWorkBytes;
 
@@ -90,6 +99,13 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public Item? FindScriptTable(ReadOnlySpan<byte> name) => databases.Open(Databases.ScriptDatabase).LookupForWrite(name, Timestamp).Item;
 
     /// <summary>Creates the context for a command in the hidden databases of a staging area, which has nothing but them.</summary>
-    public ApplyContext ForStaged(Databases staged) =>
-        new(staged, sessions, new StateParts(staged)) { IsStaged = true, Index = Index, Timestamp = Timestamp, Rules = Rules };
+    public ApplyContext ForStaged(Databases staged) => new(staged, sessions, new StateParts(staged))
+    {
+        IsStaged = true,
+        Index = Index,
+        Timestamp = Timestamp,
+        Rules = Rules,
+        CommandMemoryMax = CommandMemoryMax,
+        GrowthMax = GrowthMax,
+    };
 }

@@ -155,6 +155,7 @@ internal sealed class ScriptCalls
 
         var shortage = Shortage.OfScript(Context.ValueBytesMax);
         if (shortage?.Refuses(operation) == true) return shortage.ScriptError;
+        if (Context.Apply is { IsFull: true } && Shortage.Memory.Refuses(operation)) return Shortage.Memory.ScriptError;
         var valueBytesMax = shortage is null ? Context.ValueBytesMax : Limits.ValueBytesMax;
         return operation.Validate(arguments, Limits.KeyBytesMax, valueBytesMax, Context.Rules);
     }

@@ -1,0 +1,27 @@
+namespace AkkaKv.Core;
+
+/// <summary>
+/// The part of a <see cref="HeapTable"/> that decides how entries are applied (rule R23). The smallest figures of all servers are logged,
+/// so these formulas are part of the replicated state machine.
+/// </summary>
+/// <param name="DataBytes">The share of the data.</param>
+/// <param name="CommandBytes">The memory of one command when the data has used up its share.</param>
+internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
+{
+    /// <summary>The size beyond which nothing may grow the data. A command that begins within its share can end below it.</summary>
+    public long HardBytes => DataBytes + CommandBytes;
+
+    /// <summary>The memory for the data and the command that is being applied.</summary>
+    public long TotalBytes => DataBytes + (2 * CommandBytes);
+
+    public static HeapLimit Smaller(HeapLimit one, HeapLimit other) =>
+        new(Math.Min(one.DataBytes, other.DataBytes), Math.Min(one.CommandBytes, other.CommandBytes));
+
+    /// <summary>
+    /// Returns the memory that one command may use beside data of this size. The command may hold as much again as its input, such as an
+    /// upload or a script's values. A quarter of <see cref="CommandBytes"/> always remains, so that data can be deleted.
+    /// </summary>
+    public long CommandBytesBeside(long dataBytes) => dataBytes <= DataBytes
+        ? CommandBytes + ((DataBytes - dataBytes) / 4)
+        : Math.Max(CommandBytes / 4, (TotalBytes - dataBytes) / 2);
+}

@@ -1,0 +1,78 @@
+namespace AkkaKv.Core;
+
+/// <summary>
+/// Divides one server's heap into shares, and counts their use; docs/memory.md shows the table. The data's share is <c>max-memory</c>.
+/// The others divide the rest, and borrow what the data does not use, so their limits fall as the data grows. At any size of the data they
+/// add up to less than the heap. The remainder is for the runtime and for garbage. For any thread.
+/// </summary>
+internal sealed class HeapTable
+{
+    /// <summary>The least heap beside the data. It leaves 16 MiB to a command on a full store.</summary>
+    public const long BesideDataBytesMin = 96L << 20;
+
+    /// <summary>Stands for the size of a heap without a limit. Sums of shares do not overflow with it.</summary>
+    private const long UnlimitedBytes = 1L << 52;
+
+    /// <summary>The heap beside the data's share is divided into this many parts.</summary>
+    private const int Parts = 24;
+
+    /// <summary>The parts of <see cref="HeapLimit.CommandBytes"/>. <see cref="HeapShare.Command"/> has twice as many.</summary>
+    private const int CommandParts = 4;
+
+    private readonly long[] _used = new long[Enum.GetValues<HeapShare>().Length];
+    private readonly long _partBytes;
+
+    /// <summary>Creates the table of a heap without a limit.</summary>
+    public HeapTable()
+        : this(UnlimitedBytes, maxMemory: 0)
+    {
+    }
+
+    /// <param name="heapBytes">The size beyond which an allocation fails.</param>
+    /// <param name="maxMemory">The setting <c>max-memory</c>. If it is 0, the data gets three quarters of the heap.</param>
+    public HeapTable(long heapBytes, long maxMemory)
+    {
+        var dataBytes = Math.Min(maxMemory > 0 ? maxMemory : heapBytes / 4 * 3, DataBytesMaxIn(heapBytes));
+        (HeapBytes, _partBytes) = (heapBytes, (heapBytes - dataBytes) / Parts);
+        Limit = new HeapLimit(dataBytes, CommandParts * _partBytes);
+    }
+
+    public long HeapBytes { get; }
+
+    public bool IsLimited => HeapBytes != UnlimitedBytes;
+
+    public HeapLimit Limit { get; }
+
+    /// <summary>Returns the largest share that the data can have in a heap, whatever <c>max-memory</c> says.</summary>
+    public static long DataBytesMaxIn(long heapBytes) => Math.Max(heapBytes - BesideDataBytesMin, heapBytes / 3);
+
+    /// <summary>Returns the current limit of a share.</summary>
+    public long LimitOf(HeapShare share) => LimitOf(share, UsedOf(HeapShare.Data));
+
+    /// <summary>Returns the limit of a share beside data of this size.</summary>
+    public long LimitOf(HeapShare share, long dataBytes)
+    {
+        var unused = Math.Max(0, Limit.DataBytes - dataBytes);
+        return share switch
+        {
+            HeapShare.Data => Limit.DataBytes,
+            HeapShare.Command => 2 * Limit.CommandBytesBeside(dataBytes), // 8 parts, and half of what is unused.
+            HeapShare.Clients => (6 * _partBytes) + (unused / 4),
+            HeapShare.OldVersions => (3 * _partBytes) + (unused / 8),
+            HeapShare.Log => (2 * _partBytes) + (unused / 16),
+            HeapShare.Indexing => _partBytes + (unused / 16),
+            _ => throw new ArgumentOutOfRangeException(nameof(share)),
+        };
+    }
+
+    public long UsedOf(HeapShare share) => Volatile.Read(ref _used[(int)share]);
+
+    /// <summary>Returns what is left of a share; negative if it is exceeded.</summary>
+    public long LeftOf(HeapShare share) => LimitOf(share) - UsedOf(share);
+
+    /// <summary>Counts memory in a share, even beyond its limit. A negative amount releases memory.</summary>
+    public void Add(HeapShare share, long bytes) => Interlocked.Add(ref _used[(int)share], bytes);
+
+    /// <summary>Sets the use of a share that has a single owner, which measures it.</summary>
+    public void Report(HeapShare share, long bytes) => Volatile.Write(ref _used[(int)share], bytes);
+}
