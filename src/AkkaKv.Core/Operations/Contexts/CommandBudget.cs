@@ -17,6 +17,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     // The limits of a read outside the log. Its reply does not count toward its work limit.
     private long _replyEnd = long.MaxValue;
     private long _readWorkEnd = long.MaxValue;
+    private long _readMemoryBytesMax = Limits.OrdinaryMemoryBytesMax;
     private LargeCommandLimits? _readLimits;
     private bool _isInlineRead;
 
@@ -40,7 +41,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     public readonly long MemoryLeft =>
         !HasLargeCommands ? long.MaxValue
         : Large is { } large ? Math.Max(0, large.MemoryLeft - reply.Length)
-        : _readLimits?.MemoryBytes ?? Limits.OrdinaryMemoryBytesMax;
+        : _readLimits?.MemoryBytes ?? _readMemoryBytesMax;
 
     /// <summary>The memory account of a large command in the log; null for any other command.</summary>
     public readonly LargeCommandBudget? Large => log?.LargeBudget;
@@ -62,6 +63,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     public void LimitRead(in ReadEnvironment inputs)
     {
         _readLimits = inputs.LargeLimits;
+        _readMemoryBytesMax = inputs.MemoryBytesMax;
         _isInlineRead = inputs.WorkBytesMax < long.MaxValue;
         _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
         _readWorkEnd = Math.Min(inputs.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);

@@ -22,6 +22,9 @@ internal readonly record struct ReadEnvironment(
     /// </summary>
     public long WorkBytesMax { get; init; } = long.MaxValue;
 
+    /// <summary>The memory of a read without <see cref="LargeLimits"/>, for its result or temporarily. A small heap lowers it.</summary>
+    public long MemoryBytesMax { get; init; } = Limits.OrdinaryMemoryBytesMax;
+
     /// <summary>Records the accesses to keys; null if they do not count.</summary>
     public KeyReads? Reads { get; init; }
 
