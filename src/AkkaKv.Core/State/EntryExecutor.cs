@@ -33,6 +33,9 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
 
     public OperationReader Reader { get; set; } = new();
 
+    /// <summary>The command that is being executed, or that has thrown; null between entries.</summary>
+    public Operation? Running { get; private set; }
+
     /// <summary>The total work of all executed entries.</summary>
     public long WorkDone { get; private set; }
 
@@ -63,6 +66,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
                 sink.OriginOf(request.SessionId, request.Sequence)?.OnPublished(entry.Index);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
         }
+
+        Running = null;
     }
 
     /// <summary>Executes a request at most once per session and sequence number (rule R9).</summary>
@@ -119,6 +124,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             // Staging cannot be rolled back, and limits its own work.
             var replyStart = _replies.Length;
             context.LargeLimits = large;
+            Running = command.Operation;
             var access = context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served;
             if (access == SlotAccess.Served && large is { } limits && !command.Operation.Is(CommandFlags.Staging))
                 LargeCommand.RunWithin(limits, command.Operation, ref x);

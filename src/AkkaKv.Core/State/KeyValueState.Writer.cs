@@ -26,6 +26,9 @@ public sealed partial class KeyValueState
     /// <summary>The total work of all entries applied to this instance, in the units of <see cref="EntryBudget"/>.</summary>
     public long WorkDone => _executor.WorkDone;
 
+    /// <summary>The command that is being applied, and its limits if it is large. Other threads may read it for diagnosis.</summary>
+    internal (Operation? Command, LargeCommandLimits? Limits) Running => (_executor.Running, _executor.Context.LargeLimits);
+
     /// <summary>The limits on the work of one entry. Only simulations change them, and then on all replicas.</summary>
     internal EntryBudget Budget
     {
