@@ -324,7 +324,7 @@ internal sealed class Replica : IReplicaView
         UpdateRosters();
         if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, State.MemoryBytes);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
-        if (!IsExecutingLargeWork && State.Indexes.Catalog.All.Count > 0) State.Indexes.Room = _memory.IndexRoomAt(State, now);
+        if (!IsExecutingLargeWork) State.Indexes.SetLimits(State, _settings.Heap, _memory.LimitAt(State, now), _settings.Heap.Limit);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);

@@ -12,7 +12,7 @@ namespace AkkaKv.Simulation.Search;
 internal sealed class SearchWorkload
 {
     /// <summary>A heap that has room for the indexes unless the ballast or a second database exists.</summary>
-    public const long SmallHeapBytes = 560_000;
+    public const long SmallHeapBytes = 900_000;
 
     private static readonly IndexPace[] Paces =
     [

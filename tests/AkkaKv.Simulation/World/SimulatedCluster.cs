@@ -357,7 +357,7 @@ internal sealed class SimulatedCluster
         Build = Servers[id.Ordinal].Build,
         RepairAcrossBuilds = Servers[id.Ordinal].RepairsAcrossBuilds,
         MemoryBytesMax = Plan.MemoryBytesMax,
-        HeapRoom = new HeapRoom(id.Ordinal != 1 ? Plan.SmallHeapBytes : 0) { KeepsLimits = true },
+        Heap = id.Ordinal != 1 && Plan.SmallHeapBytes > 0 ? new HeapTable(Plan.SmallHeapBytes, maxMemory: 0) : new HeapTable(),
         EvictionPolicy = Plan.EvictionPolicy,
         EvictionLagBytes = Plan.EvictionLagBytes,
         CommandTimeMax = Plan.CommandTimeMax,

@@ -1,4 +1,3 @@
-using AkkaKv.Core.Search;
 using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
@@ -31,12 +30,6 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
 
     /// <summary>Without eviction, a move leaves the limit divided by this number to the shard's own clients.</summary>
     private const int MoveReserveDivisor = 16;
-
-    /// <summary>A full store exceeds its limit a little, and scripts must still be able to query its indexes.</summary>
-    private const double IndexCeilingFactor = 1.25;
-
-    /// <summary>A script that builds an index leaves the room for data divided by this number to itself, and to the buffers.</summary>
-    private const int IndexReserveDivisor = 8;
 
     private readonly KeyEvictor _evictor = new(seed);
     private MemoryFigures _announced;
@@ -132,21 +125,6 @@ internal sealed class MemoryGuard(ReplicationSettings settings, long seed)
         // Other servers' clients may be writing as much concurrently. A single request may always exceed what is left.
         var left = max + RestoreAllowance(state, max) - used - logged;
         return left <= 0 || waiting > left / Servers;
-    }
-
-    /// <summary>Returns what the other data leaves to the search indexes. Eviction makes room for a new one.</summary>
-    public IndexRoom IndexRoomAt(KeyValueState state, Instant now)
-    {
-        var (limit, others) = (LimitAt(state, now), state.MemoryBytes - state.Indexes.MemoryBytes);
-        var max = limit.Max + (Evicts(state, limit) ? limit.Max / EvictionLagDivisor : 0);
-
-        // The heaps of the other servers are unknown, but each has room for somewhat more than its limit.
-        var (smallest, heap) = (ConfiguredAt(state, now).Max, settings.HeapRoom.DataBytesMax);
-        var ceiling = smallest == 0 ? heap : (long)((IndexCeilingFactor * Math.Max(smallest, limit.Max)) + Limits.OrdinaryMemoryBytesMax);
-        return new IndexRoom(max == 0 ? long.MaxValue : max - others, heap - others)
-        {
-            Ceiling = heap == long.MaxValue ? ceiling : Math.Min(ceiling, heap - (heap / IndexReserveDivisor)),
-        };
     }
 
     /// <summary>Returns true if an open staging area may not grow.</summary>

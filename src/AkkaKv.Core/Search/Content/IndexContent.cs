@@ -53,6 +53,9 @@ internal sealed class IndexContent(IndexDefinition definition)
 
     public long LastId { get; set; }
 
+    /// <summary>The <see cref="SizeOf"/> all documents, including those that a filter or a failure keeps out of the trees.</summary>
+    public long DocumentBytes { get; set; }
+
     /// <summary>The number of terms in all <see cref="PostingLists"/>.</summary>
     public long TermCount { get; private set; }
 
@@ -88,6 +91,9 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// A field's tree is <see cref="PostingLists"/> for terms, a tree of numbers for numbers and points, and a map from ids for vectors.
     /// </summary>
     public static IndexTree TreeOf(IndexField field) => (IndexTree)(FirstField + field.Ordinal);
+
+    /// <summary>Returns the size by which a document's part of <see cref="MemoryBytes"/> is estimated; 0 for null.</summary>
+    public static long SizeOf(Item? document) => Math.Min(document?.MemoryBytes ?? 0, DocumentValues.BytesMax);
 
     /// <summary>Returns a term that stands for a field.</summary>
     public static byte[] TermOf(IndexField field) => [(byte)(0x80 | (field.Ordinal >> 7)), (byte)(0x80 | field.Ordinal)];

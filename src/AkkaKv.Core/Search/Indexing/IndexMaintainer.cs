@@ -12,9 +12,6 @@ internal sealed class IndexMaintainer
     /// <summary>The queued documents may have this many bytes together, even if there is no <see cref="Room"/>.</summary>
     private const long BacklogBytesMax = 32 * 1024 * 1024;
 
-    /// <summary>Builds leave <see cref="IndexRoom.All"/> divided by this number to later writes.</summary>
-    private const int ReserveDivisor = 16;
-
     /// <summary>A build gets as much work as the backlogs before it, up to this many times <see cref="IndexPace.EntryWork"/>.</summary>
     private const int BuildShareMax = 16;
 
@@ -32,6 +29,7 @@ internal sealed class IndexMaintainer
     private readonly List<ListedIndex> _unbuilt = [];
 
     private long _memoryBytes;
+    private long _expectedBytes;
     private long _backlogBytes;
     private bool _isOffThread;
     private bool _mustRecount;
@@ -64,6 +62,12 @@ internal sealed class IndexMaintainer
 
     /// <summary>The memory of all indexes, as far as they are built. For any thread.</summary>
     public long MemoryBytes => Volatile.Read(ref _memoryBytes);
+
+    /// <summary>
+    /// An estimate of <see cref="MemoryBytes"/> once the removals in the backlogs have been worked off. Without a backlog the two are
+    /// equal. For any thread.
+    /// </summary>
+    public long ExpectedBytes => Volatile.Read(ref _expectedBytes);
 
     /// <summary>True if a build is paused for lack of <see cref="Room"/>. For any thread.</summary>
     public bool LacksMemory => _lacksMemory;
@@ -98,6 +102,13 @@ internal sealed class IndexMaintainer
     public bool HasSettled => !HasBacklog && !Unannounced.Any(static announcement => announcement.IsLoss);
 
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
+
+    /// <summary>Estimates by how much removing a key of database 0 lowers <see cref="ExpectedBytes"/>.</summary>
+    public long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
+
+    /// <inheritdoc cref="IndexRoom.Of"/>
+    public void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest) =>
+        Room = IndexRoom.Of(state, heap, limit, smallest);
 
     /// <summary>Returns true if queries may index much of an entry's writes without a charge. It is the same on all replicas.</summary>
     public bool IsBulk(Entry entry) => entry.Payload.Length > BulkEntryBytes && Catalog.HasDefinitions;
@@ -168,10 +179,9 @@ internal sealed class IndexMaintainer
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
     public void Discard(LiveIndex index)
     {
-        var before = index.Content.MemoryBytes;
-        _backlogBytes -= index.BacklogBytes;
+        var before = index.Usage;
         index.Discard();
-        Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
+        Recount(index, before);
         (index.IsLost, _mustRecount) = (true, true);
     }
 
@@ -182,11 +192,10 @@ internal sealed class IndexMaintainer
     public void OnChanging(LiveIndex index, Item? old, Item? item)
     {
         if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
-        var document = (item ?? old)!;
         if (index.BacklogBytes > 0 && _backlogBytes > Math.Max(BacklogBytesMax, Room.All - _memoryBytes)) Discard(index);
-        _backlogBytes -= index.BacklogBytes;
-        index.OnChanging(document.Key, document.Hash, old);
-        _backlogBytes += index.BacklogBytes;
+        var before = index.Usage;
+        index.OnChanging(old, item);
+        Recount(index, before);
         NoteBacklog(index);
     }
 
@@ -205,6 +214,7 @@ internal sealed class IndexMaintainer
         _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
         _announcer.Follow(Catalog.All);
         Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
+        Volatile.Write(ref _expectedBytes, Catalog.All.Sum(static listed => listed.Index.Usage.ExpectedBytes));
         _backlogBytes = Catalog.All.Sum(static listed => listed.Index.BacklogBytes);
         return true;
     }
@@ -235,7 +245,7 @@ internal sealed class IndexMaintainer
         var (work, lacksMemory) = (workMax, false);
         foreach (var (_, index, buildingSince) in _unbuilt)
         {
-            var room = Math.Min(Room.All - (Room.All / ReserveDivisor), buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
+            var room = Math.Min(Room.Rebuilt, buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
             var fits = _memoryBytes <= room || index.Table.Count == 0;
             lacksMemory |= !fits;
             if (fits && work > 0) Work(index, ref work, builds: true);
@@ -271,11 +281,18 @@ internal sealed class IndexMaintainer
     private void Work(LiveIndex index, ref long work, bool builds)
     {
         if (!builds && !index.HasBacklog) return;
-        var before = index.Content.MemoryBytes;
-        _backlogBytes -= index.BacklogBytes;
+        var before = index.Usage;
         if (builds) index.Build(ref work);
         else index.Update(ref work);
-        _backlogBytes += index.BacklogBytes;
-        Volatile.Write(ref _memoryBytes, _memoryBytes + index.Content.MemoryBytes - before);
+        Recount(index, before);
+    }
+
+    /// <summary>Updates the sums over all indexes after one has changed.</summary>
+    private void Recount(LiveIndex index, IndexUsage before)
+    {
+        var after = index.Usage;
+        Volatile.Write(ref _memoryBytes, _memoryBytes + after.MemoryBytes - before.MemoryBytes);
+        Volatile.Write(ref _expectedBytes, _expectedBytes + after.ExpectedBytes - before.ExpectedBytes);
+        _backlogBytes += after.BacklogBytes - before.BacklogBytes;
     }
 }

@@ -15,14 +15,3 @@ internal sealed record IndexPace(long EntryWork, long StepWork, long InlineTable
     /// <summary>About 20 ms for an entry, and one for a step.</summary>
     public static IndexPace Default { get; } = new(Limits.CommandElementsMax, 100_000, 256 * 1024);
 }
-
-/// <summary>The bytes that all indexes of a server may occupy, beside its other data.</summary>
-/// <param name="New">Beyond this, a new index is not built any further. It follows from <c>max-memory</c>.</param>
-/// <param name="All">Beyond this the heap would be exhausted, so an index is discarded. Builds pause a little earlier.</param>
-internal readonly record struct IndexRoom(long New, long All)
-{
-    public static IndexRoom Unlimited => new(long.MaxValue, long.MaxValue);
-
-    /// <summary>The bytes that the data and one index may have together on every server, as far as this one knows.</summary>
-    public long Ceiling { get; init; } = long.MaxValue;
-}

@@ -14,7 +14,7 @@ internal sealed class KeyScan
     /// <summary>The work after which the scan looks whether the batch is full.</summary>
     private const int SliceWork = 10_000;
 
-    private readonly IndexDefinition _definition;
+    private readonly IndexContent _content;
     private readonly KeyTable _table;
     private readonly BatchWriter _batch;
     private readonly DocumentUpdate _update;
@@ -24,7 +24,7 @@ internal sealed class KeyScan
 
     public KeyScan(IndexContent content, KeyTable table, KeyComparer comparer, ReadingLimit limit)
     {
-        (_definition, _table, _batch) = (content.Definition, table, new BatchWriter(content, comparer));
+        (_content, _table, _batch) = (content, table, new BatchWriter(content, comparer));
         _update = new DocumentUpdate(content, comparer.Hash, _batch, limit);
     }
 
@@ -59,14 +59,19 @@ internal sealed class KeyScan
         partition.CopyTo(_items, ItemAccess.View);
         work -= KeyCost * _items.Count;
         foreach (var item in _items)
-            if (_definition.Covers(item)) _documents.Enqueue((CollectionItem)item.Pin());
+            if (_content.Definition.Covers(item)) _documents.Enqueue((CollectionItem)item.Pin());
         _items.Clear();
     }
 
     private void Index(ref long work)
     {
         var slice = (long)SliceWork;
-        if (_update.IsDone) _update.Begin(before: null, _documents.Dequeue(), ref slice);
+        if (_update.IsDone)
+        {
+            _content.DocumentBytes += IndexContent.SizeOf(_documents.Peek());
+            _update.Begin(before: null, _documents.Dequeue(), ref slice);
+        }
+
         _update.Continue(ref slice);
         work -= SliceWork - slice;
     }

@@ -35,6 +35,13 @@ internal sealed class LiveIndex
     private volatile IndexVersion? _published;
     private volatile bool _isBuilt;
 
+    /// <summary>The <see cref="IndexContent.MemoryBytes"/> after the last work, and without documents.</summary>
+    private long _contentBytes;
+    private long _emptyBytes;
+
+    /// <summary>By how much the queued writes change <see cref="IndexContent.DocumentBytes"/>.</summary>
+    private long _queuedGrowth;
+
     /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
     private volatile KeyScan? _scan;
 
@@ -90,6 +97,9 @@ internal sealed class LiveIndex
     /// <summary>The memory of the queued keys and documents.</summary>
     public long BacklogBytes { get; private set; }
 
+    /// <summary>Growth is not predicted: a long document may have nothing to index, and a cache would be emptied for it.</summary>
+    public IndexUsage Usage => new(_contentBytes, _contentBytes - ShareOf(Math.Max(0, -_queuedGrowth)), BacklogBytes);
+
     public bool IsCurrent => _scan is null && !HasBacklog;
 
     /// <summary>True if the index has nothing to remove, so that its memory can only grow until it is current.</summary>
@@ -109,12 +119,17 @@ internal sealed class LiveIndex
 
     public bool IsQueued(ReadOnlySpan<byte> key) => _previous.ContainsKey(key);
 
-    /// <summary>Notes that a key with one of the prefixes is about to change.</summary>
-    /// <param name="old">The key's item, if that is a document.</param>
-    public void OnChanging(ReadOnlySpan<byte> key, ulong hash, Item? old)
+    /// <summary>Estimates the memory that the index has for one of its documents.</summary>
+    public long BytesOf(Item document) => HasPassed(document.Hash) ? ShareOf(IndexContent.SizeOf(document)) : 0;
+
+    /// <summary>Notes that a key with one of the prefixes is about to change. An item is null if the key has no document.</summary>
+    public void OnChanging(Item? old, Item? item)
     {
         Withdraw();
-        var (hasReaders, mustQueue) = (HasReaders, KeyTable.NumberOf(hash) < NextPartition && !IsQueued(key));
+        var key = (item ?? old)!.Key;
+        var hash = (item ?? old)!.Hash;
+        if (HasPassed(hash)) _queuedGrowth += IndexContent.SizeOf(item) - IndexContent.SizeOf(old);
+        var (hasReaders, mustQueue) = (HasReaders, HasPassed(hash) && !IsQueued(key));
         if (!hasReaders && !mustQueue) return;
         var previous = old is null ? null : (CollectionItem)Table.Heap.Read(old.Location.Address, hash)!.Pin();
         if (hasReaders && previous is not null) _superseded = _superseded.Append(previous);
@@ -132,9 +147,14 @@ internal sealed class LiveIndex
             _previous.Dictionary.Remove(key, out var previous);
             BacklogBytes -= BytesOf(key, previous);
             var item = Table.Find(key, previous?.Hash ?? Table.Hash(key), ItemAccess.View);
-            _update.Begin(previous, item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null, ref work);
+            var current = item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null;
+            var growth = IndexContent.SizeOf(current) - IndexContent.SizeOf(previous);
+            (_queuedGrowth, Content.DocumentBytes) = (_queuedGrowth - growth, Content.DocumentBytes + growth);
+            _update.Begin(previous, current, ref work);
         }
 
+        _contentBytes = Content.MemoryBytes;
+        if (_queue.Count == 0) _queuedGrowth = 0;
         if (_queue.Count > 0 || _queue.Capacity <= RetainedKeysMax) return;
         _queue.TrimExcess();
         _previous.Dictionary.TrimExcess();
@@ -149,6 +169,8 @@ internal sealed class LiveIndex
             else _scan!.Continue(ref work, mayAdvance: true);
             if (_scan?.IsDone == true) _scan = null;
         }
+
+        _contentBytes = Content.MemoryBytes;
     }
 
     /// <summary>Opens the index to queries outside the log, if it is current. Must not be called in the middle of an entry.</summary>
@@ -165,10 +187,11 @@ internal sealed class LiveIndex
     public void Discard()
     {
         Withdraw();
-        (_isBuilt, BacklogBytes) = (false, 0);
+        (_isBuilt, BacklogBytes, _queuedGrowth) = (false, 0, 0);
         _queue.Clear();
         _previous.Dictionary.Clear();
         Content = new IndexContent(Definition);
+        _contentBytes = _emptyBytes = Content.MemoryBytes;
         _update = new DocumentUpdate(Content, Comparer.Hash, new DirectWriter(Content, _writer), _limit);
         _scan = new KeyScan(Content, Table, Comparer, _limit);
 
@@ -179,6 +202,13 @@ internal sealed class LiveIndex
 
     private static long BytesOf(byte[] key, CollectionItem? previous) =>
         QueuedKeyBytes + HeapSize.OfBytes(key.Length) + (previous?.MemoryBytes ?? 0);
+
+    private bool HasPassed(ulong hash) => KeyTable.NumberOf(hash) < NextPartition;
+
+    /// <summary>Returns the part of the contents that documents of this <see cref="IndexContent.SizeOf"/> have on average.</summary>
+    private long ShareOf(long documentBytes) => documentBytes == 0 || Content.DocumentBytes <= 0
+        ? 0
+        : (long)((_contentBytes - _emptyBytes) * Math.Min(1, (double)documentBytes / Content.DocumentBytes));
 
     private void Withdraw()
     {

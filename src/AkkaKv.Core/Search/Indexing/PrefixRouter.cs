@@ -43,6 +43,16 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
         return weight;
     }
 
+    /// <summary>Estimates the memory that all indexes have for an item.</summary>
+    public long BytesOf(Item item)
+    {
+        var bytes = 0L;
+        if (!IsDocument(item)) return bytes;
+        foreach (var index in IndexesOf(item.Key))
+            if (index.Definition.KeyType == item.Type) bytes += index.BytesOf(item);
+        return bytes;
+    }
+
     public void OnEditing(CollectionItem item)
     {
         if (IsDocument(item) && IndexesOf(item.Key).Count > 0) maintainer.Ledger.LargeWrites.Preserve(table, item);

@@ -1,0 +1,42 @@
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>The bytes that the contents of all indexes of a server may occupy, beside its other data (rule R34).</summary>
+/// <param name="New">Beyond this, a new index is not built any further. It follows from <c>max-memory</c>.</param>
+/// <param name="All">Beyond this, the data would take the memory of the command that is being applied, so an index is discarded.</param>
+internal readonly record struct IndexRoom(long New, long All)
+{
+    /// <summary>A build may exceed a cache's limit by the limit divided by this number, which makes eviction free memory for it.</summary>
+    private const int EvictionMarginDivisor = 32;
+
+    public static IndexRoom Unlimited => new(long.MaxValue, long.MaxValue);
+
+    /// <summary>Beyond this, no index is built any further, not even one that the log lists as built.</summary>
+    public long Rebuilt { get; init; } = All;
+
+    /// <summary>The bytes that the data and the indexes that one entry queries may have together on every server.</summary>
+    public long Ceiling { get; init; } = long.MaxValue;
+
+    /// <param name="state">The data.</param>
+    /// <param name="heap">This server's heap.</param>
+    /// <param name="limit">The <c>max-memory</c> and the policy in effect.</param>
+    /// <param name="smallest">The smallest limits of all servers, as far as this one knows.</param>
+    public static IndexRoom Of(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
+    {
+        var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes);
+        var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : limit.Max / EvictionMarginDivisor;
+        var max = limit.Max == 0 ? own.HardBytes : Math.Min(limit.Max + margin, own.HardBytes);
+
+        // Indexing works in slices, so the last quarter of a command's memory is left to the slice that exceeds the room.
+        return new IndexRoom(max - others, own.TotalBytes - (own.CommandBytes / 4) - others)
+        {
+            Rebuilt = FullBytes(own) - others,
+            Ceiling = FullBytes(smallest),
+        };
+    }
+
+    /// <summary>Returns the size of the fullest store: above the hard limit, because the log learns the size of indexes late.</summary>
+    private static long FullBytes(HeapLimit limit) => limit.HardBytes + (limit.CommandBytes / 2);
+}
