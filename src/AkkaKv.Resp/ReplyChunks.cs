@@ -1,5 +1,3 @@
-using System.Buffers;
-
 namespace AkkaKv.Resp;
 
 /// <summary>
@@ -53,7 +51,7 @@ internal sealed class ReplyChunks
     public void Clear()
     {
         foreach (var buffer in _buffers)
-            ArrayPool<byte>.Shared.Return(buffer);
+            ScratchPool.Return(buffer);
         _buffers.Clear();
         _chunks.Clear();
         _cursor = 0;

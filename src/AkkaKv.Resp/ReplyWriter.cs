@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
 
@@ -15,7 +14,9 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <summary>The size at which a buffer stops growing when <see cref="IsChunked"/> is set.</summary>
     private const int ChunkBytes = 256 * 1024;
 
-    private byte[] _buffer = ArrayPool<byte>.Shared.Rent(initialBytes);
+    private static readonly byte[] Zeroes = new byte[ChunkBytes];
+
+    private byte[] _buffer = ScratchPool.Rent<byte>(initialBytes);
 
     /// <summary>The output that precedes the current buffer. Null until the first chunk is completed.</summary>
     private ReplyChunks? _chunks;
@@ -43,6 +44,14 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// </summary>
     public bool IsChunked { get; init; }
 
+    /// <summary>
+    /// The length beyond which the owner of a chunked writer discards the output. A long value that would pass it is not copied: zeroes
+    /// stand in for it.
+    /// </summary>
+    public long LengthMax { get; set; } = long.MaxValue;
+
+    public bool IsTooLong => Length > LengthMax;
+
     /// <summary>Bytes written since <see cref="Clear"/>.</summary>
     public int Length => _chunkedBytes + _end - _start;
 
@@ -67,8 +76,8 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         if (_buffer.Length <= RetainedBytesMax)
             return;
 
-        ArrayPool<byte>.Shared.Return(_buffer);
-        _buffer = ArrayPool<byte>.Shared.Rent(initialBytes);
+        ScratchPool.Return(_buffer);
+        _buffer = ScratchPool.Rent<byte>(initialBytes);
     }
 
     /// <summary>
@@ -290,6 +299,8 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <summary>Copies bytes that are already encoded as RESP.</summary>
     public void Raw(ReadOnlySpan<byte> bytes)
     {
+        for (; IsChunked && bytes.Length > ChunkBytes && (long)Length + bytes.Length > LengthMax; bytes = bytes[ChunkBytes..])
+            RawBorrowed(Zeroes);
         for (; IsChunked && bytes.Length > ChunkBytes; bytes = bytes[ChunkBytes..])
         {
             bytes[..ChunkBytes].CopyTo(Reserve(ChunkBytes));
@@ -333,7 +344,7 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     public void Dispose()
     {
         ClearChunks();
-        ArrayPool<byte>.Shared.Return(_buffer);
+        ScratchPool.Return(_buffer);
         _buffer = [];
     }
 
@@ -361,15 +372,15 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         if (IsChunked && (_start > 0 || _buffer.Length >= ChunkBytes))
         {
             EndChunk().TakeOwnership(_buffer);
-            _buffer = ArrayPool<byte>.Shared.Rent(Math.Max(bytes, ChunkBytes));
+            _buffer = ScratchPool.Rent<byte>(Math.Max(bytes, ChunkBytes));
             _start = _end = 0;
             return;
         }
 
         var capacity = Math.Max((long)_end + bytes, Math.Min(2L * _buffer.Length, System.Array.MaxLength));
-        var larger = ArrayPool<byte>.Shared.Rent(checked((int)capacity));
+        var larger = ScratchPool.Rent<byte>(checked((int)capacity));
         _buffer.AsSpan(0, _end).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_buffer);
+        ScratchPool.Return(_buffer);
         _buffer = larger;
     }
 

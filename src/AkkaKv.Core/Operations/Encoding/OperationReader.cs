@@ -108,14 +108,16 @@ internal sealed class OperationReader
         if ((header & 1) != 0 && (!Varint.TryRead(ref rest, out valueBytesMax) || valueBytesMax > Limits.UploadedValueBytesMax))
             return false;
         if (!Varint.TryRead(ref rest, out var count) || count > (ulong)Math.Min(rest.Length, Limits.ArgumentsMax)) return false;
-        if (count >= (ulong)_ranges.Length || _ranges.Length > RangesRetained) _ranges = new ArgumentRange[Math.Max(16, (int)count + 1)];
+        // Only the frame keeps the ranges of a long command, which can take megabytes.
+        var ranges = count < (ulong)_ranges.Length ? _ranges : new ArgumentRange[count + 1];
+        if (ranges.Length <= RangesRetained) _ranges = ranges;
         for (var i = 1; i <= (int)count; i++)
         {
             if (!Varint.TryReadBytes(ref rest, out var argument)) return false;
-            _ranges[i] = new ArgumentRange(commands.Length - rest.Length - argument.Length, argument.Length);
+            ranges[i] = new ArgumentRange(commands.Length - rest.Length - argument.Length, argument.Length);
         }
 
-        var arguments = new RequestArguments(commands, _ranges.AsSpan(0, (int)count + 1));
+        var arguments = new RequestArguments(commands, ranges.AsSpan(0, (int)count + 1));
         frame = new OperationFrame(operation, arguments, (int)valueBytesMax, (int)database);
         commands = rest;
         return true;

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Numerics;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -64,7 +63,7 @@ internal sealed class BitOp() : Operation(
 
         // The result is built in a pooled buffer and copied, so repeating the command overwrites the destination in place without
         // allocating.
-        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        var buffer = ScratchPool.Rent<byte>(length);
         var result = buffer.AsSpan(0, length);
         var rule = RuleOf(x.Arguments);
         if (rule?.WithFirst is not null) sources = [.. sources[1..], sources[0]];
@@ -76,7 +75,7 @@ internal sealed class BitOp() : Operation(
         var target = x.LookupForWrite(x[2]);
         if (length > 0) x.Write(target, result, Item.NoExpiry);
         else if (target.Item is { } old) x.Remove(old);
-        ArrayPool<byte>.Shared.Return(buffer);
+        ScratchPool.Return(buffer);
         x.Reply.Integer(length);
     }
 

@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Numerics;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Strings;
 
@@ -38,7 +38,7 @@ internal static class CommonSubsequence
         var shorter = isSwapped ? second : first;
         var longer = isSwapped ? first : second;
         var words = WordsFor(shorter.Length);
-        var table = ArrayPool<ulong>.Shared.Rent((longer.Length + 1) * words);
+        var table = ScratchPool.Rent<ulong>((longer.Length + 1) * words);
         try
         {
             Fill(shorter, longer, table, words);
@@ -46,7 +46,7 @@ internal static class CommonSubsequence
         }
         finally
         {
-            ArrayPool<ulong>.Shared.Return(table);
+            ScratchPool.Return(table);
         }
     }
 

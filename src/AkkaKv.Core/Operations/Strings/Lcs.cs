@@ -32,7 +32,7 @@ internal sealed class Lcs() : Operation(
             return;
         }
 
-        // The pool rounds the table up to a power of two.
+        // The pool rounds a short table up to a power of two.
         if (!x.Budget.TryAdmit(elements: 0, 2 * sizeof(ulong) * words)) return;
         var runs = CommonSubsequence.Find(first, second);
         var length = 0;

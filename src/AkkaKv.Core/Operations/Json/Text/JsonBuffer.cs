@@ -1,4 +1,4 @@
-using System.Buffers;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Json;
 
@@ -29,11 +29,11 @@ internal sealed class JsonBuffer(WorkBudget budget) : IDisposable
 
     public void Truncate(int length) => Length = length;
 
-    public void Dispose() => ArrayPool<byte>.Shared.Return(_bytes);
+    public void Dispose() => ScratchPool.Return(_bytes);
 
     private void Grow(int length)
     {
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(length, (int)Math.Clamp(2L * Length, InitialBytes, Array.MaxLength)));
+        var larger = ScratchPool.Rent<byte>(Math.Max(length, (int)Math.Clamp(2L * Length, InitialBytes, Array.MaxLength)));
         Written.CopyTo(larger);
         Dispose();
         _bytes = larger;

@@ -1,7 +1,7 @@
-using System.Buffers;
 using System.IO.Hashing;
 using System.Text.Json;
 using System.Text.Unicode;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations.Json;
 
@@ -54,11 +54,11 @@ internal ref struct JsonParser
         if (!budget.Allocate((long)namesMax * sizeof(ulong))) return null;
 
         using var output = new JsonBuffer(budget);
-        var names = ArrayPool<ulong>.Shared.Rent(namesMax);
+        var names = ScratchPool.Rent<ulong>(namesMax);
         var parser = new JsonParser(input, budget, output, names, isStored: false);
         var error = parser.Read();
         if (error is null && !budget.IsExhausted && parser.Complete() is var text && !budget.IsExhausted) value = new(text, parser._depth);
-        ArrayPool<ulong>.Shared.Return(names);
+        ScratchPool.Return(names);
         return error;
     }
 

@@ -1,4 +1,4 @@
-using System.Buffers;
+using AkkaKv.Resp;
 
 namespace AkkaKv.Core.State.Collections;
 
@@ -9,13 +9,13 @@ namespace AkkaKv.Core.State.Collections;
 /// <param name="changes">The expected number of changes.</param>
 internal sealed class TreeEdit(int changes) : IDisposable
 {
-    private ulong[] _orders = ArrayPool<ulong>.Shared.Rent(changes);
+    private ulong[] _orders = ScratchPool.Rent<ulong>(changes);
 
     /// <summary>The offset of each change in <see cref="_elements"/>; its bitwise complement for a removal.</summary>
-    private int[] _starts = ArrayPool<int>.Shared.Rent(changes);
+    private int[] _starts = ScratchPool.Rent<int>(changes);
 
     /// <summary>The elements in page encoding.</summary>
-    private byte[] _elements = ArrayPool<byte>.Shared.Rent(Math.Max(256, 32 * changes));
+    private byte[] _elements = ScratchPool.Rent<byte>(Math.Max(256, 32 * changes));
     private readonly PagePacker _pages = new();
     private int _length;
     private int _count;
@@ -52,18 +52,18 @@ internal sealed class TreeEdit(int changes) : IDisposable
 
     public void Dispose()
     {
-        ArrayPool<ulong>.Shared.Return(_orders);
-        ArrayPool<int>.Shared.Return(_starts);
-        ArrayPool<byte>.Shared.Return(_elements);
+        ScratchPool.Return(_orders);
+        ScratchPool.Return(_starts);
+        ScratchPool.Return(_elements);
         _pages.Dispose();
     }
 
     private static void Reserve<T>(ref T[] array, int used, int more)
     {
         if (more <= array.Length - used) return;
-        var larger = ArrayPool<T>.Shared.Rent(checked(Math.Max(used + more, (int)Math.Min(2L * used, Array.MaxLength))));
+        var larger = ScratchPool.Rent<T>(checked(Math.Max(used + more, (int)Math.Min(2L * used, Array.MaxLength))));
         array.AsSpan(0, used).CopyTo(larger);
-        ArrayPool<T>.Shared.Return(array);
+        ScratchPool.Return(array);
         array = larger;
     }
 
