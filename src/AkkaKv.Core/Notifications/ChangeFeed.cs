@@ -43,7 +43,9 @@ internal interface IChangeListener
     {
     }
 
-    /// <summary>Reports that a snapshot replaced the state. Any key may have changed, and no details are known.</summary>
+    /// <summary>
+    /// Reports that a snapshot replaced the state, or that an entry had too many changes to report. Any key may have changed.
+    /// </summary>
     void OnReplaced();
 }
 

@@ -42,6 +42,9 @@ internal struct DeterministicRandom(long seed)
         return (long)Math.BigMul(bits ^ (bits >> 31), (ulong)bound, out _);
     }
 
+    /// <summary>Returns the memory that <see cref="NextDistinct"/> takes.</summary>
+    public static long BytesOfDistinct(long count, long bound) => count * (sizeof(long) + (count <= bound / CandidatesPerDraw ? 32 : 0));
+
     /// <summary>Returns <paramref name="count"/> distinct numbers below <paramref name="bound"/>, in ascending order.</summary>
     /// <param name="count">At most <paramref name="bound"/>.</param>
     public long[] NextDistinct(long count, long bound)

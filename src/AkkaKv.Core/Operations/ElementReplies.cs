@@ -23,10 +23,19 @@ internal static class ElementReplies
         else reply.Null();
     }
 
+    /// <summary>Like <see cref="ValueOf"/>, for a write that has not changed anything yet. Returns false after a refusal.</summary>
+    public static bool TryReplyValue(this ref Execution x, in TreeCursor cursor)
+    {
+        if (!x.Budget.TryAdmitReply(cursor.IsFound ? cursor.Value.Length : 0)) return false;
+        x.Reply.ValueOf(cursor);
+        return true;
+    }
+
     /// <summary>Checks that a write may reply with the elements that it removes, see <see cref="CommandBudget.TryAdmit"/>.</summary>
     /// <param name="bytes">The size of the elements in their tree.</param>
     public static bool TryAdmitReply(this ref Execution x, long count, long bytes) =>
-        count <= 1 || x.Budget.TryAdmit(count, bytes + (FramingBytesMax * count));
+        (count <= 1 || x.Budget.TryAdmit(count, bytes + (FramingBytesMax * count)))
+        && x.Budget.TryAdmitReply(bytes + (FramingBytesMax * count));
 
     /// <summary>Like the other overload, for <paramref name="count"/> elements of average size.</summary>
     public static bool TryAdmitReply(this ref Execution x, long count, Tree of) =>
@@ -81,6 +90,7 @@ internal static class ElementReplies
 
         var count = size == 0 ? 0 : x.Integer(2);
         if (count > 0 && !x.Budget.TryAdmit(WorkOfLookup * Math.Min(count, size), sizeof(long) * Math.Min(count, size))) return;
+        if (count > 0 && !x.Budget.TryHold(DeterministicRandom.BytesOfDistinct(Math.Min(count, size), size))) return;
         var chosen = count > 0 ? random.NextDistinct(Math.Min(count, size), size) : null;
         count = chosen?.Length ?? -count;
         var hasValues = x.Count == 4;

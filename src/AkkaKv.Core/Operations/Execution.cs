@@ -48,6 +48,7 @@ internal ref struct Execution
         : this(context.Apply, context.Read, reply)
     {
         (Budget.WorkEnd, Caller) = (context.WorkLeft, context.Caller);
+        Budget.ScriptBytes = context.HeldBytes;
         _scriptSeed = context.Random.NextBelow(long.MaxValue);
         Enter(new OperationFrame(operation, arguments, context.ValueBytesMax, context.Database));
     }
@@ -83,6 +84,17 @@ internal ref struct Execution
     public RequestArguments Arguments { get; private set; }
 
     public readonly int Count => Arguments.Count;
+
+    /// <summary>The total length of the arguments.</summary>
+    public readonly long InputBytes
+    {
+        get
+        {
+            var bytes = 0L;
+            for (var i = 1; i < Count; i++) bytes += Arguments[i].Length;
+            return bytes;
+        }
+    }
 
     /// <summary>The current database.</summary>
     public int Database { get; private set; }
@@ -134,6 +146,9 @@ internal ref struct Execution
     /// </summary>
     public string? Event { private get; set; }
 
+    /// <summary>The current command; null in a single read outside the log.</summary>
+    public readonly Operation? Operation => _operation;
+
     /// <summary>Raises the keyspace events of the command's writes; null if nothing listens.</summary>
     public readonly CommandEvents? Events => _notifier is null ? null : new CommandEvents(_notifier, Database, _operation!, Event);
 
@@ -153,6 +168,7 @@ internal ref struct Execution
         ValueBytesMax = frame.ValueBytesMax;
         _operation = frame.Operation;
         Event = null;
+        if (IsInLog) Budget.BeginCommand(frame.Operation);
         SelectDatabase(frame.Database);
     }
 

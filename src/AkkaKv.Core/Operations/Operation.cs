@@ -50,6 +50,9 @@ internal abstract class Operation : CommandSpec
     /// <summary>True if the command, or one that it calls, may have to bring a search index up to date (rule R34).</summary>
     internal virtual bool MayQueryIndex => Is(CommandFlags.Script);
 
+    /// <summary>True if the command changes a collection only at its ends, so that repeating it copies no further pages.</summary>
+    internal virtual bool WritesAtEnds => false;
+
     public bool IsInternal => Is(CommandFlags.Internal);
 
     /// <summary>Redis's name for the event, if it is not the command's name.</summary>
@@ -187,7 +190,7 @@ internal abstract class Operation : CommandSpec
     }
 
     private static long WorkOfRead(in Execution x) =>
-        x.IsDeferred || x.Budget.IsExceeded ? ReadSet.InlineWorkMax + 1 : x.Budget.Work - x.Reply.Length;
+        x.Budget.EndRead() || x.IsDeferred ? ReadSet.InlineWorkMax + 1 : x.Budget.Work - x.Reply.Length;
 
     /// <summary>TOUCH counts as an access even under CLIENT NO-TOUCH.</summary>
     internal bool CountsAsAccessIn(in ReadEnvironment environment) => CountsAsAccess && (!environment.NoTouch || this is Touch);
@@ -233,6 +236,7 @@ internal abstract class Operation : CommandSpec
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);
+        x.Budget.EndCommand();
         if (x.IsInLog && x.Log.Databases.Indexes.Ledger is { HasCharges: true } ledger) x.Budget.ChargeElements(ledger.TakeCharges());
     }
 

@@ -39,27 +39,36 @@ internal static class StagedIndexes
         return table;
     }
 
-    /// <summary>Returns the keys of the documents that an index on a staged table would hold. The cost ignores their order.</summary>
-    public static List<byte[]> FindDocuments(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    /// <summary>Returns the most documents that <see cref="Find"/> can return, and charges for looking at all keys.</summary>
+    public static long CountCandidates(KeyTable table, IndexDefinition definition, WorkBudget budget)
     {
-        var (keys, items, values) = (new List<byte[]>(), new List<Item>(), new DocumentValues());
         budget.Visit(KeyTable.PartitionCount + (table.Count * (long)(KeyCost + definition.Prefixes.Count)));
+        return CandidatesIn(table, definition, budget).LongCount();
+    }
+
+    /// <summary>Returns the documents that an index on a staged table would hold. The cost ignores their order.</summary>
+    public static IEnumerable<Item> Find(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    {
+        var values = new DocumentValues();
+        foreach (var item in CandidatesIn(table, definition, budget))
+        {
+            var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
+
+            // A read that is cut short has done more work than is left, even after rounding.
+            var isIndexed = values.Read(definition, document, budget.ElementsLeft + 2) is null && !values.IsFilteredOut;
+            if (budget.Visit(values.Work) && isIndexed) yield return item;
+        }
+    }
+
+    private static IEnumerable<Item> CandidatesIn(KeyTable table, IndexDefinition definition, WorkBudget budget)
+    {
+        var items = new List<Item>();
         for (var partition = 0; partition < KeyTable.PartitionCount && !budget.IsExhausted; partition++)
         {
             items.Clear();
             table.PartitionAt(partition)?.CopyTo(items, ItemAccess.View);
             foreach (var item in items)
-            {
-                if (budget.IsExhausted || !definition.Covers(item)) continue;
-                var document = (CollectionItem)table.Find(item.Key, item.Hash, ItemAccess.View)!.Pin();
-
-                // A read that is cut short has done more work than is left, even after rounding.
-                var isIndexed = values.Read(definition, document, budget.ElementsLeft + 2) is null && !values.IsFilteredOut;
-                if (budget.Visit(values.Work) && isIndexed && budget.Allocate(HeapSize.OfBytes(item.Key.Length)))
-                    keys.Add(item.Key.ToArray());
-            }
+                if (!budget.IsExhausted && definition.Covers(item)) yield return item;
         }
-
-        return keys;
     }
 }

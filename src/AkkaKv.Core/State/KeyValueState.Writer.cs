@@ -77,6 +77,8 @@ public sealed partial class KeyValueState
 
     internal Rules Rules => _executor.Context.Rules;
 
+    internal ApplyContext Context => _executor.Context;
+
     /// <summary>The checksum of all results up to <see cref="Applied"/> (rule R25); null below feature level 3.</summary>
     internal StateChecksum? Checksum => Rules.HasChecksum ? _executor.Checksum : null;
 
@@ -204,6 +206,8 @@ public sealed partial class KeyValueState
         Indexes.RecordDebt(entry);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
+        _databases.TrimScripts(Context.CommandMemoryMax);
+        Staging.Area?.Databases.TrimScripts(Context.CommandMemoryMax);
         Indexes.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
         CompactSlabs();
         if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);

@@ -69,7 +69,11 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
     public LargeCommandBudget? LargeBudget { get; set; }
 
     /// <summary>The memory that the heaps have for the current command, whether it is a large one or not (rule R23).</summary>
-    public long CommandMemoryMax { get; set; } = long.MaxValue;
+    public long CommandMemoryMax
+    {
+        get;
+        set => (field, databases.Notifier.BytesMax) = (value, value / 2);
+    } = long.MaxValue;
 
     /// <summary>The bytes by which the current command may grow the data before that passes the hard limit (rule R23).</summary>
     public long GrowthMax { get; set; } = long.MaxValue;

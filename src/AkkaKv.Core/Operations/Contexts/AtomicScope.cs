@@ -13,7 +13,8 @@ internal readonly struct AtomicScope
     {
         ReplyStart = x.Reply.Length;
         _outerWorkEnd = x.Budget.WorkEnd;
-        if (x.IsInLog) _savepoint = x.Log.Databases.BeginScope();
+        if (x.IsInLog) _savepoint = x.Log.Databases.BeginScope(x.Rules);
+        if (x.IsInLog) x.Budget.BeginCommand(x.Operation!);
         x.Budget.WorkEnd = Math.Min(_outerWorkEnd, x.Budget.Work + x.Budget.AtomicWorkMax);
     }
 
@@ -26,10 +27,11 @@ internal readonly struct AtomicScope
     public bool End(ref Execution x, bool rollsBack = false)
     {
         rollsBack |= x.Budget.IsExceeded;
-        if (x.Budget.Large is { } large) large.IsOutOfMemory = large.WouldExceedMemory(x.Reply.Length);
+        if (x.Budget.Large is { } large) large.IsOutOfMemory = x.Budget.IsOutOfMemory;
         x.Budget.WorkEnd = _outerWorkEnd;
         if (x.IsInLog) x.Log.Databases.EndScope(_savepoint, rollsBack);
         if (rollsBack) x.Reply.Truncate(ReplyStart);
+        if (x.IsInLog) x.Budget.BeginCommand(x.Operation!);
         return !rollsBack;
     }
 }

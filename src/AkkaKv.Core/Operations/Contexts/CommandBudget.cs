@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Resp;
 
@@ -7,12 +8,35 @@ namespace AkkaKv.Core.Operations;
 /// The work and memory of a running request, and their limits (rules R18, R27). Work is measured in bytes of values and replies produced.
 /// In the log, all replicas agree on every figure. The budget is a field of its <see cref="Execution"/>, and must not be copied.
 /// </summary>
+/// <remarks>
+/// Two limits bound the memory. <c>max-command-memory</c>, or a constant for an ordinary command, bounds the results. The heap's limit,
+/// <see cref="ApplyContext.CommandMemoryMax"/>, bounds from level 7 all that a command holds on the way to them. A write outside an
+/// atomic scope cannot be rolled back, so it asks for its memory before it changes anything. Any other command may stop midway.
+/// </remarks>
 /// <param name="log">The context of a request in the log; null for a read outside it.</param>
 /// <param name="reply">The replies, whose length counts as work.</param>
 internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
 {
+    /// <summary>A reply in the log is written in chunks, which are then joined.</summary>
+    public const int ReplyCopies = 2;
+
+    /// <summary>More than any heap, and small enough that sums do not overflow.</summary>
+    private const long UnlimitedBytes = 1L << 56;
+
     private long _charged;
     private bool _isOutOfMemory;
+
+    /// <summary>The temporary memory of the current command, see <see cref="TryHold"/>.</summary>
+    private long _heldBytes;
+
+    /// <summary>The length that the replies will have, according to <see cref="TryAdmitReply"/>.</summary>
+    private long _admittedReplyEnd;
+
+    /// <summary>The bytes of the replies that are long strings, which the chunks only refer to.</summary>
+    private long _borrowedBytes;
+
+    /// <summary>True if the heap limits the current command in the log, and the command can be given up at any point.</summary>
+    private bool _stopsForHeap;
 
     // The limits of a read outside the log. Its reply does not count toward its work limit.
     private long _replyEnd = long.MaxValue;
@@ -38,10 +62,19 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     public readonly long AtomicWorkMax => log?.AtomicWorkMax ?? (_isInlineRead ? ReadSet.InlineBytesMax : Limits.TransactionWorkBytesMax);
 
     /// <summary>The memory that the command may still allocate, for its result or temporarily.</summary>
-    public readonly long MemoryLeft =>
-        !HasLargeCommands ? long.MaxValue
-        : Large is { } large ? Math.Max(0, large.MemoryLeft - reply.Length)
-        : _readLimits?.MemoryBytes ?? _readMemoryBytesMax;
+    public readonly long MemoryLeft => !HasLargeCommands ? long.MaxValue : Math.Max(0, Math.Min(HeapLeft, ResultBytesLeft));
+
+    /// <summary>The memory that the heap has left for the command; negative if that is exceeded.</summary>
+    public readonly long HeapLeft => log is null ? OwnMemoryMax - _heldBytes : HeapLeftIn(log) - HeldBytes;
+
+    /// <summary>The memory of the replies and the temporaries in the log.</summary>
+    public readonly long HeldBytes => (ReplyCopies * PaidReplyBytes) - _borrowedBytes + _heldBytes + ScriptBytes;
+
+    /// <summary>The <see cref="HeldBytes"/> of the script that calls the command.</summary>
+    public long ScriptBytes { get; set; }
+
+    /// <summary>True if a command in the log has exceeded a limit on its memory.</summary>
+    public readonly bool IsOutOfMemory => Large?.WouldExceedMemory(reply.Length) == true || WouldExceedHeap(0);
 
     /// <summary>The memory account of a large command in the log; null for any other command.</summary>
     public readonly LargeCommandBudget? Large => log?.LargeBudget;
@@ -55,9 +88,36 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <summary>True if the reply or the work has exceeded its limit. The result will be discarded, so the command should stop.</summary>
     public readonly bool IsExceeded => WouldExceed(0);
 
+    private readonly long PaidReplyBytes => Math.Max(reply.Length, _admittedReplyEnd);
+
+    private readonly long ResultBytesLeft => Large is { } large ? large.MemoryLeft - reply.Length : OwnMemoryMax;
+
+    /// <summary>The limit of a read outside the log, or of an ordinary command.</summary>
+    private readonly long OwnMemoryMax => _readLimits?.MemoryBytes ?? _readMemoryBytesMax;
+
     private readonly bool HasLargeCommands => log is null || log.Rules.HasLargeCommands;
 
     private readonly LargeCommandLimits? LargeLimits => Large?.Limits ?? _readLimits;
+
+    /// <summary>Returns the memory that the heap has left for a command beside its changes so far.</summary>
+    public static long HeapLeftIn(ApplyContext log) => log.Rules.ChargesTemporaryMemory
+        ? Math.Min(log.CommandMemoryMax, UnlimitedBytes) - log.Databases.UndoLog.AllocatedBytes
+        : UnlimitedBytes;
+
+    /// <summary>Begins a command in the log.</summary>
+    public void BeginCommand(Operation operation)
+    {
+        _stopsForHeap = log!.Rules.ChargesTemporaryMemory && (log.Databases.UndoLog.IsRecording || operation.Is(CommandFlags.ReadOnly));
+        reply.LengthMax = long.MaxValue;
+        LimitReply();
+    }
+
+    /// <summary>Ends a command. One that has exceeded the heap's limit may have stopped early, so it is refused.</summary>
+    public void EndCommand()
+    {
+        if (WouldExceedHeap(0)) RefuseForMemory();
+        _heldBytes = _admittedReplyEnd = 0;
+    }
 
     /// <summary>Sets the limits of a read outside the log, before it begins.</summary>
     public void LimitRead(in ReadEnvironment inputs)
@@ -65,15 +125,22 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         _readLimits = inputs.LargeLimits;
         _readMemoryBytesMax = inputs.MemoryBytesMax;
         _isInlineRead = inputs.WorkBytesMax < long.MaxValue;
-        _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
+        reply.LengthMax = _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
         _readWorkEnd = Math.Min(inputs.WorkBytesMax, Scaled(Limits.CommandElementsMax) * Limits.ElementWorkBytes);
+    }
+
+    /// <summary>Ends a read outside the log, and returns <see cref="IsExceeded"/>.</summary>
+    public readonly bool EndRead()
+    {
+        reply.LengthMax = long.MaxValue;
+        return IsExceeded;
     }
 
     /// <summary>Ends a read outside the log. Returns false if it exceeded a limit; an error that names it replaces the reply.</summary>
     /// <param name="replyStart">The offset at which the read's reply begins.</param>
     public readonly bool TryEndRead(int replyStart)
     {
-        if (!IsExceeded) return true;
+        if (!EndRead()) return true;
         var lacksMemory = _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd);
         reply.Truncate(replyStart);
         reply.Error(lacksMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
@@ -83,7 +150,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
     public readonly bool WouldExceed(long bytes) =>
         reply.Length + bytes > _replyEnd || Work + bytes > WorkEnd || _charged > _readWorkEnd || IsRefused
-        || (Large is { } large && large.WouldExceedMemory(reply.Length + bytes));
+        || (Large is { } large && large.WouldExceedMemory(reply.Length + bytes)) || WouldExceedHeap(bytes);
 
     /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>
     public readonly long Scaled(long ordinaryLimit) =>
@@ -124,6 +191,60 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         return !IsRefused;
     }
 
+    /// <summary>Checks that the heap has this much memory for the command. If not, it refuses the command and returns false.</summary>
+    public bool TryFit(long bytes)
+    {
+        if (bytes > HeapLeft) RefuseForMemory();
+        return !IsRefused;
+    }
+
+    /// <summary>Like <see cref="TryFit"/>, for temporary memory that then counts until the command ends.</summary>
+    public bool TryHold(long bytes)
+    {
+        if (!TryFit(bytes)) return false;
+        _heldBytes += bytes;
+        LimitReply();
+        return true;
+    }
+
+    public void Release(long heldBytes)
+    {
+        _heldBytes -= heldBytes;
+        LimitReply();
+    }
+
+    /// <summary>Like <see cref="TryHold"/>, for a part of a total that <see cref="TryAdmit"/> limits too.</summary>
+    public bool TryAdmitMore(long totalBytes, long bytes)
+    {
+        if (HasLargeCommands && totalBytes > ResultBytesLeft) RefuseForMemory();
+        return TryHold(bytes);
+    }
+
+    /// <summary>Adds an element to a temporary list, and holds the memory when that doubles. Returns false after a refusal.</summary>
+    public bool TryAdd<T>(List<T> list, T element)
+    {
+        var bytes = (long)list.Count * Unsafe.SizeOf<T>();
+        if (list.Count == list.Capacity && !(TryFit(2 * bytes) && TryHold(bytes))) return false;
+        list.Add(element);
+        return true;
+    }
+
+    /// <summary>Like <see cref="TryHold"/>, for the next bytes of the reply.</summary>
+    public bool TryAdmitReply(long bytes)
+    {
+        if (log is null) return !IsRefused;
+        _admittedReplyEnd = reply.Length + bytes;
+        return TryFit(0);
+    }
+
+    /// <summary>Like <see cref="TryAdmitReply"/>, for a long string that the reply refers to.</summary>
+    public bool TryBorrow(int bytes)
+    {
+        _borrowedBytes += bytes;
+        LimitReply();
+        return TryAdmitReply(bytes);
+    }
+
     /// <summary>
     /// Ends a command that is too large for its budget. It must have had no effect, and must return without a reply. It is then retried as
     /// a large command, with the script or transaction that contains it (rule R27).
@@ -142,4 +263,13 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
         Large?.IsOutOfMemory = true;
         RefuseAsTooLarge();
     }
+
+    /// <summary>A reply that has passed its limit may be incomplete, so it stays too long even if memory is released.</summary>
+    private readonly void LimitReply()
+    {
+        if (_stopsForHeap && !reply.IsTooLong) reply.LengthMax = PaidReplyBytes + Math.Max(0, HeapLeft / ReplyCopies);
+    }
+
+    private readonly bool WouldExceedHeap(long bytes) => _stopsForHeap
+        && (reply.Length + bytes > reply.LengthMax || HeapLeft < ReplyCopies * Math.Max(0, reply.Length + bytes - PaidReplyBytes));
 }

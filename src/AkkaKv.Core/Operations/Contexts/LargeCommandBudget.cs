@@ -32,8 +32,6 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     public const string MemoryError =
         "ERR the command needs more memory than max-command-memory allows; nothing of it was executed";
 
-    private long _reserved;
-
     public static byte[] TimeErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{TimeError}\r\n");
 
     public static byte[] MemoryErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{MemoryError}\r\n");
@@ -43,11 +41,11 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     /// <summary>True once the memory limit has been exceeded. It stays true after the rollback has released the memory.</summary>
     public bool IsOutOfMemory { get; set; }
 
-    /// <summary>Counts memory that the undo log does not see, such as messages that a script publishes.</summary>
-    public void Reserve(long bytes) => _reserved += bytes;
+    /// <summary>The length of the command's arguments, which an upload holds in memory.</summary>
+    public long InputBytes { get; init; }
 
     /// <summary>The memory that is left for replies and further writes; negative if the limit is exceeded.</summary>
-    public long MemoryLeft => limits.MemoryBytes - undoLog.AllocatedBytes - _reserved;
+    public long MemoryLeft => limits.MemoryBytes - undoLog.AllocatedBytes;
 
     /// <summary>Returns true if the memory limit is exceeded with replies of this length.</summary>
     public bool WouldExceedMemory(long replyBytes) => IsOutOfMemory || replyBytes > MemoryLeft;

@@ -18,6 +18,8 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     private readonly long _memoryBytesMax = Math.Min(memoryBytesMax, Array.MaxLength);
     private long _work;
     private long _memoryBytes;
+    private long _heapBytesMax = long.MaxValue;
+    private int _overhead = 1;
 
     /// <summary>The work so far, up to the limit.</summary>
     public long Elements => Math.Min(_work, _workMax) / Limits.ElementBytes;
@@ -27,9 +29,14 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>The memory so far.</summary>
     public long MemoryBytes => _memoryBytes;
 
+    /// <summary>The memory so far, with all that only the heap limits.</summary>
+    public long HeapBytes { get; private set; }
+
     public bool IsExhausted { get; private set; }
 
-    public static WorkBudget Of(in CommandBudget command) => new(command.ElementsLeft, command.MemoryLeft);
+    /// <param name="overhead">The bytes of the heap that each allocated byte takes, with its copies and their spare capacity.</param>
+    public static WorkBudget Of(in CommandBudget command, int overhead = 1) =>
+        new(command.ElementsLeft, command.MemoryLeft) { _heapBytesMax = command.HeapLeft, _overhead = overhead };
 
     public static WorkBudget Unlimited() => new(long.MaxValue, long.MaxValue);
 
@@ -45,7 +52,16 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     {
         _memoryBytes += bytes;
         IsExhausted |= _memoryBytes > _memoryBytesMax;
+        Hold(_overhead * bytes);
         return Charge(bytes);
+    }
+
+    /// <summary>Charges for memory that only the heap limits, see <see cref="CommandBudget.TryHold"/>.</summary>
+    public bool Hold(long bytes)
+    {
+        HeapBytes += bytes;
+        IsExhausted |= HeapBytes > Math.Max(0, _heapBytesMax);
+        return !IsExhausted;
     }
 
     /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
@@ -57,14 +73,14 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>Hides where an exhausted budget ran out, for a command whose order of work differs between servers.</summary>
     public void ForgetCause()
     {
-        if (IsExhausted) (_work, _memoryBytes) = (_workMax, 0);
+        if (IsExhausted) (_work, _memoryBytes, HeapBytes) = (_workMax, 0, 0);
     }
 
     /// <summary>Passes the work on to the command's budget. If it was too much, the command is refused and the result is false.</summary>
     public bool TrySettle(ref CommandBudget command)
     {
         command.ChargeElements(Elements);
-        if (_memoryBytes > _memoryBytesMax) command.RefuseForMemory();
+        if (_memoryBytes > _memoryBytesMax || HeapBytes > Math.Max(0, _heapBytesMax)) command.RefuseForMemory();
         else if (IsExhausted) command.RefuseAsTooLarge();
         return !IsExhausted;
     }

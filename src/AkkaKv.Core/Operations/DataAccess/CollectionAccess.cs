@@ -33,19 +33,40 @@ internal static class CollectionAccess
         return TryRead(x, target.Item, out value);
     }
 
+    /// <summary>
+    /// Checks that the heap has room for changing the elements that the arguments name, see <see cref="CommandBudget.TryFit"/>. The old
+    /// pages stay until the command ends, and a batch holds the elements once more while they are sorted.
+    /// </summary>
+    /// <param name="trees">The number of trees that hold each element.</param>
+    public static bool TryAdmitEdit(this scoped ref Execution x, scoped in WriteTarget target, long elements, int trees = 1)
+    {
+        const int FreeElements = 64, FreeBytes = 64 * 1024, BatchBytesPerElement = 64;
+
+        var inputBytes = x.InputBytes;
+        if (elements <= FreeElements && inputBytes <= FreeBytes) return true;
+        var batchBytes = (elements > 1 || trees > 1 ? 2 * inputBytes : inputBytes) + (BatchBytesPerElement * elements);
+        return x.Budget.TryFit(PagesOf(target.Item, elements * trees) + (trees * batchBytes));
+    }
+
+    /// <summary>Estimates the memory that writing this many elements at random places copies from an item.</summary>
+    public static long PagesOf(Item? item, long writes) =>
+        item is null ? 0 : Math.Min(UndoLog.BytesOf(item), writes * Limits.ElementWriteBytes);
+
     /// <summary>Stores a changed collection and keeps the key's expiry. An empty collection removes the key.</summary>
     /// <param name="value">
     /// A value derived from the key's own collection. One that may share a tree with another key needs <see cref="Replace{T}"/>.
     /// </param>
     /// <param name="elements">The number of elements that were written or removed; 0 changes nothing.</param>
-    public static void Write<T>(this scoped ref Execution x, scoped in WriteTarget target, T value, long elements)
+    /// <param name="copiedBytes">The pages that were copied, if they are not about one for each element.</param>
+    public static void Write<T>(this scoped ref Execution x, scoped in WriteTarget target, T value, long elements, long? copiedBytes = null)
         where T : struct, ICollectionValue<T>
     {
         if (elements == 0) return;
         x.Budget.ChargeBytes(elements * Limits.ElementWriteBytes);
         if (!value.IsEmpty)
         {
-            x.WriteCharged(target, T.Type, value.Elements, value.Index);
+            if (x.Log.Databases.UndoLog.IsRecording) copiedBytes ??= x.Operation!.WritesAtEnds ? 0 : x.CopiedBytesOf(target.Item, elements);
+            x.WriteCharged(target, T.Type, value.Elements, value.Index, copiedBytes ?? 0);
             return;
         }
 
@@ -57,9 +78,10 @@ internal static class CollectionAccess
 
     /// <summary>Stores a collection that is not empty like <see cref="Write{T}"/>, for a command that has charged its work.</summary>
     public static void WriteCharged(
-        this scoped in Execution x, scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index)
+        this scoped in Execution x, scoped in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, long copiedBytes)
     {
-        x.Keyspace.Write(target, type, elements, index, x.Index, target.Item?.ExpireAt ?? Item.NoExpiry, isChange: true);
+        var (expireAt, lineage) = (target.Item?.ExpireAt ?? Item.NoExpiry, new Lineage(target.Item, copiedBytes));
+        x.Keyspace.Write(target, type, elements, index, x.Index, expireAt, isChange: true, lineage);
         x.Events?.OnWritten(target, type);
     }
 
@@ -83,6 +105,13 @@ internal static class CollectionAccess
         x.Events?.OnOverwritten(target, type);
         x.Events?.OnWritten(target, type);
     }
+
+    /// <summary>
+    /// Like <see cref="PagesOf"/>, after the write. A long value has a page of its own, and is among the arguments. A changed score or
+    /// expiry also moves in the tree that is ordered by it.
+    /// </summary>
+    private static long CopiedBytesOf(this scoped in Execution x, Item? item, long elements) =>
+        PagesOf(item, item is CollectionItem { Index: SortedOrder or FieldExpiryIndex } ? 3 * elements : elements) + x.InputBytes;
 
     /// <summary>Gets the collection of an item that has been looked up, like <see cref="TryFind"/>.</summary>
     public static bool TryRead<T>(this scoped in Execution x, Item? item, out T value)

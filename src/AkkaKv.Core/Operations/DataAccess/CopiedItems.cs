@@ -57,9 +57,12 @@ internal struct CopiedItems
         return TryCharge(ref x, HeapSize.OfBytes(copy.Length) + (isShared ? SharedElementBytes : 0));
     }
 
+    /// <summary>Called when the command no longer keeps any of the copies.</summary>
+    public readonly void Release(ref Execution x) => x.Budget.Release(x.Rules.EstimatesRecords ? _bytes : 0);
+
     private bool TryCharge(ref Execution x, long bytes)
     {
         _bytes += bytes;
-        return !x.Rules.EstimatesRecords || x.Budget.TryAdmit(elements: 0, _bytes);
+        return !x.Rules.EstimatesRecords || x.Budget.TryAdmitMore(_bytes, bytes);
     }
 }

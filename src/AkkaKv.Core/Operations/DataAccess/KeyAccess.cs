@@ -34,6 +34,13 @@ internal static class KeyAccess
         events.OnOverwritten(target, source.Type);
     }
 
+    /// <summary>
+    /// Returns false if a write that counts as more than it allocates, such as the creation of a filter, must be answered with
+    /// <see cref="MemoryErrors.HardLimit"/>. A scope is checked as a whole when it ends (rule R23).
+    /// </summary>
+    public static bool MayGrow(this scoped in Execution x, Item? old, long newBytes) =>
+        x.Log.Databases.UndoLog.IsRecording || newBytes - (old?.MemoryBytes ?? 0) <= Math.Max(0, x.Log.GrowthMax);
+
     /// <summary>Removes the key of an item, unless that is null.</summary>
     /// <param name="name">The keyspace event, if it is not <c>del</c>.</param>
     public static void Remove(this scoped in Execution x, Item? item, string? name = null)
@@ -49,9 +56,10 @@ internal static class KeyAccess
         : 0;
 
     /// <summary>Returns the next batch of keys without their values, see <see cref="KeyValueState.Scan"/>.</summary>
-    public static long Scan(this scoped ref Execution x, long cursor, int count, List<Item> into)
+    /// <param name="keyBytesMax">The batch ends early once its keys are this long together.</param>
+    public static long Scan(this scoped ref Execution x, long cursor, int count, List<Item> into, long keyBytesMax = long.MaxValue)
     {
-        var next = x.State!.TableOf(x.Database)?.Scan(cursor, count, x.State.ExpiryTime, into) ?? 0;
+        var next = x.State!.TableOf(x.Database)?.Scan(cursor, count, x.State.ExpiryTime, into, keyBytesMax: keyBytesMax) ?? 0;
         var passed = (next == 0 ? KeyValueState.ScanCursors : next) - cursor;
         x.Budget.ChargeElements(into.Count + (Math.Max(0, passed) / PartitionsPerElement));
         if (x.Shard is { Leftover.IsEmpty: false } shard) into.RemoveAll(item => shard.IsLeftover(item.Key));
@@ -72,7 +80,7 @@ internal static class KeyAccess
         if (x.Read.View is { } view) return view.TryNext(out items);
         if (cursor < 0) return false;
         var found = new List<Item>();
-        cursor = x.Scan(cursor, IterationBatch, found);
+        cursor = x.Scan(cursor, IterationBatch, found, x.Budget.HeapLeft / 4);
         if (cursor == 0) cursor = -1;
         items = found.ToArray();
         return true;

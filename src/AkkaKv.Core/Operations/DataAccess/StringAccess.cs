@@ -30,7 +30,8 @@ internal static class StringAccess
     /// <summary>Replies with the value of a string, or nil. In the log, it refuses the command if the copy is too large.</summary>
     public static void Value(this scoped ref Execution x, Item? item)
     {
-        if (item is { IsLong: true } && x.IsInLog && !x.Budget.TryAdmit(elements: 0, item.Value.Length)) return;
+        var length = item is { IsLong: true } && x.IsInLog ? item.Value.Length : 0;
+        if (length > 0 && !(x.Budget.TryAdmit(elements: 0, length) && x.Budget.TryBorrow(length))) return;
         if (item is null) x.Reply.Null();
         else if (x.Reply.IsChunked && item.IsLong) x.Reply.Bulk(item.Pin().ValueMemory);
         else x.Reply.Bulk(item.Value);

@@ -18,6 +18,9 @@ internal static class RecordedReplies
     /// <summary>Creates a reusable writer for single replies that are consumed immediately.</summary>
     public static ReplyWriter NewSingleReplyWriter() => new();
 
+    /// <summary>Creates a reusable writer for the replies to a script's calls, which <see cref="Take"/> joins if they are long.</summary>
+    public static ReplyWriter NewCallWriter() => new() { IsChunked = true };
+
     /// <summary>Returns what was written, and clears the writer.</summary>
     public static ReadOnlyMemory<byte> Take(ReplyWriter writer)
     {

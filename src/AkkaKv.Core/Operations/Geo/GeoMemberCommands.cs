@@ -31,6 +31,7 @@ internal sealed class GeoAdd() : Operation(
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set)) return;
         var options = ZAddOptions.Read(x.Arguments);
+        if (!x.TryAdmitEdit(target, (x.Count - options.End) / 3, ScoreIndex.Trees)) return;
         using var batch = new ScoreBatch(set, x.Arguments.From(options.End + 2), 3);
         for (var i = options.End; i < x.Count; i += 3)
         {
@@ -71,7 +72,7 @@ internal sealed class GeoHash() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count; i++)
+        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++)
         {
             if (set.TryGetScore(x[i], out var score)) x.Reply.Bulk(Coordinates.Of(score).ToGeohash());
             else x.Reply.Null();
@@ -87,7 +88,7 @@ internal sealed class GeoPos() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count; i++)
+        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++)
         {
             if (set.TryGetScore(x[i], out var score)) x.WriteCoordinates(Coordinates.Of(score));
             else x.Reply.NullArray();

@@ -83,9 +83,7 @@ internal abstract class GeoSearchOperation(int code, string syntax, string summa
             {
                 if (options.Target == 0) x.Budget.ChargeElements(WorkOfDistance);
                 if (area.Contains(Coordinates.Of(SortedSetValue.ScoreAt(cursor)), out var distance))
-                {
-                    matches.Add(new GeoMatch(distance, rank));
-                }
+                    x.Budget.TryAdd(matches, new GeoMatch(distance, rank));
             }
         }
 

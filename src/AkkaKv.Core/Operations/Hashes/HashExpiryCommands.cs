@@ -39,6 +39,7 @@ internal abstract class FieldExpireOperation(int code, string syntax, string sum
         var time = isSeconds ? x.Integer(2) * 1000 : x.Integer(2);
         var expireAt = (isAbsolute ? Expiry.At(time) : Expiry.After(time)).Resolve(x.Now);
         var named = options.FieldsIn(x.Arguments);
+        if (!x.TryAdmitEdit(target, named.Count, HashValue.TreesMax)) return;
         var firsts = FieldList.FirstOccurrences(named);
         var areChanged = new bool[named.Count];
         x.Reply.Array(named.Count);
@@ -68,6 +69,7 @@ internal sealed class HPersist() : Operation(
     {
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var fields = x.Arguments.From(4);
+        if (!x.TryAdmitEdit(target, fields.Count, hash.Trees)) return;
         var firsts = FieldList.FirstOccurrences(fields);
         var areChanged = new bool[fields.Count];
         x.Reply.Array(fields.Count);

@@ -16,9 +16,14 @@ internal sealed class HGetDel() : Operation(
     {
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var fields = x.Arguments.From(4);
+        if (!x.TryAdmitEdit(target, fields.Count, hash.Trees)) return;
         var firsts = FieldList.FirstOccurrences(fields);
         x.Reply.Array(fields.Count);
-        for (var i = 0; i < fields.Count; i++) x.Reply.ValueOf(firsts[i] == i ? hash.Find(fields[i]) : default);
+        for (var i = 0; i < fields.Count; i++)
+        {
+            if (!x.TryReplyValue(firsts[i] == i ? hash.Find(fields[i]) : default)) return;
+        }
+
         var before = hash.Count;
         hash = hash.Remove(fields);
         x.Write(target, hash, before - hash.Count);
@@ -41,6 +46,7 @@ internal sealed class HGetEx() : Operation(
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
         var expireAt = expiry.Kind is ExpiryKind.None or ExpiryKind.Keep ? Item.NoExpiry : expiry.Resolve(x.Now);
         var fields = options.FieldsIn(x.Arguments);
+        if (!x.TryAdmitEdit(target, fields.Count, HashValue.TreesMax)) return;
         var firsts = FieldList.FirstOccurrences(fields);
         var areChanged = new bool[fields.Count];
         x.Reply.Array(fields.Count);
@@ -48,7 +54,7 @@ internal sealed class HGetEx() : Operation(
         {
             var isDeleted = expireAt <= x.ExpiryTime && firsts[i] != i;
             var field = isDeleted ? default : hash.Find(fields[i]);
-            x.Reply.ValueOf(field);
+            if (!x.TryReplyValue(field)) return;
             areChanged[i] = field.IsFound && expiry.Kind != ExpiryKind.Keep && firsts[i] == i && expireAt != hash.ExpiryOf(fields[i]);
         }
 
@@ -71,6 +77,7 @@ internal sealed class HSetEx() : Operation(
         var options = FieldOptions.OfSet(x.Arguments);
         var fields = options.FieldsIn(x.Arguments);
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash)) return;
+        if (!x.TryAdmitEdit(target, fields.Count / 2, HashValue.TreesMax)) return;
         for (var i = 0; i < fields.Count && options.MustExist is { } mustExist; i += 2)
         {
             if (hash.Find(fields[i]).IsFound == mustExist) continue;

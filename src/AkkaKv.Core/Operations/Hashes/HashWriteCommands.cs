@@ -37,6 +37,7 @@ internal abstract class HashSetOperation(int code, string name, string summary) 
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return false;
         var before = hash.Count;
         var pairs = x.Arguments.From(2);
+        if (!x.TryAdmitEdit(target, pairs.Count / 2, hash.Trees)) return false;
         hash = pairs.Count == 2
             ? hash.Put(pairs[0], pairs[1], Item.NoExpiry, writer, x.Rules.OrdersSmallCollections)
             : hash.Put(pairs, x.Rules.OrdersSmallCollections, writer).Expire(pairs, step: 2, Item.NoExpiry);
@@ -68,6 +69,7 @@ internal sealed class HDel() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<HashValue>(x[1], out var target, out var hash, out var writer)) return;
+        if (!x.TryAdmitEdit(target, x.Count - 2, hash.Trees)) return;
         var before = hash.Count;
         hash = hash.Remove(x.Arguments.From(2), writer: writer);
         x.Write(target, hash, before - hash.Count);

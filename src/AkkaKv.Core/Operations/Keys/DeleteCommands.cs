@@ -12,6 +12,9 @@ internal sealed class Unlink() : DeleteOperation(33, "UNLINK key [key ...]", Com
 internal abstract class DeleteOperation(int code, string syntax, CommandFlags flags) : Operation(
     code, "generic", syntax, "Deletes one or more keys atomically.", flags, KeySpec.All)
 {
+    /// <summary>The list of removed blocks stays short, so that a deletion needs no memory.</summary>
+    private const int KeysPerReclaim = 1024;
+
     internal sealed override void Run(ref Execution x)
     {
         var removed = 0;
@@ -19,7 +22,9 @@ internal abstract class DeleteOperation(int code, string syntax, CommandFlags fl
         {
             if (x.Peek(x[i]) is not { } item) continue;
             x.Remove(item);
-            removed++;
+            if (++removed % KeysPerReclaim != 0) continue;
+            x.Log.Databases.Reclaimer.Reclaim();
+            if (x.Log.Databases.UndoLog.IsRecording && !x.Budget.TryFit(0)) return;
         }
 
         x.Reply.Integer(removed);

@@ -21,7 +21,7 @@ internal sealed class AllKeys() : Operation(
             foreach (var item in items.Span)
             {
                 if (view?.IsVisible(item) == false || !x.Matches(x[1], item.Key)) continue;
-                found.Add(item.KeyArray!);
+                if (!x.Budget.TryHold(HeapSize.OfBytes(item.Key.Length)) || !x.Budget.TryAdd(found, item.KeyArray!)) return;
                 bytes += item.Key.Length;
             }
         }
@@ -51,7 +51,8 @@ internal sealed class Scan() : Operation(
         var bytesPerKey = BytesPerKey + (x.Rules.EstimatesRecords ? BytesPerCopy : 0);
         if (!x.Budget.TryAdmit(ElementReplies.WorkOfLookup * visited, bytesPerKey * visited)) return;
         var items = new List<Item>();
-        var next = x.Scan(options.Cursor, count, items);
+        var next = x.Scan(options.Cursor, count, items, x.Budget.HeapLeft / 4);
+        if (!x.Budget.TryHold(items.Sum(item => (long)bytesPerKey + item.Key.Length))) return;
         var matching = new List<Item>();
         foreach (var item in items)
         {
@@ -63,7 +64,7 @@ internal sealed class Scan() : Operation(
         x.Reply.Array(2);
         x.Reply.Bulk(next.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(matching.Count);
-        foreach (var item in matching) x.Reply.Bulk(item.Key);
+        for (var i = 0; i < matching.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(matching[i].Key);
     }
 }
 

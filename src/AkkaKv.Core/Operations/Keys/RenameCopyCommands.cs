@@ -67,6 +67,12 @@ internal sealed class Copy() : Operation(
         x.SelectDatabase(database);
         var target = x.LookupForWrite(x[2]);
         var copies = source is not null && (target.Item is null || replaces);
+        if (copies && !x.MayGrow(target.Item, source!.MemoryBytes))
+        {
+            x.Reply.Error(MemoryErrors.HardLimit);
+            return;
+        }
+
         if (copies) x.Write(target, source!, source!.ExpireAt);
         x.Reply.Integer(copies ? 1 : 0);
     }

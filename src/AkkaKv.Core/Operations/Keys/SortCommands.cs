@@ -52,6 +52,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         var count = options.Sorts ? elements.Count : end - start;
         var memoryBytes = (count * Unsafe.SizeOf<SortedElement>()) + ((long)(end - start) * options.Gets.Count * sizeof(int));
         if (!x.Budget.TryChargeElements(work) || !x.Budget.TryAdmit(elements: 0, memoryBytes)) return;
+        if (!x.Budget.TryHold(memoryBytes)) return;
 
         // Without sorting, the collection's own order applies and only the requested range is read. Redis never reverses a set's.
         var isListedSet = !options.Sorts && type == ItemType.Set && x.Rules.OrdersSmallCollections;
@@ -133,8 +134,10 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
             var (value, inputs) = (elements[i / gets].Text, default(CopiedItems));
             var isFound = options.Gets.Count == 0
                 || SortPattern.TryResolve(ref x, ref inputs, x[options.Gets[i % gets]], value, out value);
+            inputs.Release(ref x);
             bytes += value.Length;
-            if (x.IsInLog && i > 0 && bytes > bytesMax)
+            var fits = list is null ? x.Budget.TryAdmitReply(value.Length) : x.Budget.TryFit(list.Bytes + value.Length);
+            if (!fits || (x.IsInLog && i > 0 && bytes > bytesMax))
             {
                 x.Reply.Truncate(begin);
                 x.Budget.RefuseForMemory();
@@ -147,6 +150,7 @@ internal abstract class SortOperation(int code, string syntax, CommandFlags flag
         }
 
         if (list is null) return;
+        if (x.Budget.IsRefused) return;
         x.Replace(x.LookupForWrite(x[options.Store]), new ListValue(list.Complete()));
         x.Reply.Integer(elements.Length * gets);
     }

@@ -29,11 +29,12 @@ internal abstract class BlockingListPopOperation(int code, string name, string s
         {
             if (!x.TryLookupForWrite<ListValue>(x[i], out var target, out var list)) return;
             if (list.IsEmpty) continue;
+            if (!x.TryTake(list, 1, isLeft, out var remaining)) return;
             x.Reply.Array(2);
             x.Reply.Bulk(x[i]);
             x.WriteElements(list, 1, isLeft);
             x.Event = isLeft ? "lpop" : "rpop";
-            x.Write(target, list.Without(1, isLeft), 1);
+            x.Write(target, remaining, 1, copiedBytes: 0);
             return;
         }
 

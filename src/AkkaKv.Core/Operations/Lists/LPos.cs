@@ -24,13 +24,13 @@ internal sealed class LPos() : Operation(
         var (left, count) = (Math.Abs(options.Rank), options.Count ?? 1);
         while ((count == 0 || indexes.Count < count) && search.MoveNext(ref x))
         {
-            if (--left <= 0) indexes.Add(start + search.Index);
+            if (--left <= 0 && !x.Budget.TryAdd(indexes, start + search.Index)) return;
         }
 
         if (options.Count is not null)
         {
             x.Reply.Array(indexes.Count);
-            foreach (var index in indexes) x.Reply.Integer(index);
+            for (var i = 0; i < indexes.Count && !x.Budget.IsExceeded; i++) x.Reply.Integer(indexes[i]);
         }
         else if (indexes.Count > 0)
         {

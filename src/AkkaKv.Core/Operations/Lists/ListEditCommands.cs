@@ -70,16 +70,22 @@ internal sealed class LRem() : Operation(
         var count = x.Integer(2);
         var search = new ListSearch(list, x[3], isBackward: count < 0, x.Budget.Scaled(Limits.CommandElementsMax));
         var found = new List<long>();
-        while ((count == 0 || found.Count < Math.Abs(count)) && search.MoveNext(ref x)) found.Add(search.Index);
+        while ((count == 0 || found.Count < Math.Abs(count)) && search.MoveNext(ref x))
+        {
+            if (!x.Budget.TryAdd(found, search.Index)) return;
+        }
+
         if (search.IsOverBudget)
         {
             x.Budget.RefuseAsTooLarge();
             return;
         }
 
+        var copiedBytes = CollectionAccess.PagesOf(target.Item, found.Count);
+        if (!x.Budget.TryFit(copiedBytes)) return;
         if (count < 0) found.Reverse();
         x.Budget.ChargeElements(found.Count);
-        if (found.Count > 0) x.Write(target, new ListValue(list.Elements.Without(CollectionsMarshal.AsSpan(found))), 1);
+        if (found.Count > 0) x.Write(target, new ListValue(list.Elements.Without(CollectionsMarshal.AsSpan(found))), 1, copiedBytes);
         x.Reply.Integer(found.Count);
     }
 }
@@ -88,6 +94,8 @@ internal sealed class LTrim() : Operation(
     285, "list", "LTRIM key start stop", "Trims a list to a range of indexes.", CommandFlags.WriteOnly,
     KeySpec.One)
 {
+    internal override bool WritesAtEnds => true;
+
     protected override string? Check(RequestArguments arguments) => ListIndex.Check(arguments, 2) ?? ListIndex.Check(arguments, 3);
 
     internal override void Run(ref Execution x)

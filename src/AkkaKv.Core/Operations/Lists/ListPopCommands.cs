@@ -16,6 +16,8 @@ internal abstract class ListPopOperation(int code, string name, string summary, 
         : arguments.Count == 2 || (RespNumber.TryParse(arguments[2], out var count) && count >= 0) ? null
         : "ERR value is out of range, must be positive";
 
+    internal sealed override bool WritesAtEnds => true;
+
     internal sealed override ulong? OrderIn(RequestArguments arguments) => isLeft ? 0 : ulong.MaxValue;
 
     internal sealed override void Run(ref Execution x)
@@ -55,6 +57,8 @@ internal abstract class ListMultiPopOperation(int code, string syntax, string su
         if (end + 3 != arguments.Count || !arguments.Is(end + 1, "COUNT"u8)) return Errors.Syntax;
         return RespNumber.TryParse(arguments[end + 2], out var count) && count > 0 ? null : "ERR count should be greater than 0";
     }
+
+    internal sealed override bool WritesAtEnds => true;
 
     internal sealed override void Run(ref Execution x)
     {
@@ -108,13 +112,14 @@ internal abstract class ListMoveOperation(int code, string syntax, string summar
 
         if (!x.TryLookupForWrite<ListValue>(x[2], out var target, out var to)) return;
         var element = from.Elements.At(fromLeft ? 0 : from.Count - 1);
+        if (!x.Budget.TryAdmitReply(element.Value.Length) || !x.Budget.TryFit(element.Value.Length)) return;
         var remaining = new ListValue(element.Remove());
         var isRotation = x[1].SequenceEqual(x[2]);
         x.Event = toLeft ? "lpush" : "rpush";
-        x.Write(target, (isRotation ? remaining : to).Push(element.Value, toLeft), 1);
+        x.Write(target, (isRotation ? remaining : to).Push(element.Value, toLeft), 1, copiedBytes: isRotation ? element.Value.Length : 0);
         x.Event = fromLeft ? "lpop" : "rpop";
         if (isRotation) x.Events?.Raise(x[1], ItemType.List);
-        else x.Write(source, remaining, 1);
+        else x.Write(source, remaining, 1, copiedBytes: 0);
         x.Reply.Bulk(element.Value);
     }
 }
@@ -134,7 +139,7 @@ internal static class ListEnds
     {
         remaining = list.Without(count, isLeft);
         var bytes = list.Elements.Bytes - remaining.Elements.Bytes;
-        return count <= 1 || (x.TryAdmitReply(count, bytes) && x.Budget.TryChargeElements(count + (bytes / Limits.ElementWorkBytes)));
+        return x.TryAdmitReply(count, bytes) && (count <= 1 || x.Budget.TryChargeElements(count + (bytes / Limits.ElementWorkBytes)));
     }
 
     /// <summary>Stores a list after a pop, which is one cut however many elements it removes. Below level 3 each is charged.</summary>

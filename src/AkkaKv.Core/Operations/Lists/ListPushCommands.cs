@@ -20,11 +20,14 @@ internal abstract class ListPushOperation(int code, string name, string summary,
 {
     private protected override string EventName => isLeft ? "lpush" : "rpush";
 
+    internal sealed override bool WritesAtEnds => true;
+
     internal sealed override ulong? OrderIn(RequestArguments arguments) => isLeft ? 0 : ulong.MaxValue;
 
     internal sealed override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<ListValue>(x[1], out var target, out var list, out var writer)) return;
+        if (x.Count > 3 && !x.Budget.TryFit(x.InputBytes + (2L * x.Count))) return;
         if (createsList || !list.IsEmpty)
         {
             for (var i = 2; i < x.Count; i++) list = list.Push(x[i], isLeft, writer);

@@ -17,14 +17,19 @@ internal static class DumpFormat
     /// <summary>Replies with the serialized value of an item.</summary>
     public static void Write(ref Execution x, Item item)
     {
-        var writer = new DumpWriter();
+        // The payload is a little shorter than the stored value. The reply refers to it, and so needs only one more copy.
+        var (writer, bytes) = (new DumpWriter(), item.SnapshotBytes + (item.SnapshotBytes / 16));
+        if (!x.Budget.TryFit(bytes) || !x.Budget.TryAdmitReply(bytes)) return;
+        if (!x.Budget.WouldExceed(bytes)) writer.Reserve((int)Math.Min(bytes, Limits.CommandMemoryBytesMax));
         var version = DataTypeTable.Of(item).Dump(ref x, item, writer);
-        if (!x.Budget.IsRefused) x.Reply.Bulk(writer.Complete(version));
+        if (x.Budget.IsRefused) return;
+        writer.Complete(version);
+        x.Reply.Bulk(writer.WrittenMemory);
     }
 
     /// <summary>
     /// Validates a payload sent by a client, and returns the error reply or null. From level 3, a collection is validated only as far as
-    /// an ordinary command may decode it; <see cref="Restore"/> reports errors in the rest.
+    /// <see cref="DumpLimits.Check"/> allows; <see cref="Restore"/> reports errors in the rest.
     /// </summary>
     public static string? Check(ReadOnlySpan<byte> dump, Rules rules)
     {
@@ -33,7 +38,8 @@ internal static class DumpFormat
         if (TypeOf(dump, rules) is CollectionType type)
         {
             var valueBytesMax = rules.LoadsAnyItem ? Limits.UploadedValueBytesMax : Limits.ValueBytesMax;
-            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Restore(rules, valueBytesMax));
+            if (rules.ChargesTemporaryMemory && dump.Length > DumpLimits.CheckedBytesMax) return null;
+            var error = type.Check((DumpType)dump[0], ContentOf(dump), DumpLimits.Check(rules, valueBytesMax));
             return error == LegacyErrors.TooMuchWork && rules.HasLargeCommands ? null : error;
         }
 
@@ -52,11 +58,13 @@ internal static class DumpFormat
             var content = ContentOf(dump);
             if (!DumpedString.TryRead(ref content, out var text, x.Rules) || text.Length > x.ValueBytesMax) return Errors.TooLarge;
             if (x.Rules.LoadsAnyItem && text.IsCompressed && !x.Budget.TryAdmit(elements: 0, text.Length)) return null;
+            if (!x.Budget.TryFit((text.IsCompressed ? 2L : 1) * text.Length)) return null;
             Invariant.Holds(text.TryOpen(out var value));
             x.Write(target, value, expireAt);
             return null;
         }
 
+        if (!x.Budget.TryHold(DumpLimits.Overhead * (long)dump.Length)) return null;
         var limits = DumpLimits.Restore(x);
         var decoded = type.Decode((DumpType)dump[0], ContentOf(dump), limits, x.ExpiryTime);
         x.Budget.ChargeElements(decoded.Work);
@@ -68,6 +76,7 @@ internal static class DumpFormat
         }
 
         if (decoded.Error is not null) return decoded.Error;
+        if (!x.MayGrow(target.Item, decoded.Elements.Bytes + (decoded.Index?.MemoryBytes ?? 0))) return MemoryErrors.HardLimit;
         x.Replace(target, type.Code, decoded.Elements, decoded.Index, isEmpty: decoded.Elements.IsEmpty && !type.MayBeEmpty, expireAt);
         return null;
     }

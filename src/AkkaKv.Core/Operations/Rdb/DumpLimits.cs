@@ -6,20 +6,29 @@ namespace AkkaKv.Core.Operations.Rdb;
 /// <param name="ValueBytesMax">The longest element, field, value or stream entry.</param>
 internal readonly record struct DumpLimits(Rules Rules, long WorkMax, long UnpackedBytesMax, int ValueBytesMax)
 {
+    /// <summary>Each decoded byte is in a buffer that doubles, and then in up to two trees.</summary>
+    public const int Overhead = 4;
+
+    /// <summary>A validation has no budget, so it decodes only this much, which takes about a megabyte.</summary>
+    public const int CheckedBytesMax = 256 * 1024;
+
     /// <summary>The memory that decoding takes for each unit of work, if elements are short.</summary>
     private const int BytesPerWork = 16;
 
     /// <summary>An import decodes in its own process, so no client waits for it.</summary>
     public static DumpLimits Import => new(Rules.Current, long.MaxValue, long.MaxValue, Limits.UploadedValueBytesMax);
 
-    /// <summary>The limits of an ordinary RESTORE, which also bound the validation of a payload before it is logged.</summary>
-    public static DumpLimits Restore(Rules rules, int valueBytesMax) =>
-        new(rules, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
+    /// <summary>The limits for validating a payload before it is logged. Below level 7 they are those of an ordinary RESTORE.</summary>
+    public static DumpLimits Check(Rules rules, int valueBytesMax) => rules.ChargesTemporaryMemory
+        ? new(rules, CheckedBytesMax / Overhead, CheckedBytesMax, valueBytesMax)
+        : new(rules, Limits.RestoredElementsMax, Limits.OrdinaryMemoryBytesMax, valueBytesMax);
 
     /// <summary>The limits of the RESTORE that is being applied.</summary>
-    public static DumpLimits Restore(in Execution x) => !x.Budget.IsLarge
-        ? Restore(x.Rules, x.ValueBytesMax)
-        : new(
-            x.Rules, Math.Min(x.Budget.Scaled(Limits.RestoredElementsMax), x.Budget.MemoryLeft / BytesPerWork), x.Budget.MemoryLeft / 2,
-            x.ValueBytesMax);
+    public static DumpLimits Restore(in Execution x)
+    {
+        var (memoryBytes, heapBytes) = (x.Budget.IsLarge ? x.Budget.MemoryLeft : long.MaxValue, Math.Max(0, x.Budget.HeapLeft));
+        var work = Math.Min(x.Budget.Scaled(Limits.RestoredElementsMax), Math.Min(memoryBytes, heapBytes) / BytesPerWork);
+        var unpackedBytes = Math.Min(x.Budget.IsLarge ? memoryBytes / 2 : Limits.OrdinaryMemoryBytesMax, heapBytes / Overhead);
+        return new(x.Rules, work, unpackedBytes, x.ValueBytesMax);
+    }
 }

@@ -13,6 +13,9 @@ internal sealed class DumpWriter
     /// <summary>The bytes written so far.</summary>
     public ReadOnlySpan<byte> Written => _dump.WrittenSpan;
 
+    /// <inheritdoc cref="Written"/>
+    public ReadOnlyMemory<byte> WrittenMemory => _dump.WrittenMemory;
+
     /// <summary>Writes the RDB type of the value that follows.</summary>
     public void WriteType(DumpType type) => _dump.Write([(byte)type]);
 

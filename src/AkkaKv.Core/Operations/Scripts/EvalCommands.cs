@@ -90,6 +90,8 @@ internal abstract class ScriptOperation : Operation
         // The arguments become Lua strings before the script's own limits apply.
         var bytes = LengthOf(x.Arguments);
         if (!x.Budget.TryAdmit(bytes / ArgumentBytesPerElement, bytes)) return;
+        if (ScriptEngine.HeapForValues(x) < 0) x.Budget.RefuseForMemory();
+        if (x.Budget.IsRefused) return;
         if (x.IsInLog)
         {
             Run(ref x, x.Log.Databases.Scripts);

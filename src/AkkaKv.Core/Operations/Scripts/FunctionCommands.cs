@@ -157,6 +157,8 @@ internal sealed class FunctionDump() : Operation(
         for (var cursor = x.GetScriptTable(Libraries.All).Elements.First; cursor.IsFound && !x.Budget.WouldExceed(dump.Length);
             cursor.MoveNext())
         {
+            // The payload is in a buffer that doubles.
+            if (!x.Budget.TryHold(2L * cursor.Value.Length)) return;
             dump.WriteType(DumpType.Library);
             dump.WriteString(LibraryRecord.Read(cursor.Value).Source);
         }
@@ -198,9 +200,9 @@ internal sealed class FunctionRestore() : Operation(
             isValid = Libraries.TryAdd(ref x, source, replaces: x.Count == 4 && x.Arguments.Is(3, "REPLACE"u8)) is not null;
         }
 
-        var error = isValid ? default : x.Reply.From(scope.ReplyStart).ToArray();
+        var error = isValid || x.Budget.IsRefused ? default : x.Reply.From(scope.ReplyStart).ToArray();
         if (scope.End(ref x, !isValid)) x.Reply.Ok();
-        else if (isValid) x.Budget.RefuseAsTooLarge();
+        else if (isValid || x.Budget.IsRefused) x.Budget.RefuseAsTooLarge();
         else x.Reply.Raw(error);
     }
 

@@ -57,6 +57,12 @@ internal sealed class ScriptCache
     /// <summary>The bytes of source that the cache retains. Compiled code takes about ten times as much.</summary>
     private const int BytesMax = 4 * 1024 * 1024;
 
+    /// <summary>On a small heap, the retained sources are at most a command's memory divided by this number.</summary>
+    private const int HeapDivisor = 64;
+
+    /// <summary>The memory for each byte of a source while it is compiled, and afterwards.</summary>
+    private const int CompilingBytes = 96, CompiledBytes = 16;
+
     /// <summary>The limit for each engine outside the log, of which there are several.</summary>
     private const int ReadOnlyBytesMax = 256 * 1024;
 
@@ -69,18 +75,13 @@ internal sealed class ScriptCache
     /// <summary>The scripts by a fast hash of their source. After a collision, the later script is cached.</summary>
     private readonly Dictionary<ulong, CompiledScript> _scripts = [];
     private long _bytes;
-    private LogIndex _entry;
 
     /// <summary>Returns the compiled script. Returns null after an error reply, or if the command is refused or deferred.</summary>
     public CompiledScript? Open(ref Execution x, scoped ReadOnlySpan<byte> source, bool isLibrary = false)
     {
         if (source.Length > Limits.OrdinaryScriptBytesMax && !TryAdmitLong(ref x, source.Length)) return null;
-        if (!x.IsInLog || x.Index != _entry)
-        {
-            _entry = x.Index;
-            if (_bytes > (x.IsInLog ? BytesMax : ReadOnlyBytesMax)) Clear();
-        }
-
+        if (!x.IsInLog && _bytes > ReadOnlyBytesMax) Clear();
+        if (!x.Budget.TryFit((long)CompilingBytes * source.Length)) return null;
         var hash = XxHash3.HashToUInt64(source);
         if (!_scripts.TryGetValue(hash, out var script) || !script.IsOf(source, isLibrary))
         {
@@ -90,11 +91,22 @@ internal sealed class ScriptCache
             _scripts[hash] = script = new CompiledScript(source, isLibrary);
         }
 
-        if (script.ChargedEntry != x.Index) x.Budget.ChargeBytes((long)source.Length * WorkPerSourceByte);
+        if (script.ChargedEntry != x.Index)
+        {
+            x.Budget.ChargeBytes((long)source.Length * WorkPerSourceByte);
+            if (x.IsInLog && x.Rules.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve((long)CompiledBytes * source.Length);
+        }
+
         script.ChargedEntry = x.Index;
         if (script.Error is null) return script;
         x.Reply.Error(script.Error);
         return null;
+    }
+
+    /// <summary>Empties the cache between two entries if it is too large.</summary>
+    public void Trim(long commandMemoryMax)
+    {
+        if (_bytes > Math.Min(BytesMax, commandMemoryMax / HeapDivisor)) Clear();
     }
 
     /// <summary>

@@ -16,9 +16,12 @@ internal sealed class ScriptCalls
     /// <summary>The memory of one buffered event, without its key.</summary>
     private const int EventBytes = 64;
 
-    private const int RetainedBytesMax = 64 * 1024;
+    private const int RetainedBytesMax = 256 * 1024;
 
-    private readonly ReplyWriter _reply = RecordedReplies.NewSingleReplyWriter();
+    /// <summary>The strings among the arguments of a call must fit into one array with the numbers.</summary>
+    private const int ArgumentBytesMax = int.MaxValue - (1024 * 1024);
+
+    private readonly ReplyWriter _reply = RecordedReplies.NewCallWriter();
     private byte[] _data = new byte[256];
     private ArgumentRange[] _ranges = new ArgumentRange[16];
     private bool _onlyReads;
@@ -31,6 +34,9 @@ internal sealed class ScriptCalls
     public ScriptContext Context { get; } = new();
 
     public ScriptSlots Slots { get; }
+
+    /// <summary>The <see cref="CommandBudget.HeldBytes"/> of the script's own command.</summary>
+    public long HeldBytes { get; set; }
 
     /// <summary>Receives the script's own reply.</summary>
     public ReplyWriter? Output { get; set; }
@@ -61,9 +67,7 @@ internal sealed class ScriptCalls
         _onlyReads = onlyReads;
         _nextKey = -1;
         IsResp3 = false;
-        _reply.Clear();
-        if (_data.Length > RetainedBytesMax) _data = new byte[256];
-        if (_ranges.Length > RetainedBytesMax) _ranges = new ArgumentRange[16];
+        ReleaseBuffers();
     }
 
     /// <summary>Executes one command.</summary>
@@ -73,10 +77,11 @@ internal sealed class ScriptCalls
         isError = true;
         if (Registered is not null) return ScriptReplies.Error(ref call, "ERR a library cannot call commands while it is loaded");
         if (call.Count == 0) return ScriptReplies.Error(ref call, "ERR Please specify at least one argument for this redis lib call");
+        ReleaseBuffers();
         if (!TryTakeArguments(ref call, out var length))
             return ScriptReplies.Error(ref call, "ERR Lua redis lib command arguments must be strings or integers");
 
-        _reply.Clear();
+        _reply.LengthMax = Context.Apply is null ? call.StepsLeft * ScriptEngine.WorkPerStep : long.MaxValue;
         var arguments = new RequestArguments(_data, _ranges.AsSpan(0, call.Count));
         var command = Find(arguments);
         var work = 0L;
@@ -98,22 +103,24 @@ internal sealed class ScriptCalls
 
             if (operation.Is(CommandFlags.ReadOnly)) Context.Observer?.OnRead(operation, arguments);
             Context.WorkLeft = call.StepsLeft * ScriptEngine.WorkPerStep;
+            Context.HeldBytes = HeldBytes + length;
             var x = new Execution(Context, operation, arguments, _reply);
             operation.RunAt(Context.Rules, ref x);
             work = x.Budget.Work;
-            if (x.Budget.IsRefused) Abort(ref call);
+            if (x.Budget.IsRefused || _reply.IsTooLong) Abort(ref call);
         }
 
-        if (Context.Apply?.LargeBudget is { } large)
+        if (Context.Apply is { } log)
         {
-            // Messages and keyspace events are buffered until the entry has been applied.
-            if (command?.Is(CommandFlags.Write | CommandFlags.PubSub) == true)
-                large.Reserve(EventBytes + (command.Is(CommandFlags.PubSub) ? length : arguments[Math.Min(1, call.Count - 1)].Length));
-            if (large.IsOutOfMemory = large.WouldExceedMemory(_reply.Length)) Abort(ref call);
+            // Messages are buffered until the entry has been applied. From level 7 the notifier bounds keyspace events by itself.
+            if (command?.Is(CommandFlags.PubSub) == true) log.Databases.UndoLog.Reserve(EventBytes + length);
+            else if (command?.Is(CommandFlags.Write) == true && !log.Rules.ChargesTemporaryMemory)
+                log.Databases.UndoLog.Reserve(EventBytes + arguments[Math.Min(1, call.Count - 1)].Length);
+            if (log.LargeBudget is { } large && (large.IsOutOfMemory = large.WouldExceedMemory(_reply.Length))) Abort(ref call);
         }
 
         call.Work(StepsPerCall + (work / ScriptEngine.WorkPerStep));
-        var reply = _reply.Written.Span;
+        var reply = _reply.Written.Length == _reply.Length ? _reply.Written.Span : RecordedReplies.Take(_reply).Span;
         isError = reply[0] == '-';
         return ScriptReplies.Read(ref call, ref reply);
     }
@@ -127,6 +134,12 @@ internal sealed class ScriptCalls
         if (Context.Caller is not { } caller) return true;
         call.Work((long)length / 16 * caller.KeyPatternCount);
         return FindDenial(caller, command, arguments) is null;
+    }
+
+    private void ReleaseBuffers()
+    {
+        _reply.Clear();
+        if (_data.Length > RetainedBytesMax) _data = new byte[256];
     }
 
     /// <summary>Ends the script as one that has run out of steps, which it cannot catch.</summary>
@@ -186,19 +199,36 @@ internal sealed class ScriptCalls
     /// <summary>Copies the arguments and formats numbers. Returns false for any other type.</summary>
     private bool TryTakeArguments(ref LuaCall call, out int length)
     {
-        if (_ranges.Length < call.Count) Array.Resize(ref _ranges, Math.Max(call.Count, 2 * _ranges.Length));
         length = 0;
+
+        // One long string can be many of the arguments, so their total is checked before they are copied.
+        var (textBytes, numbers) = (0L, 0);
+        for (var i = 0; i < call.Count; i++)
+        {
+            if (call[i].TryGetString(out var text)) textBytes += text.Length;
+            else if (call[i].Type == LuaType.Number) numbers++;
+            else return false;
+        }
+
+        if (textBytes / 16 > call.StepsLeft) Abort(ref call);
+        if (Context.Apply is { } log && textBytes > Math.Min(ArgumentBytesMax, CommandBudget.HeapLeftIn(log) - HeldBytes))
+        {
+            log.LargeBudget?.IsOutOfMemory = true;
+            Abort(ref call);
+        }
+
+        var bytesMax = checked((int)textBytes + (numbers * RespDouble.CharsMax));
+        if (_data.Length < bytesMax) _data = new byte[Math.Max(bytesMax, Math.Min(2 * _data.Length, RetainedBytesMax))];
+        if (_ranges.Length < call.Count) Array.Resize(ref _ranges, Math.Max(call.Count, 2 * _ranges.Length));
         for (var i = 0; i < call.Count; i++)
         {
             var value = call[i];
             var isText = value.TryGetString(out var text);
             var size = isText ? text!.Length : RespDouble.CharsMax;
-            if (_data.Length - length < size) Array.Resize(ref _data, checked(length + Math.Max(size, _data.Length)));
             if (isText) text!.Span.CopyTo(_data.AsSpan(length));
             else if (value.TryGetNumber(out var number) && !double.IsNaN(number))
                 size = DoubleText.Format(number, Context.Rules, _data.AsSpan(length)).Length;
-            else if (value.Type == LuaType.Number) size = Write("nan"u8, length);
-            else return false;
+            else size = Write("nan"u8, length);
             _ranges[i] = new ArgumentRange(length, size);
             length += size;
         }

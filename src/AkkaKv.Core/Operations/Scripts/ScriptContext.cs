@@ -50,6 +50,9 @@ internal sealed class ScriptContext
     /// <summary>See <see cref="CommandBudget.WorkLeft"/>.</summary>
     public long WorkLeft { get; set; }
 
+    /// <summary>The memory that the script's own command and the arguments of the current call hold.</summary>
+    public long HeldBytes { get; set; }
+
     /// <summary>Prepares the context for the script of a command.</summary>
     public void Begin(in Execution x)
     {

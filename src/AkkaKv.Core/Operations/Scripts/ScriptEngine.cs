@@ -10,6 +10,12 @@ internal sealed class ScriptEngine
     /// <summary>The work of one script step. The budget of an atomic scope is about 40 ms of steps.</summary>
     public const int WorkPerStep = 4;
 
+    /// <summary>The memory of an argument as a string in a table, without its bytes.</summary>
+    private const int ArgumentBytes = 88;
+
+    /// <summary>The values of a script that has allocated less stay until the next script begins.</summary>
+    private const int RetainedBytesMax = 64 * 1024;
+
     private static readonly LuaEnvironment Environment = RedisLibrary.CreateEnvironment();
     private static readonly LuaValue KeysName = "KEYS";
     private static readonly LuaValue ArgumentsName = "ARGV";
@@ -84,6 +90,13 @@ internal sealed class ScriptEngine
         Complete(ref x, scope, _machine.Run(function.Callback, keys, arguments), library, name);
     }
 
+    /// <summary>
+    /// Returns the memory that the heap has for the values of a script. They share it with the script's arguments and with its upload.
+    /// </summary>
+    public static long HeapForValues(in Execution x) => x.IsInLog && x.Rules.ChargesTemporaryMemory
+        ? x.Log.CommandMemoryMax - (x.Budget.Large?.InputBytes ?? 0) - x.InputBytes - ((long)ArgumentBytes * x.Count)
+        : long.MaxValue;
+
     public const string WriteScriptInReadOnlyCommand = "ERR Can not execute a script with write flag using *_ro command.";
 
     /// <summary>Returns the functions that a library registers. On failure, it replies with the error and returns null.</summary>
@@ -94,7 +107,10 @@ internal sealed class ScriptEngine
         Limit(x);
         var outcome = _calls.Register(_machine, library.Lua!, out var functions);
         x.Budget.ChargeBytes(outcome.Steps * WorkPerStep);
+        Release(x, outcome);
         if (outcome.IsReturned && functions.Count > 0) return functions;
+        if (outcome.Status == LuaStatus.OutOfMemory && outcome.Bytes >= HeapForValues(x)) x.Budget.RefuseForMemory();
+        if (!x.Budget.TryFit(ScriptReplies.BytesOfText(outcome))) return null;
         x.Reply.Error(outcome.IsReturned
             ? "ERR No functions registered"
             : $"ERR Error registering functions: {ScriptReplies.TextOf(outcome)}");
@@ -107,10 +123,21 @@ internal sealed class ScriptEngine
         x.Reply.Error(error);
     }
 
+    /// <summary>Releases what a script has allocated, unless that is little.</summary>
+    private void Release(in Execution x, in LuaOutcome outcome)
+    {
+        _calls.Begin(onlyReads: true);
+        if (outcome.Bytes + x.InputBytes + ((long)ArgumentBytes * x.Count) <= RetainedBytesMax) return;
+        _machine.Begin(LuaLimits.None);
+        _calls.Context.Keys.Clear();
+        _calls.Context.Keys.TrimExcess();
+    }
+
     private void Limit(in Execution x)
     {
         var work = Math.Min(x.Budget.WorkLeft, x.Budget.AtomicWorkMax);
-        var bytes = x.Budget.Large is { } large ? large.Limits.MemoryBytes : work;
+        var bytes = Math.Clamp(HeapForValues(x), 0, x.Budget.Large is { } large ? large.Limits.MemoryBytes : work);
+        _calls.HeldBytes = x.Budget.HeldBytes;
         _machine.Limit(new LuaLimits(work / WorkPerStep, bytes) { Prices = ScriptLimit.PricesIn(x) });
     }
 
@@ -121,11 +148,13 @@ internal sealed class ScriptEngine
         var end = outcome;
         if (end.IsReturned)
         {
+            if (x.IsInLog) x.Budget.BeginCommand(x.Operation!); // The script's writes have left less for its reply.
             _calls.Output = x.Reply;
             end = _machine.Run(WriteResult, outcome.Value);
         }
 
         x.Budget.ChargeBytes(end.Steps * WorkPerStep);
+        Release(x, end);
         if (end.Status == LuaStatus.Stopped)
         {
             scope.End(ref x, rollsBack: true);
@@ -133,18 +162,13 @@ internal sealed class ScriptEngine
             return;
         }
 
-        if (end.Status == LuaStatus.Failed)
+        if (end.Status == LuaStatus.Failed && x.Budget.TryFit(ScriptReplies.BytesOfText(end)))
         {
             x.Reply.Truncate(scope.ReplyStart);
             x.Reply.Error($"{ScriptReplies.TextOf(end)} script: {function ?? script.Id.ToString()}, on @{script.Name}:{end.Line}.");
         }
 
-        if (x.Budget.Large is { } large)
-        {
-            large.IsOutOfMemory |= end.Status == LuaStatus.OutOfMemory;
-            _machine.Begin(LuaLimits.None); // Releases what the script allocated.
-            _calls.Begin(onlyReads: true);
-        }
+        if (x.Budget.Large is { } large) large.IsOutOfMemory |= end.Status == LuaStatus.OutOfMemory;
 
         if (scope.End(ref x, rollsBack: end.Status is LuaStatus.OutOfSteps or LuaStatus.OutOfMemory)) return;
         x.Budget.RefuseAsTooLarge(LegacyErrors.ScriptTooLarge);

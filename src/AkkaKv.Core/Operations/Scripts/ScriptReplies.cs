@@ -11,6 +11,11 @@ internal static class ScriptReplies
     /// <summary>The deepest nesting of arrays; deeper ones become errors. It is part of the replicated state machine.</summary>
     private const int DepthMax = 30;
 
+    /// <summary>The memory for each byte of a text that is decoded, and encoded again for the reply.</summary>
+    private const int DecodedBytes = 8;
+
+    private const int ShortTextBytesMax = 1024;
+
     private static readonly LuaValue OkField = "ok";
     private static readonly LuaValue ErrorField = "err";
     private static readonly LuaValue DoubleField = "double";
@@ -79,7 +84,7 @@ internal static class ScriptReplies
     /// <param name="isResp3">True if the script selected RESP3, which has booleans.</param>
     public static void Write(ref LuaCall call, LuaValue value, ReplyWriter reply, bool isResp3, int depth = 0)
     {
-        call.Work(2);
+        call.Work(reply.IsTooLong ? call.StepsLeft + 1 : 2);
         if (value.TryGetString(out var text)) reply.Bulk(Charged(ref call, text));
         else if (value.TryGetNumber(out var number)) reply.Integer(ToInteger(number));
         else if (value.TryGetTable(out var table)) Write(ref call, table, reply, isResp3, depth);
@@ -87,6 +92,12 @@ internal static class ScriptReplies
         else if (value.Type == LuaType.Boolean && value.IsTrue) reply.Integer(1);
         else reply.Null();
     }
+
+    /// <summary>Returns the memory that replying with <see cref="TextOf"/> takes.</summary>
+    public static long BytesOfText(in LuaOutcome outcome) =>
+        (outcome.Value.TryGetTable(out var table) ? table[ErrorField] : outcome.Value).TryGetString(out var text)
+            ? (long)DecodedBytes * text.Length
+            : 0;
 
     /// <summary>Returns the text of an uncaught error.</summary>
     public static string TextOf(in LuaOutcome outcome)
@@ -100,7 +111,7 @@ internal static class ScriptReplies
         call.Work(8);
         if (table[ErrorField].TryGetString(out var error))
         {
-            reply.Error(Encoding.UTF8.GetString(Charged(ref call, error)));
+            reply.Error(Decode(ref call, error, reply));
         }
         else if (table[OkField].TryGetString(out var ok))
         {
@@ -116,7 +127,7 @@ internal static class ScriptReplies
         }
         else if (table[VerbatimField].TryGetTable(out var verbatim) && verbatim[StringField].TryGetString(out var text))
         {
-            reply.Verbatim(Encoding.UTF8.GetString(Charged(ref call, text)));
+            reply.Verbatim(Decode(ref call, text, reply));
         }
         else if (depth == DepthMax)
         {
@@ -162,6 +173,14 @@ internal static class ScriptReplies
         var count = 0;
         for (var key = LuaValue.Nil; table.TryNext(key, out key, out _); count++) call.Work(2);
         return count;
+    }
+
+    private static string Decode(ref LuaCall call, LuaString text, ReplyWriter reply)
+    {
+        // A reply that is too long ends the script. The limit on its length allows for two copies.
+        if (text.Length > ShortTextBytesMax && reply.Length + (DecodedBytes / 2L * text.Length) > reply.LengthMax) reply.LengthMax = -1;
+        if (reply.IsTooLong) call.Work(call.StepsLeft + 1);
+        return Encoding.UTF8.GetString(Charged(ref call, text));
     }
 
     private static ReadOnlySpan<byte> Charged(ref LuaCall call, LuaString text)

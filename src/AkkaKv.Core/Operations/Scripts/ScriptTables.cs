@@ -38,8 +38,11 @@ internal static class ScriptTables
     {
         var keyspace = databases.Open(Databases.ScriptDatabase);
         var target = keyspace.LookupForWrite(name, now);
-        if (!content.IsEmpty) keyspace.Write(target, ItemType.Hash, content.Elements, null, index, Item.NoExpiry, isChange: false);
-        else if (target.Item is not null) keyspace.Remove(target.Item);
+        var lineage = new Lineage(target.Item, Limits.ElementWriteBytes);
+        if (!content.IsEmpty)
+            keyspace.Write(target, ItemType.Hash, content.Elements, null, index, Item.NoExpiry, isChange: false, lineage);
+        else if (target.Item is not null)
+            keyspace.Remove(target.Item);
     }
 
     /// <summary>Finds the source of a script.</summary>

@@ -31,7 +31,7 @@ internal abstract class DefinitionCommand(int code, string line, string summary,
         if (x.IsInScript && x.Log.Shard is not null)
             return "ERR a change of indexes applies to all shards, and so is not allowed in a script";
         var error = x.FindDefinitionRefusal() ?? Change(ref x, budget);
-        if (error is null && !budget.IsExhausted) x.RaiseDefinitionVersion();
+        if (error is null && !budget.IsExhausted && !x.Budget.IsRefused) x.RaiseDefinitionVersion();
         return error;
     }
 
@@ -135,7 +135,7 @@ internal sealed class FtDropIndex() : DefinitionCommand(
         if (deletes && Authorize(x, definition, budget, KeyRights.Write) is { } error) return error;
         if (deletes && x.Log.Shard is { ServesAll: false }) return ShardsError;
         if (deletes) DeleteDocuments(ref x, name, definition, budget);
-        if (budget.IsExhausted) return null;
+        if (budget.IsExhausted || x.Budget.IsRefused) return null;
 
         var table = x.GetIndexes().Remove(name);
         for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
@@ -153,29 +153,41 @@ internal sealed class FtDropIndex() : DefinitionCommand(
     private static void DeleteDocuments(ref Execution x, byte[] name, IndexDefinition definition, WorkBudget budget)
     {
         using var index = x.Log.IsStaged ? null : OpenInLog(ref x, name, budget);
-        var keys = index?.Content is { } content
-            ? KeysOf(content, budget)
-            : StagedIndexes.FindDocuments(x.Log.Databases.First.Table, definition, budget);
-        if (!budget.Visit(RemovalCost * (long)keys.Count)) return;
+        var table = x.Log.Databases.First.Table;
+        var countMax = index?.Content?.Documents.Count ?? StagedIndexes.CountCandidates(table, definition, budget);
+        if (budget.IsExhausted || !x.Budget.TryHold(sizeof(long) * countMax)) return;
+
+        // Only the addresses are kept, so that a store that is full of small documents can be emptied.
+        var (documents, isLegacy) = (new List<BlockAddress>((int)countMax), !x.Rules.ChargesTemporaryMemory);
+        foreach (var item in index?.Content is { } content ? Find(table, content, budget) : StagedIndexes.Find(table, definition, budget))
+        {
+            documents.Add(item.Location.Address);
+            if (isLegacy) budget.Allocate(HeapSize.OfBytes(item.Key.Length));
+        }
+
+        if (!budget.Visit(RemovalCost * (long)documents.Count)) return;
+        if (x.Log.Databases.UndoLog.IsRecording && !x.Budget.TryFit(UndoLog.ChangeBytes * (long)documents.Count)) return;
 
         // The index need not follow its own end.
         if (index?.Listed is { } listed) x.Log.Databases.Indexes.Discard(listed.Index);
 
         // The order in which the keys were found differs between servers.
-        keys.Sort(KeyComparer.Order);
+        var (one, other) = (new RecordItem(), new RecordItem());
+        documents.Sort((left, right) => table.Heap.Read(left, 0, one)!.Key.SequenceCompareTo(table.Heap.Read(right, 0, other)!.Key));
         x.SelectDatabase(0);
-        foreach (var key in keys) x.Remove(x.Peek(key));
+        foreach (var address in documents)
+        {
+            x.Remove(x.Peek(table.Heap.Read(address, 0, one)!.Key));
+            x.Log.Databases.Reclaimer.Reclaim();
+        }
     }
 
-    private static List<byte[]> KeysOf(IndexContent content, WorkBudget budget)
+    private static IEnumerable<Item> Find(KeyTable table, IndexContent content, WorkBudget budget)
     {
-        var keys = new List<byte[]>();
         for (var cursor = content.Documents.First; cursor.IsFound && budget.Visit(IndexReader.StepCost); cursor.MoveNext())
         {
-            keys.Add(new DocumentRecord(cursor.Value).Key.ToArray());
-            budget.Allocate(HeapSize.OfBytes(keys[^1].Length));
+            var key = new DocumentRecord(cursor.Value).Key;
+            yield return table.Find(key, table.Hash(key), ItemAccess.View)!;
         }
-
-        return keys;
     }
 }

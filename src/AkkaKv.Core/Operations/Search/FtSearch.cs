@@ -21,7 +21,8 @@ internal sealed class FtSearch() : IndexQuery(
 
         var ids = query.Find(reader, options.Filters);
         var rows = results.RowsOf(ids, new RowRange(options.Offset, options.Count));
-        if (!reader.Budget.IsExhausted) new SearchReply(options).Write(x.Reply, ids.Count, rows);
+        if (!reader.Budget.IsExhausted && x.Budget.TryHold(reader.Budget.HeapBytes))
+            new SearchReply(options).Write(x.Reply, ids.Count, rows);
         return null;
     }
 

@@ -37,6 +37,7 @@ internal sealed class SearchReply(SearchOptions options)
         ResultEnvelope.BeginResp2(reply, total, perRow * rows.Count);
         foreach (var row in rows)
         {
+            if (reply.IsTooLong) return;
             reply.Bulk(row.Key.Span);
             if (options.WithScores) reply.Double(row.Score);
             if (options.WithPayloads) WriteValue(reply, row.Payload);
@@ -49,7 +50,7 @@ internal sealed class SearchReply(SearchOptions options)
     private void WriteResp3(ReplyWriter reply, long total, List<SearchRow> rows)
     {
         ResultEnvelope.BeginResp3(reply, rows.Count);
-        foreach (var row in rows) WriteResp3(reply, row);
+        for (var i = 0; i < rows.Count && !reply.IsTooLong; i++) WriteResp3(reply, rows[i]);
         ResultEnvelope.EndResp3(reply, total);
     }
 

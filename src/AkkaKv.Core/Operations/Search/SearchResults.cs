@@ -11,6 +11,9 @@ internal sealed class SearchResults
     private const int RowBytes = 128;
     private const int ColumnCost = 16;
 
+    /// <summary>The memory of a <see cref="NamedValue"/> in a list that doubles, and of its value's array.</summary>
+    private const int ColumnBytes = 112;
+
     private readonly IndexReader _reader;
     private readonly SearchOptions _options;
     private readonly QueryNode _filter;
@@ -68,6 +71,10 @@ internal sealed class SearchResults
         return rows;
     }
 
+    /// <summary>A small hash is a copy of its record, all of which a slice of it would keep.</summary>
+    private static ReadOnlyMemory<byte>? Detach(CollectionItem? document, ReadOnlyMemory<byte>? value) =>
+        document is { Type: ItemType.Hash, Header.Fits: true } && value is { } slice ? slice.ToArray().AsMemory() : value;
+
     private static VectorDistances? DistancesNamed(Query query, byte[] name) =>
         query.Distances.FirstOrDefault(one => name.AsSpan().SequenceEqual(one.Name));
 
@@ -93,7 +100,8 @@ internal sealed class SearchResults
                 ? value is not null
                 : DocumentParts.TryGet(document ??= _reader.Load(hit.Key), path, listsMatches, budget, out value);
             if (path is not null && (path.Json is null || !listsMatches)) value = Highlight(path.Text, value);
-            if (exists && budget.Allocate(name.Length)) fields.Add(new NamedValue(name, value));
+            if (exists && budget.Allocate(name.Length) && budget.Hold(ColumnBytes))
+                fields.Add(new NamedValue(name, Detach(document, value)));
         }
 
         var payloadField = _reader.Definition.PayloadField;
@@ -108,12 +116,12 @@ internal sealed class SearchResults
 
         ReadOnlyMemory<byte>? payload = null;
         if (_options.WithPayloads && payloadField is not null)
-            DocumentParts.TryGet(document ?? _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
+            DocumentParts.TryGet(document ??= _reader.Load(hit.Key), payloadField, listsMatches: false, budget, out payload);
         budget.Allocate(hit.Key.Length);
         return new SearchRow(hit.Key.ToArray(), new DocumentRecord(hit.Record.Span).Version, hit.Value, fields)
         {
             Score = score,
-            Payload = payload,
+            Payload = Detach(document, payload),
             SortKey = _options.WithSortKeys ? SortKeyOf(hit) : null,
             Distance = nearest?.Of(_reader, hit.Id) ?? 0,
         };

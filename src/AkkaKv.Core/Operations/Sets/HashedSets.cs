@@ -22,6 +22,6 @@ internal struct HashedSets
         if (!x.Rules.OrdersSmallCollections || !set.Members.IsSequenced) return true;
         hashed = new SetValue(set.Members.ToHashed());
         _bytes += set.Elements.Bytes;
-        return x.Budget.TryChargeElements(WorkOfSet + (WorkOfMember * set.Count)) && x.Budget.TryAdmit(elements: 0, _bytes);
+        return x.Budget.TryChargeElements(WorkOfSet + (WorkOfMember * set.Count)) && x.Budget.TryAdmitMore(_bytes, set.Elements.Bytes);
     }
 }

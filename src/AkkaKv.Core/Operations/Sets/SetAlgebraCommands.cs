@@ -75,6 +75,9 @@ internal sealed class SInterCard() : Operation(
 
 file static class SetCombiner
 {
+    /// <summary>The memory for each input set, most of which is its cursor.</summary>
+    private const int BytesOfSet = 256;
+
     /// <summary>
     /// Combines the sets named by the arguments from <paramref name="start"/> up to <paramref name="end"/>. Returns false after an error
     /// reply or a refusal.
@@ -84,6 +87,7 @@ file static class SetCombiner
         bool isStored = false)
     {
         result = default;
+        if (!x.Budget.TryHold(BytesOfSet * (long)(end - start))) return false;
         var (sets, inputs) = (new SetValue[end - start], default(CopiedItems));
         for (var i = start; i < end; i++)
         {
@@ -110,10 +114,15 @@ file static class SetCombiner
             if (!conversions.TryConvert(ref x, sets[i], out hashed[i])) return false;
         }
 
+        // The last merge of a union of several sets holds the two halves beside its result.
+        var copies = operation == SetOperator.Union && sets.Length > 2 ? 2 : 1;
+        var bytesMax = Math.Min(x.Budget.MemoryLeft, x.Budget.HeapLeft / copies);
         result = operation == SetOperator.Union
-            ? SetAlgebra.Union(hashed, x.Budget.MemoryLeft)
-            : SetAlgebra.Choose(hashed[0], hashed.AsSpan(1), areInOthers, x.Budget.MemoryLeft, limit);
-        if (!x.Budget.TryAdmit(elements: 0, result.Elements.Bytes)) return false;
+            ? SetAlgebra.Union(hashed, bytesMax)
+            : SetAlgebra.Choose(hashed[0], hashed.AsSpan(1), areInOthers, bytesMax, limit);
+        if (result.Elements.Bytes > bytesMax) x.Budget.RefuseForMemory();
+        if (x.Budget.IsRefused) return false;
+        if (!isStored && !x.Budget.TryHold(result.Elements.Bytes)) return false;
         return !isStored || x.TryOrder(ref result, operation == SetOperator.Union ? sets : sets.AsSpan(0, 1));
     }
 

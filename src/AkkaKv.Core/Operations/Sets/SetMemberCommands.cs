@@ -10,6 +10,7 @@ internal sealed class SAdd() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryAdmitEdit(target, x.Count - 2)) return;
         var before = set.Count;
         set = set.Add(x.Arguments.From(2), x.Rules.OrdersSmallCollections, writer);
         x.Write(target, set, set.Count - before);
@@ -24,6 +25,7 @@ internal sealed class SRem() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryAdmitEdit(target, x.Count - 2)) return;
         var before = set.Count;
         set = set.Remove(x.Arguments.From(2), writer);
         x.Write(target, set, before - set.Count);
@@ -77,7 +79,7 @@ internal sealed class SMIsMember() : Operation(
     {
         if (!x.TryFind<SetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count; i++) x.Reply.Integer(set.Has(x[i]) ? 1 : 0);
+        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++) x.Reply.Integer(set.Has(x[i]) ? 1 : 0);
     }
 }
 

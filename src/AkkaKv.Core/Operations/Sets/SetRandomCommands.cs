@@ -42,6 +42,7 @@ internal sealed class SPop() : Operation(
         if (!x.TryAdmitReply(count, set.Elements)) return;
         if (x.Count == 3 && count == size)
         {
+            if (!x.Budget.TryAdmitReply(set.Elements.Bytes)) return;
             x.WriteMembers(set);
             x.Write(target, default(SetValue), Math.Min(1, size));
             return;
@@ -52,15 +53,18 @@ internal sealed class SPop() : Operation(
         else if (x.Count == 3) x.Reply.Set((int)count);
         if (count == 0) return;
 
+        var copiedBytes = CollectionAccess.PagesOf(target.Item, count);
+        if (!x.Budget.TryHold(DeterministicRandom.BytesOfDistinct(count, size)) || !x.Budget.TryFit(copiedBytes)) return;
         var chosen = new DeterministicRandom(x.RandomSeed).NextDistinct(count, size);
         var (member, position) = (set.Elements.At(chosen[0]), chosen[0]);
         foreach (var number in chosen)
         {
             if (number - position > ElementReplies.WorkOfLookup) (member, position) = (set.Elements.At(number), number);
             for (; position < number; position++) member.MoveNext();
+            if (!x.Budget.TryAdmitReply(member.Key.Length)) return;
             x.Reply.Bulk(NameTree.At(member));
         }
 
-        x.Write(target, new SetValue(set.Elements.Without(chosen)), 1);
+        x.Write(target, new SetValue(set.Elements.Without(chosen)), 1, copiedBytes);
     }
 }

@@ -32,7 +32,7 @@ internal abstract class BlockingSortedSetPopOperation(int code, string name, str
             var range = new RankRange(0, set.Count).Limit(0, 1, isMax);
             var cursor = set.ScoreIndex.Order.At(range.Start);
             x.Event = isMax ? "zpopmax" : "zpopmin";
-            if (!x.TryRemove(target, set, range)) return;
+            if (!x.TryRemove(target, set, range, isReplied: true)) return;
             x.Reply.Array(3);
             x.Reply.Bulk(x[i]);
             x.Reply.Bulk(ScoreIndex.NameAt(cursor));

@@ -58,7 +58,7 @@ internal abstract class SortedSetAlgebraStoreOperation(int code, string name, st
 
     internal sealed override void Run(ref Execution x)
     {
-        if (!x.TryCombine(Read(x.Arguments), combination, out var members)) return;
+        if (!x.TryCombine(Read(x.Arguments), combination, out var members, isStored: true)) return;
         x.Replace(x.LookupForWrite(x[1]), new SortedSetValue(ScoreIndex.Of(members)));
         x.Reply.Integer(members.Count);
     }
@@ -93,11 +93,16 @@ file static class SortedSetCombiner
     /// <summary>The fixed cost of each input set, in elements.</summary>
     private const int WorkOfSet = 64;
 
+    /// <summary>The memory for each input set, most of which is its cursor.</summary>
+    private const int BytesOfSet = 384;
+
     /// <summary>Combines the sets of a validated request. Returns false after an error reply or a refusal.</summary>
-    public static bool TryCombine(this ref Execution x, in SortedSetAlgebraOptions options, SortedSetOperator combination, out Tree result)
+    public static bool TryCombine(
+        this ref Execution x, in SortedSetAlgebraOptions options, SortedSetOperator combination, out Tree result, bool isStored = false)
     {
         result = default;
         if (!x.Budget.TryChargeElements(WorkOfSet * (long)options.Count)) return false;
+        if (!x.Budget.TryHold(BytesOfSet * (long)options.Count)) return false;
         var (sets, inputs, conversions) = (new WeightedSet[options.Count], default(CopiedItems), default(HashedSets));
         for (var i = 0; i < sets.Length; i++)
         {
@@ -120,7 +125,7 @@ file static class SortedSetCombiner
         if (combination != SortedSetOperator.Difference) sets = [.. sets.OrderBy(static set => set.Elements.Count)];
         var (first, others) = (new SetValue(sets[0].Elements), sets.Skip(1).Select(static set => new SetValue(set.Elements)).ToArray());
         if (!x.Budget.TryChargeElements(WorkOf(sets, first, others, combination))) return false;
-        var bytesMax = x.Budget.MemoryLeft;
+        var bytesMax = Math.Min(x.Budget.MemoryLeft, x.Budget.HeapLeft / (combination == SortedSetOperator.Count ? 1 : ScoreIndex.Trees));
         result = combination switch
         {
             SortedSetOperator.Union => ScoreAlgebra.Union(sets, options.Aggregate, bytesMax),
@@ -131,7 +136,7 @@ file static class SortedSetCombiner
 
         // The score index is as large as the members again.
         var indexBytes = combination == SortedSetOperator.Count ? 0 : result.Bytes + (SortBytesPerMember * result.Count);
-        return x.Budget.TryAdmit(elements: 0, result.Bytes + indexBytes);
+        return x.Budget.TryAdmit(elements: 0, result.Bytes + indexBytes) && (isStored || x.Budget.TryHold(result.Bytes + indexBytes));
     }
 
     private static Tree Difference(SetValue first, SetValue[] others, long bytesMax)

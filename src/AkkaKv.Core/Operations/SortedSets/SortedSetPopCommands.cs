@@ -86,16 +86,30 @@ internal static class RankRangeRemoval
     /// <summary>The cost of replying with a member and its score, in elements.</summary>
     private const int WorkOfReply = 8;
 
+    /// <summary>The most that a reply adds to a member and its stored score.</summary>
+    private const int FramingBytes = 32;
+
     /// <summary>Removes a rank range whose members the command returns, see <see cref="TryRemove"/>.</summary>
     public static bool TryPop(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range) =>
         x.Budget.TryAdmit(WorkOfReply * range.Count, memoryBytes: 0) && x.TryAdmitReply(range.Count, set.Elements)
-        && x.TryRemove(target, set, range);
+        && x.TryRemove(target, set, range, isReplied: true);
 
     /// <summary>Removes a rank range from a sorted set. Returns false if that exceeds the command's budget.</summary>
-    public static bool TryRemove(this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range)
+    public static bool TryRemove(
+        this ref Execution x, scoped in WriteTarget target, SortedSetValue set, RankRange range, bool isReplied = false)
     {
         if (!x.Budget.TryChargeElements(range.SplitCost(set.Count))) return false;
-        if (range.Count > 0) x.Write(target, set.Without(range), 1);
+        if (range.Count == 0) return true;
+        var bytes = isReplied || range.Count < set.Count ? set.BytesIn(range) : 0;
+        if (isReplied && !x.Budget.TryAdmitReply(bytes + (FramingBytes * range.Count))) return false;
+
+        // The members lie together in the order of scores, but anywhere among the names. A large range rebuilds both trees.
+        var copiedBytes = range.Count == set.Count ? 0
+            : range.IsLargePartOf(set.Count) ? UndoLog.BytesOf(target.Item!) - (ScoreIndex.Trees * bytes)
+            : Math.Min(HeapSize.OfTree(set.Elements.Bytes), range.Count * Limits.ElementWriteBytes);
+        var batchBytes = range.IsLargePartOf(set.Count) ? 0 : ScoreIndexEdit.BytesOf(range.Count, bytes);
+        if (!x.Budget.TryFit(copiedBytes + batchBytes)) return false;
+        x.Write(target, set.Without(range), 1, copiedBytes);
         return true;
     }
 }

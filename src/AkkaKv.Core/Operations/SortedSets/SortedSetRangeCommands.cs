@@ -61,6 +61,9 @@ internal sealed class ZRangeStore() : Operation(
         if (!x.TryFind<SortedSetValue>(x[2], out var set)) return;
         var range = Read(x.Arguments).Find(set, x.Arguments, x.Rules);
         if (!x.Budget.TryChargeElements(range.SplitCost(set.Count))) return;
+        var bytes = range.Count == set.Count ? set.Elements.Bytes : set.BytesIn(range);
+        var batchBytes = range.IsLargePartOf(set.Count) ? 0 : ScoreIndexEdit.BytesOf(range.Count, bytes);
+        if (!x.Budget.TryFit((ScoreIndex.Trees * bytes) + batchBytes)) return;
         x.Replace(x.LookupForWrite(x[1]), set.Slice(range));
         x.Reply.Integer(range.Count);
     }

@@ -35,6 +35,7 @@ internal sealed class ZAdd() : Operation(
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
         var options = ZAddOptions.Read(x.Arguments);
+        if (!x.TryAdmitEdit(target, (x.Count - options.End) / 2, ScoreIndex.Trees)) return;
         var score = 0.0;
         var isPut = false;
         using var batch = new ScoreBatch(set, x.Arguments.From(options.End + 1), 2, writer);
@@ -66,6 +67,7 @@ internal sealed class ZIncrBy() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryAdmitEdit(target, elements: 1, ScoreIndex.Trees)) return;
         var score = FloatText.Read(x[2]);
         var member = set.ScoreIndex.FindMember(x[3]);
         if (!ZAddOptions.Increment.TryDecide(ref x, member, ref score, out _, out var isChange)) return;
@@ -82,6 +84,7 @@ internal sealed class ZRem() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<SortedSetValue>(x[1], out var target, out var set, out var writer)) return;
+        if (!x.TryAdmitEdit(target, x.Count - 2, ScoreIndex.Trees)) return;
         var before = set.Count;
         var remaining = x.Count == 3 ? set.Remove(x[2], writer) : new SortedSetValue(set.ScoreIndex.Remove(x.Arguments.From(2), 1));
         x.Write(target, remaining, before - remaining.Count);

@@ -38,6 +38,12 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
 
     public bool IsChanged => _words is not null || _elements is not null || !_replacement.IsEmpty;
 
+    /// <summary>The header that the command writes; null if it keeps the stored one.</summary>
+    public byte[]? NewHeader => _elements?.GetValueOrDefault(SparseValue.HeaderKey);
+
+    /// <summary>After <see cref="TrySettle"/>, the memory that <see cref="Apply"/> copies if the stored value is shared.</summary>
+    public long CopiedBytes => _memory;
+
     /// <summary>True if the command is over its budget. Loops must then end; their results and the reply are discarded.</summary>
     public bool IsExhausted => _work > workMax || _memory > memoryMax;
 

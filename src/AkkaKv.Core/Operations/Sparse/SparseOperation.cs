@@ -37,19 +37,26 @@ internal abstract class SparseOperation(int code, string group, string line, str
         }
 
         var target = x.LookupForWrite(x[1]);
+        var replyStart = x.Reply.Length;
         if (RunOn(ref x, target.Item) is not { IsChanged: true } draft) return;
+        if (draft.NewHeader is { } header && !x.MayGrow(target.Item, Type.MemoryOf(header)))
+        {
+            x.Reply.Truncate(replyStart);
+            x.Reply.Error(MemoryErrors.HardLimit);
+            return;
+        }
 
         // A small value is a copy of its record, which a rollback restores.
         var undoLog = x.Log.Databases.UndoLog;
         var isJournaled = undoLog.IsRecording && target.Item is CollectionItem { Header: not { Fits: true } };
         var writer = new SparseWriter(draft.Stored, x.Keyspace.WriterFor(target, isJournaled), isJournaled);
         var elements = draft.Apply(writer);
-        x.WriteCharged(target, Type.Code, elements, Type.IndexOf(elements));
+        x.WriteCharged(target, Type.Code, elements, Type.IndexOf(elements), draft.CopiedBytes);
         if (!isJournaled) return;
 
         // A rollback runs backwards, so it restores the bytes before it lets readers see the old item again.
         undoLog.Record(writer.RollBack);
-        x.Budget.Large?.Reserve(writer.JournalBytes);
+        undoLog.Reserve(writer.JournalBytes + (x.Rules.ChargesTemporaryMemory ? SparseWriter.OwnBytes : 0));
     }
 
     /// <summary>Writes a name and a number of an INFO command's map.</summary>

@@ -102,7 +102,9 @@ internal sealed class XGroupDelConsumer() : Operation(
         var exists = group.TryFindConsumer(x[4], out var consumer);
         var pending = exists ? group.CountOf(consumer.Number) : 0;
         if (exists && !x.Budget.TryChargeElements(group.WorkOfRemoval(consumer.Number))) return;
-        if (exists) x.Write(target, stream.WithGroups(group.RemoveConsumer(consumer.Number).All), 2);
+        var copiedBytes = stream.GroupPagesOf(pending);
+        if (!x.Budget.TryFit(copiedBytes + PendingEdit.BytesOf(pending))) return;
+        if (exists) x.Write(target, stream.WithGroups(group.RemoveConsumer(consumer.Number).All), 2, copiedBytes);
         x.Reply.Integer(pending);
     }
 }
@@ -188,9 +190,10 @@ internal static class GroupLookup
     /// <param name="elements">The number of elements written or removed.</param>
     /// <param name="hasNewConsumer">Whether a consumer was created, the only such change for which Redis sends a notification.</param>
     public static void WriteGroup(
-        this ref Execution x, scoped in WriteTarget target, StreamValue stream, in StreamGroup group, long elements, bool hasNewConsumer)
+        this ref Execution x, scoped in WriteTarget target, StreamValue stream, in StreamGroup group, long elements, bool hasNewConsumer,
+        long copiedBytes)
     {
-        x.Write(target, stream.WithGroups(group.Saved), elements);
+        x.Write(target, stream.WithGroups(group.Saved), elements, copiedBytes);
         if (!hasNewConsumer) return;
         x.Event = "xgroup-createconsumer";
         x.Events?.Raise(target.Key, ItemType.Stream);

@@ -30,13 +30,19 @@ internal struct DeliveryBudget
     private long _entries;
     private long _bytes;
 
+    /// <summary>What the heap has left for the entries. Unlike <see cref="_bytes"/>, it cannot be overdrawn.</summary>
+    private long _heapBytes;
+    private long _copiedBytes;
+    private bool _hasTaken;
+
     /// <summary>Half of the command's memory is for the entries' bookkeeping, and a quarter for their fields.</summary>
     /// <param name="isBatched">False if the command changes pending entries one at a time, without <see cref="EditOf"/>.</param>
     public DeliveryBudget(in Execution x, bool isBatched = true)
     {
         var memory = x.Budget.MemoryLeft / 2;
+        _heapBytes = x.Budget.HeapLeft / 4 * 3;
         _entries = Math.Clamp(memory / BytesPerEntry, 1, x.Budget.Scaled(Limits.DeliveriesMax));
-        _scansMax = Math.Clamp(memory / BytesPerScan, 1, x.Budget.Scaled(ScansMax));
+        _scansMax = Math.Clamp(Math.Min(memory, _heapBytes / 4) / BytesPerScan, 1, x.Budget.Scaled(ScansMax));
         _bytes = x.Rules.HasLargeCommands ? Math.Max(1, memory / 2) : Limits.EntryWorkBytesMax;
         _mayStopEarly = !x.Rules.HasLargeCommands || x.Budget.IsLarge;
         _isBulk = isBatched && x.Budget.IsLarge && x.Rules.HasConfigurableLimits;
@@ -51,8 +57,22 @@ internal struct DeliveryBudget
     /// <summary>True if the budget has refused an entry or a scan.</summary>
     public bool IsExhausted { get; private set; }
 
-    /// <summary>True if the command must be refused, so that it runs again as a large one.</summary>
-    public readonly bool NeedsLargeCommand => IsExhausted && !_mayStopEarly;
+    /// <summary>Refuses a command that must run again as a large one, or has no memory for one entry. Returns true if it did.</summary>
+    public readonly bool Refuses(ref CommandBudget command)
+    {
+        if (IsExhausted && !_mayStopEarly) command.RefuseAsTooLarge();
+        else if (_heapBytes < 0 && !_hasTaken) command.RefuseForMemory();
+        else return false;
+        return true;
+    }
+
+    /// <summary>Returns the pages of pending entries that have been copied since the last call.</summary>
+    public long TakeCopiedBytes()
+    {
+        var bytes = _copiedBytes;
+        _copiedBytes = 0;
+        return bytes + Limits.ElementWriteBytes;
+    }
 
     /// <summary>Creates an edit for this many entries, or for as many as the budget still allows.</summary>
     public readonly PendingEdit EditOf(in StreamGroup group, long entriesMax) => new(group, Math.Min(entriesMax, _entries));
@@ -66,18 +86,25 @@ internal struct DeliveryBudget
     {
         if (Scans == _scansMax) return Exhaust();
         Scans++;
+        _copiedBytes += BytesPerScan;
+        _heapBytes -= BytesPerScan;
         return true;
     }
 
     /// <summary>
     /// Charges for delivering one entry, which may overdraw the byte limit. Returns false if the budget is already exhausted.
     /// </summary>
-    public bool TryTake(in TreeCursor cursor)
+    /// <param name="pagesBytes">For an entry that was not found by a scan, the <see cref="StreamValue.GroupPagesOf"/> so far.</param>
+    public bool TryTake(in TreeCursor cursor, long pagesBytes = 0)
     {
         if (_entries <= 0 || _bytes <= 0) return Exhaust();
-        _entries--;
         var fields = cursor.IsFound ? cursor.Value : default;
-        _bytes -= _isBulk ? BytesPerBulkEntry + (2 * EntryFields.ReplyBytesMax(fields)) : fields.Length;
+        var bulkBytes = BytesPerBulkEntry + (CommandBudget.ReplyCopies * EntryFields.ReplyBytesMax(fields));
+        _heapBytes -= bulkBytes + Math.Max(0, pagesBytes - _copiedBytes);
+        if (_heapBytes < 0) return Exhaust();
+        (_copiedBytes, _hasTaken) = (Math.Max(_copiedBytes, pagesBytes), true);
+        _entries--;
+        _bytes -= _isBulk ? bulkBytes : fields.Length;
         return true;
     }
 

@@ -19,7 +19,8 @@ internal sealed class XAck() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
-        var acknowledged = 0L;
+        var (acknowledged, copiedBytes) = (0L, stream.GroupPagesOf(2L * (x.Count - 3)));
+        if (!x.Budget.TryFit(copiedBytes + PendingEdit.BytesOf(x.Count - 3))) return;
         if (StreamGroup.TryFind(stream.Metadata.Groups, x[2], out var group))
         {
             using var edit = new PendingEdit(group, x.Count - 3);
@@ -33,7 +34,7 @@ internal sealed class XAck() : Operation(
             acknowledged -= group.PendingCount; // An id may be repeated.
         }
 
-        x.Write(target, stream.WithGroups(group.All), acknowledged);
+        x.Write(target, stream.WithGroups(group.All), acknowledged, copiedBytes);
         x.Reply.Integer(acknowledged);
     }
 }
@@ -98,7 +99,7 @@ internal sealed class XPending() : Operation(
             {
                 x.Budget.ChargeElements(1);
                 if (id > options.Range.Last || found.Count >= options.Count || x.Budget.IsExceeded) break;
-                if (x.Now - entry.Time >= options.IdleMin || options.IdleMin == 0) found.Add((id, entry));
+                if (x.Now - entry.Time >= options.IdleMin || options.IdleMin == 0) x.Budget.TryAdd(found, (id, entry));
             }
         }
 

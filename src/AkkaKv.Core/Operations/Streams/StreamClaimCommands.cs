@@ -35,7 +35,7 @@ internal sealed class XClaim() : ClaimOperation(
 
             if (!cursor.IsFound || (!isPending && !options.IsForced)) continue;
             if (isPending && options.IdleMin > 0 && x.Now - entry.Time < options.IdleMin) continue;
-            if (!budget.TryTake(cursor)) break;
+            if (!budget.TryTake(cursor, stream.GroupPagesOf(written + 3))) break;
             var deliveries = options.Deliveries ?? (isPending ? entry.Deliveries : 1) + (options.IsJustId ? 0 : 1);
             group = group.Put(id, new PendingEntry(consumer.Number, time, deliveries));
             claimed.Add(id);
@@ -51,7 +51,7 @@ internal sealed class XClaim() : ClaimOperation(
         }
 
         if (claimed.Count > 0) consumer = consumer with { Active = x.Now };
-        x.WriteGroup(target, stream, group.Put(consumer), written, isNew);
+        x.WriteGroup(target, stream, group.Put(consumer), written, isNew, stream.GroupPagesOf(written));
         WriteEntries(x.Reply, stream, claimed, options.IsJustId);
     }
 
@@ -184,14 +184,11 @@ internal sealed class XAutoClaim() : ClaimOperation(
             }
         }
 
-        if (budget.NeedsLargeCommand)
-        {
-            x.Budget.RefuseAsTooLarge();
-            return;
-        }
+        if (budget.Refuses(ref x.Budget)) return;
 
         if (claimed.Count > 0) consumer = consumer with { Active = x.Now };
-        x.WriteGroup(target, stream, edit.Apply().Put(consumer), 1 + budget.WritesOf(claimed.Count + deleted.Count, 1), isNew);
+        var writes = 1 + budget.WritesOf(claimed.Count + deleted.Count, 1);
+        x.WriteGroup(target, stream, edit.Apply().Put(consumer), writes, isNew, budget.TakeCopiedBytes());
         x.Reply.Array(3);
         x.Reply.WriteId(next);
         WriteEntries(x.Reply, stream, claimed, options.IsJustId);

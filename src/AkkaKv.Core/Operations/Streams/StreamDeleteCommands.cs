@@ -80,11 +80,13 @@ internal abstract class StreamDeleteOperation(int code, string syntax, int optio
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         var groups = references == ReferencePolicy.Keep ? 1 : 1 + StreamGroup.CountIn(stream.Metadata.Groups);
         if (!x.Budget.TryChargeElements(ElementReplies.WorkOfLookup * groups * count)) return;
+        var copiedBytes = CollectionAccess.PagesOf(target.Item, count) + stream.GroupPagesOf(2 * groups * count);
+        if (!x.Budget.TryFit(copiedBytes)) return;
         var written = 0L;
         x.Reply.Array(count);
         for (var i = first; i < first + count; i++)
             x.Reply.Integer(stream.Exists ? Delete(ref stream, ref written, x, x.Id(i), references) : -1);
-        x.Write(target, stream, written);
+        x.Write(target, stream, written, copiedBytes);
     }
 
     /// <summary>Processes one id and returns its reply code.</summary>

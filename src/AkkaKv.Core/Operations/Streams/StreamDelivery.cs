@@ -38,7 +38,7 @@ internal sealed class StreamDelivery(StreamValue stream, StreamConsumer consumer
         foreach (var (id, entry) in group.ListPending(after.Next, consumer.Number))
         {
             stream.Find(id, ref cursor);
-            if (Count == countMax || !budget.TryTake(cursor)) break;
+            if (Count == countMax || !budget.TryTake(cursor, stream.GroupPagesOf(2L * (Count + 1)))) break;
             _entries.Add((id, now - entry.Time, entry.Deliveries));
             if (cursor.IsFound) edit.Put(id, entry with { Time = now, Deliveries = entry.Deliveries + 1 });
         }

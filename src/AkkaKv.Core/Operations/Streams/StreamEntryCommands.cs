@@ -41,9 +41,10 @@ internal sealed class XAdd() : Operation(
             return;
         }
 
+        if (!x.Budget.TryFit(2 * (x.InputBytes + x.Count))) return;
         stream = stream.Add(id, EntryFields.Encode(x.Arguments, options.End + 1), options.MayFail ? null : writer);
         if (!options.TryTrim(ref x, ref stream, out var removed)) return;
-        x.Write(target, stream, 1);
+        x.Write(target, stream, 1, copiedBytes: 0);
         x.Event = "xtrim";
         if (removed > 0) x.Events?.Raise(x[1], ItemType.Stream);
         x.Reply.WriteId(id);
@@ -86,7 +87,7 @@ internal sealed class XTrim() : Operation(
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
         if (!TrimOptions.Read(x.Arguments, isAdd: false).TryTrim(ref x, ref stream, out var removed)) return;
-        x.Write(target, stream, Math.Min(1, removed));
+        x.Write(target, stream, Math.Min(1, removed), copiedBytes: 0);
         x.Reply.Integer(removed);
     }
 }
@@ -100,6 +101,7 @@ internal sealed class XDel() : Operation(
     internal override void Run(ref Execution x)
     {
         if (!x.TryLookupForWrite<StreamValue>(x[1], out var target, out var stream)) return;
+        if (!x.TryAdmitEdit(target, x.Count - 2)) return;
         var last = stream.Metadata.Deleted;
         using var edit = new TreeEdit(x.Count - 2);
         for (var i = 2; i < x.Count; i++)

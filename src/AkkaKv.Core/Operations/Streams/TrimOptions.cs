@@ -134,19 +134,25 @@ internal struct TrimOptions
             workOfScan += ElementReplies.WorkOfLookup;
         }
 
-        var (removed, work) = (0L, workOfScan);
+        var (removed, work, copiedBytes, followsKept) = (0L, workOfScan, 0L, false);
         for (var cursor = stream.Elements.First; removed < count && scans-- > 0; cursor.MoveNext())
         {
             if (_isApproximate ? work > x.Budget.Scaled(Limits.CommandElementsMax) : !x.Budget.TryAdmit(work, memoryBytes: 0)) break;
             var id = StreamValue.IdAt(cursor);
             work += workOfScan;
-            if (stream.IsNeeded(id)) continue;
+            var wasKept = followsKept;
+            if (followsKept = stream.IsNeeded(id)) continue;
+
+            // A page with entries that stay is copied.
+            if (wasKept) copiedBytes = Math.Min(copiedBytes + Limits.ElementWriteBytes, stream.Elements.Bytes);
+            if (_isApproximate ? copiedBytes > x.Budget.HeapLeft / 2 : !x.Budget.TryFit(copiedBytes)) break;
             stream = stream with { Elements = stream.Find(id).Remove() };
             work += WorkOfChange;
             removed++;
         }
 
         x.Budget.ChargeElements(work);
+        if (x.Rules.ChargesTemporaryMemory) x.Log.Databases.UndoLog.Reserve(copiedBytes);
         return removed;
     }
 

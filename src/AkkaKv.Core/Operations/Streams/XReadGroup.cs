@@ -92,16 +92,12 @@ internal sealed class XReadGroup() : Operation(
             }
 
             if (isNew) delivery.DeliverNew(ref group, options.Count, options.IsAcknowledged, x.Now, ref budget);
-            if (budget.NeedsLargeCommand)
-            {
-                x.Budget.RefuseAsTooLarge();
-                return;
-            }
+            if (budget.Refuses(ref x.Budget)) return;
 
             // Blocked clients retry often. An empty retry must not modify the key, which would wake the others.
             if (options.BlockTimeout is not null && isNew && delivery.Count == 0 && !isFirst) continue;
             if (isNew && delivery.Count > 0 && !options.IsAcknowledged) consumer = consumer with { Active = x.Now };
-            x.WriteGroup(target, stream, group.Put(consumer), 1 + budget.WritesOf(delivery.Count, 2), isFirst);
+            x.WriteGroup(target, stream, group.Put(consumer), 1 + budget.WritesOf(delivery.Count, 2), isFirst, budget.TakeCopiedBytes());
             if (delivery.Count > 0 || !isNew) deliveries.Add((i, delivery));
         }
 

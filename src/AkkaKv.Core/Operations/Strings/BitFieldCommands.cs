@@ -46,6 +46,7 @@ internal sealed class BitField() : Operation(
         if (!x.TryLookupStringForWrite(x[1], out var target)) return;
         var old = target.Item is { } item ? item.Value : default;
         var length = Math.Max(old.Length, (int)((bits + 7) / 8));
+        if (!x.Budget.TryAdmitReply((long)RespBytes.HeaderBytesMax * subcommands)) return;
         x.Reply.Array(subcommands);
         subcommand = default;
         if (x.Rules.HasCorrectedCommands && length == old.Length && !BitFieldSubcommand.AnyChanges(x.Arguments, old))
@@ -118,7 +119,7 @@ file struct BitFieldSubcommand
         var (subcommands, subcommand) = (0, default(BitFieldSubcommand));
         for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommands++;
         x.Reply.Array(subcommands);
-        for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) x.Reply.Integer(subcommand.ReadFrom(value));
+        for (var i = 2; !x.Budget.IsExceeded && subcommand.TryNext(x.Arguments, ref i);) x.Reply.Integer(subcommand.ReadFrom(value));
     }
 
     /// <summary>

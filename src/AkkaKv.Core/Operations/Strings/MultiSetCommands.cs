@@ -13,6 +13,7 @@ internal sealed class MSet() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!KeyValuePairs.TryAdmit(ref x)) return;
         KeyValuePairs.Write(ref x, 1, x.Count, Expiry.None);
         x.Reply.Ok();
     }
@@ -28,6 +29,7 @@ internal sealed class MSetNx() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!KeyValuePairs.TryAdmit(ref x)) return;
         var holds = KeyValuePairs.ConditionHolds(ref x, 1, x.Count, SetCondition.IfAbsent);
         if (holds) KeyValuePairs.Write(ref x, 1, x.Count, Expiry.None);
         x.Reply.Integer(holds ? 1 : 0);
@@ -50,6 +52,7 @@ internal sealed class MSetEx() : Operation(
 
     internal override void Run(ref Execution x)
     {
+        if (!KeyValuePairs.TryAdmit(ref x)) return;
         var end = End(x.Integer(1));
         var options = SetOptions.Read(x.Arguments, end, Name, isSingleKey: false);
         var holds = KeyValuePairs.ConditionHolds(ref x, 2, end, options.Condition);
@@ -64,8 +67,14 @@ internal sealed class MSetEx() : Operation(
 /// <summary>Helpers for arguments that alternate between keys and values.</summary>
 file static class KeyValuePairs
 {
+    /// <summary>A record's header, its cell in the table, and the entry for a replaced block or the undo log.</summary>
+    private const int BytesPerKey = 128;
+
     public static string? Check(RequestArguments arguments, string command) =>
         arguments.Count % 2 == 0 ? Errors.WrongNumberOfArguments(command) : null;
+
+    /// <summary>Checks that the heap has room for the new keys. Returns false after a refusal.</summary>
+    public static bool TryAdmit(ref Execution x) => x.Budget.TryFit(x.InputBytes + (BytesPerKey * (x.Count / 2L)));
 
     public static bool ConditionHolds(ref Execution x, int start, int end, SetCondition condition)
     {

@@ -30,7 +30,7 @@ internal sealed class QueuedPublish() : Operation(
     internal override void Run(ref Execution x)
     {
         x.Budget.ChargeBytes(ConnectionCommand.CostOfMessage(x[1], x[2]));
-        x.Log.LargeBudget?.Reserve(x[1].Length + x[2].Length);
+        x.Log.Databases.UndoLog.Reserve(x[1].Length + x[2].Length);
         x.Log.Databases.Notifier.Publish(isSharded: x.Integer(3) != 0, x[1], x[2], isInDeployment: x.Log.Shard is not null);
         x.Reply.Integer(x.Integer(4));
     }

@@ -23,7 +23,7 @@ internal sealed class VSetAttr() : VectorSetOperation(
     {
         if (!x.TryLookupForWrite<VectorSetValue>(x[1], out var target, out var set, out var writer)) return null;
         var cursor = set.Find(x[2]);
-        if (cursor.IsFound && budget.Compare(set.Format.VectorBytes))
+        if (cursor.IsFound && budget.Compare(set.Format.VectorBytes) && budget.Hold(2L * x[3].Length))
             x.Write(target, set.Put(cursor, x[2], set.MemberAt(cursor).With(x[3]), writer), 1);
         x.Reply.Boolean(cursor.IsFound);
         return null;

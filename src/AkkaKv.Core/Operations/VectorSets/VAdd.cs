@@ -17,6 +17,7 @@ internal sealed class VAdd() : VectorSetOperation(
         if (Parse(x.Arguments, budget, out var request) is { } invalid) return invalid;
         if (!x.TryLookupForWrite<VectorSetValue>(x[1], out var target, out var set, out var writer)) return null;
         var vector = request.Vector;
+        if (!budget.Hold(3L * sizeof(float) * vector.Length)) return null;
         if (set.IsEmpty) set = set with { Header = SetHeader.Of(request.Format, request.IsReduced ? vector.Length : 0) };
         if (FindMismatch(request, set.Header) is { } mismatch) return mismatch;
         if (request.IsReduced && VectorArgument.Project(ref vector, set.Header, budget) is { } wrongInput) return wrongInput;
@@ -26,7 +27,7 @@ internal sealed class VAdd() : VectorSetOperation(
         var name = x[request.NameAt];
         var cursor = set.Find(name);
         var attributes = request.AttributesAt > 0 ? x[request.AttributesAt] : cursor.IsFound ? set.MemberAt(cursor).Attributes : default;
-        if (!budget.Compare(attributes.Length)) return null;
+        if (!budget.Compare(attributes.Length) || !budget.Hold(2L * (name.Length + attributes.Length))) return null;
         x.Write(target, set.Put(cursor, name, Member.Of(set.Format, vector, norm).With(attributes), writer), 1);
         x.Reply.Boolean(!cursor.IsFound);
         return null;

@@ -37,6 +37,9 @@ internal sealed class AndNode(List<QueryNode> parts) : JunctionNode(parts)
 
     public override long CostFor(long candidates) => Parts.Sum(part => 1 + part.CostFor(Math.Min(candidates, Size)));
 
+    public override long IdsHeldFor(long candidates) =>
+        Math.Min(candidates, Size) + Parts.Max(part => part.IdsHeldFor(Math.Min(candidates, Size)));
+
     public override List<long> Filter(IndexReader reader, List<long>? candidates)
     {
         foreach (var part in Parts.OrderBy(static part => part.Size)) candidates = part.Filter(reader, candidates);
@@ -76,6 +79,9 @@ internal sealed class OrNode(List<QueryNode> parts) : JunctionNode(parts)
 
     public override long CostFor(long candidates) =>
         Parts.Sum(part => 1 + part.CostFor(candidates) + (IndexReader.SortCost * Math.Min(candidates, part.Size)));
+
+    public override long IdsHeldFor(long candidates) =>
+        (4 * Math.Min(candidates, Size)) + Parts.Select(part => part.IdsHeldFor(candidates)).DefaultIfEmpty().Max();
 
     public override List<long> Filter(IndexReader reader, List<long>? candidates)
     {

@@ -26,6 +26,9 @@ internal abstract class QueryNode
     /// <summary>Returns the elements that the query is charged for testing this many documents.</summary>
     public abstract long CostFor(long candidates);
 
+    /// <summary>Estimates the most ids that <see cref="Filter"/> holds at once, with the spare capacity of their lists.</summary>
+    public virtual long IdsHeldFor(long candidates) => 2 * Math.Min(candidates, Size);
+
     /// <summary>Returns the documents that match, in ascending order. The caller must not change the list.</summary>
     /// <param name="candidates">The documents to test, in ascending order; null for all.</param>
     public abstract List<long> Filter(IndexReader reader, List<long>? candidates);
@@ -64,6 +67,8 @@ internal class AllNode : QueryNode
 
     public override long CostFor(long candidates) => candidates < Size ? 1 : candidates;
 
+    public override long IdsHeldFor(long candidates) => candidates;
+
     public override List<long> Filter(IndexReader reader, List<long>? candidates) => candidates ?? reader.AllIds();
 }
 
@@ -93,6 +98,8 @@ internal sealed class NotNode(QueryNode inner) : QueryNode
     }
 
     public override long CostFor(long candidates) => inner.CostFor(candidates) + (2 * candidates);
+
+    public override long IdsHeldFor(long candidates) => inner.IdsHeldFor(candidates) + (2 * candidates);
 
     public override List<long> Filter(IndexReader reader, List<long>? candidates) =>
         IdLists.Except(candidates ?? reader.AllIds(), inner.Filter(reader, candidates));

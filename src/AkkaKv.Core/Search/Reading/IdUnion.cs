@@ -21,7 +21,7 @@ internal struct IdUnion
 
         if (!_isOwned) (_ids, _isOwned) = ([.. _ids], true);
         _ids.AddRange(ids);
-        if (_ids.Count > 4L * _sorted) _sorted = IdLists.Normalize(_ids).Count;
+        if (_ids.Count > 2L * _sorted) _sorted = IdLists.Normalize(_ids).Count;
     }
 
     public readonly List<long> ToList() => _ids is null ? [] : _sorted == _ids.Count ? _ids : IdLists.Normalize(_ids);

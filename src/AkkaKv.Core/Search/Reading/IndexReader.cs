@@ -73,7 +73,8 @@ internal sealed class IndexReader
     public List<long> Find(QueryNode query)
     {
         query.Bind(this);
-        var isAffordable = Budget.Visit(query.CostFor(Content.Documents.Count)) && Budget.Allocate(query.Size * sizeof(long));
+        var isAffordable = Budget.Visit(query.CostFor(Content.Documents.Count)) && Budget.Allocate(query.Size * sizeof(long))
+            && Budget.Hold(sizeof(long) * Math.Max(0, query.IdsHeldFor(Content.Documents.Count) - query.Size));
         return isAffordable ? WithoutHidden(query.Filter(this, null)) : [];
     }
 

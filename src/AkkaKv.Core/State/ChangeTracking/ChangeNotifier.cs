@@ -10,16 +10,29 @@ internal sealed class ChangeNotifier
 {
     private const int RetainedCapacity = 1024;
 
+    /// <summary>The memory of a change without its key: here, in the batch, and in the listener's copy of that.</summary>
+    private const int ChangeBytes = 176;
+
     /// <summary>
     /// Each change is paired with a listener that wanted it when it happened, because a client may receive its reply and subscribe before
     /// the entry is complete.
     /// </summary>
-    private readonly List<(IChangeListener Listener, KeyChange Change)> _pending = [];
+    private readonly ChunkedList<(IChangeListener Listener, KeyChange Change)> _pending = new();
 
     /// <summary>The listeners that wanted at least one change of the current entry.</summary>
     private readonly List<IChangeListener> _interested = [];
+
+    /// <summary>The listeners that wanted a change for which there was no memory.</summary>
+    private readonly List<IChangeListener> _missing = [];
     private readonly List<KeyChange> _batch = [];
     private readonly List<ScriptMessage> _messages = [];
+    private long _bytes;
+
+    /// <summary>
+    /// The memory for the changes of one entry. Only this server has its listeners, so no command can be refused for them. Beyond it they
+    /// are told that any key may have changed.
+    /// </summary>
+    public long BytesMax { get; set; } = long.MaxValue;
 
     /// <summary>The listeners to notify; null if there are none.</summary>
     public ChangeFeed? Feed { get; set; }
@@ -37,7 +50,7 @@ internal sealed class ChangeNotifier
     public long PublishedCount { get; private set; }
 
     /// <summary>The current end of the collected notifications, for <see cref="RollBack"/>.</summary>
-    public NotificationOffset Position => new(_pending.Count, _messages.Count);
+    public NotificationOffset Position => new(_pending.Count, _messages.Count, _missing.Count, _bytes);
 
     /// <summary>Starts an entry. Called before the entry is applied.</summary>
     public void Begin() => HasListeners = Feed is not null && Feed.HasActiveListener();
@@ -48,7 +61,8 @@ internal sealed class ChangeNotifier
         foreach (var listener in Feed!.Listeners)
         {
             if (!listener.IsListening || !listener.Wants(database, key, keyEvent)) continue;
-            var copy = _pending.Count > 0 && _pending[^1].Change.Key is { } last && key.SequenceEqual(last) ? last : key.ToArray();
+            var last = _pending.Count > 0 ? _pending[_pending.Count - 1].Change.Key : null;
+            var copy = last is not null && key.SequenceEqual(last) ? last : key.ToArray();
             Add(listener, new KeyChange(database, copy, keyEvent, type, Origin));
         }
     }
@@ -78,7 +92,9 @@ internal sealed class ChangeNotifier
     /// <summary>Discards the notifications that were collected since a position.</summary>
     public void RollBack(NotificationOffset from)
     {
-        _pending.RemoveRange(from.Changes, _pending.Count - from.Changes);
+        _pending.Truncate(from.Changes);
+        _missing.RemoveRange(from.Missing, _missing.Count - from.Missing);
+        _bytes = from.Bytes;
         _messages.RemoveRange(from.Messages, _messages.Count - from.Messages);
     }
 
@@ -98,22 +114,26 @@ internal sealed class ChangeNotifier
         if (_interested.Count == 0) return;
         foreach (var listener in _interested)
         {
-            foreach (var pending in _pending)
+            _batch.EnsureCapacity(_pending.Count);
+            for (var i = 0; i < _pending.Count; i++)
             {
-                if (pending.Listener == listener) _batch.Add(pending.Change);
+                if (_pending[i].Listener == listener) _batch.Add(_pending[i].Change);
             }
 
             listener.OnApplied(index, CollectionsMarshal.AsSpan(_batch));
             Clear(_batch);
         }
 
+        foreach (var listener in _missing) listener.OnReplaced();
         _interested.Clear();
-        Clear(_pending);
+        RollBack(default);
     }
 
     private void Add(IChangeListener listener, in KeyChange change)
     {
-        _pending.Add((listener, change));
+        _bytes += ChangeBytes + (change.Key?.Length ?? 0);
+        if (_bytes <= BytesMax && _missing.Count == 0) _pending.Add((listener, change));
+        else if (!_missing.Contains(listener)) _missing.Add(listener);
         if (_interested.Contains(listener)) return;
         _interested.Add(listener);
         listener.OnChanging();
@@ -125,6 +145,6 @@ internal sealed class ChangeNotifier
         if (list.Capacity > RetainedCapacity) list.Capacity = RetainedCapacity;
     }
 
-    /// <summary>The numbers of changes and messages that had been collected at some point of an entry.</summary>
-    public readonly record struct NotificationOffset(int Changes, int Messages);
+    /// <summary>What had been collected at some point of an entry.</summary>
+    public readonly record struct NotificationOffset(int Changes, int Messages, int Missing, long Bytes);
 }

@@ -13,6 +13,11 @@ internal readonly record struct HashValue(Tree Elements, ScoreIndex Times, long 
 {
     public static ItemType Type => ItemType.Hash;
 
+    /// <summary>The most trees that hold a field: one for its value, and two for an expiry.</summary>
+    public const int TreesMax = 3;
+
+    public int Trees => Times.IsEmpty ? 1 : TreesMax;
+
     public NameMap Fields => new(Elements);
 
     public long Count => Elements.Count - ExpiredCount;

@@ -17,6 +17,9 @@ internal readonly record struct ScoreIndex(Tree Members, Tree Order)
     /// <summary>Keys up to this length are built on the stack.</summary>
     public const int StackBufferBytes = 256;
 
+    /// <summary>The number of trees that hold each name.</summary>
+    public const int Trees = 2;
+
     public bool IsEmpty => Members.IsEmpty;
 
     public long Count => Members.Count;

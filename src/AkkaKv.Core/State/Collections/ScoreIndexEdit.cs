@@ -12,6 +12,9 @@ internal sealed class ScoreIndexEdit(ScoreIndex scoreIndex, int changesMax) : ID
     private readonly TreeEdit _members = new(changesMax);
     private readonly TreeEdit _order = new(2 * changesMax);
 
+    /// <summary>Estimates the memory of a batch whose names have this total length.</summary>
+    public static long BytesOf(long changes, long nameBytes) => (128 * changes) + (4 * nameBytes);
+
     public void Put(ReadOnlySpan<byte> name, ulong number)
     {
         Span<byte> buffer = stackalloc byte[ScoreIndex.StackBufferBytes];

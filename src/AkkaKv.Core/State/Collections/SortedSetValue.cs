@@ -98,6 +98,14 @@ internal readonly record struct SortedSetValue(ScoreIndex ScoreIndex) : ICollect
         return low;
     }
 
+    /// <summary>Returns the length of the names and scores in a rank range.</summary>
+    public long BytesIn(RankRange range)
+    {
+        var (bytes, cursor) = (0L, ScoreIndex.Order.At(range.Start));
+        for (var left = range.Count; left > 0; left--, cursor.MoveNext()) bytes += cursor.Key.Length;
+        return bytes;
+    }
+
     /// <summary>Returns the set of the members in a rank range.</summary>
     public SortedSetValue Slice(RankRange range)
     {

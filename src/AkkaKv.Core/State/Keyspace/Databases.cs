@@ -21,6 +21,7 @@ internal sealed class Databases
 
     private readonly Keyspace?[] _keyspaces = new Keyspace?[ScriptDatabase + 1];
     private readonly KeyHash _hash;
+    private ScriptEngine? _scripts;
 
     /// <summary>The databases that exist, usually one or two. Every write request sums their memory. Replaced, never modified.</summary>
     private volatile Keyspace[] _created = [];
@@ -46,7 +47,7 @@ internal sealed class Databases
     public EntryBudget Budget { get; set; } = EntryBudget.Default;
 
     /// <summary>The engine that runs scripts while entries are applied.</summary>
-    public ScriptEngine Scripts => field ??= new ScriptEngine();
+    public ScriptEngine Scripts => _scripts ??= new ScriptEngine();
 
     public ChangeNotifier Notifier { get; } = new();
 
@@ -158,8 +159,11 @@ internal sealed class Databases
         return budget;
     }
 
+    /// <inheritdoc cref="ScriptCache.Trim"/>
+    public void TrimScripts(long commandMemoryMax) => _scripts?.Compiled.Trim(commandMemoryMax);
+
     /// <summary>Opens a scope whose changes can be rolled back. Scopes may be nested.</summary>
-    public Savepoint BeginScope() => new(UndoLog.Begin(), Outcomes.Savepoint, Notifier.Position);
+    public Savepoint BeginScope(Rules rules) => new(UndoLog.Begin(rules), Outcomes.Savepoint, Notifier.Position);
 
     /// <summary>Closes the innermost scope. A rollback also withdraws its notifications, and makes its commands no-ops.</summary>
     public void EndScope(in Savepoint start, bool rollsBack)
@@ -270,5 +274,5 @@ internal sealed class Databases
 
     /// <summary>The positions to which a scope is rolled back.</summary>
     internal readonly record struct Savepoint(
-        int Undo, Outcomes.OutcomeSavepoint Outcomes, ChangeNotifier.NotificationOffset Notifications);
+        UndoLog.Savepoint Undo, Outcomes.OutcomeSavepoint Outcomes, ChangeNotifier.NotificationOffset Notifications);
 }

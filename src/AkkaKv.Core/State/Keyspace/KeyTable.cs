@@ -109,12 +109,18 @@ internal sealed class KeyTable
     public KeyPartition? PartitionAt(int number) => Volatile.Read(ref _partitions[number]);
 
     /// <summary>See <see cref="KeyValueState.Scan"/>. May be called from any thread.</summary>
-    public long Scan(long cursor, int count, long timestamp, List<Item> into, ItemAccess access = ItemAccess.KeyOnly)
+    public long Scan(
+        long cursor, int count, long timestamp, List<Item> into, ItemAccess access = ItemAccess.KeyOnly, long keyBytesMax = long.MaxValue)
     {
         if (cursor is < 0 or >= PartitionCount) return 0;
         var begin = into.Count;
         var number = (int)cursor;
-        while (number < PartitionCount && into.Count - begin < Math.Max(1, count)) PartitionAt(number++)?.CopyTo(into, access);
+        var (counted, keyBytes) = (begin, 0L);
+        while (number < PartitionCount && counted - begin < Math.Max(1, count) && keyBytes <= Math.Max(0, keyBytesMax))
+        {
+            PartitionAt(number++)?.CopyTo(into, access);
+            for (; counted < into.Count; counted++) keyBytes += into[counted].Key.Length;
+        }
 
         var live = begin;
         for (var i = begin; i < into.Count; i++)

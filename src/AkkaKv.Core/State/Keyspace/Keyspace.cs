@@ -107,7 +107,7 @@ internal sealed class Keyspace(int number, Databases owner)
         {
             var isChange = source.IsSameAs(target.Item);
             if (!isChange) source.Pin();
-            Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt, isChange);
+            Write(target, collection.Type, collection.Elements, collection.Index, version, expireAt, isChange, new Lineage(source, 0));
             return;
         }
 
@@ -124,7 +124,7 @@ internal sealed class Keyspace(int number, Databases owner)
             item.Pin();
         }
 
-        Put(target.Item, item);
+        Put(target.Item, item, new Lineage(source, 0));
     }
 
     /// <summary>
@@ -160,11 +160,12 @@ internal sealed class Keyspace(int number, Databases owner)
     /// <summary>Sets a key to a collection.</summary>
     /// <param name="isChange">True if the trees derive from the key's previous trees and share nothing with another key.</param>
     public void Write(
-        in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange)
+        in WriteTarget target, ItemType type, Tree elements, ICollectionIndex? index, LogIndex version, long expireAt, bool isChange,
+        in Lineage lineage = default)
     {
         var ownSince = isChange ? WriterFor(target).Acquire() : (long?)null;
         owner.Writer.SetItem(null);
-        Put(target.Item, new CollectionItem(target.KeyArray, target.Hash, type, elements, index, version, expireAt, ownSince));
+        Put(target.Item, new CollectionItem(target.KeyArray, target.Hash, type, elements, index, version, expireAt, ownSince), lineage);
     }
 
     public void Remove(Item item)
@@ -193,22 +194,22 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Stores an item in place of <paramref name="old"/>, which is null if the key is absent.</summary>
-    public void Put(Item? old, Item item)
+    public void Put(Item? old, Item item, in Lineage lineage = default)
     {
         // The tables of scripts are read by every call of a script, and a record would be copied each time.
         Table.Heap.Store(item, staysObject: number == Databases.ScriptDatabase);
-        Link(old, item);
+        Link(old, item, lineage);
     }
 
     /// <summary>Enters an item that is already stored in the table's heap, in place of <paramref name="old"/>.</summary>
-    public void Link(Item? old, Item item)
+    public void Link(Item? old, Item item, in Lineage lineage = default)
     {
         var table = Table;
         item.Usage = old?.Usage ?? Usage.New(Clock);
         table.Heap.SetUsage(item.Location.Address, item.Usage);
         table.Link(old, item);
         owner.Observers.OnWrite(number, old, item);
-        _undoLog.Record(this, old, item);
+        _undoLog.Record(this, old, item, lineage);
     }
 
     /// <summary>Removes all keys.</summary>

@@ -10,6 +10,9 @@ internal abstract class JsonCommand(int code, string line, string summary, Comma
     /// <summary>The flags of a command that can make a document larger.</summary>
     protected const CommandFlags Grows = CommandFlags.Write | CommandFlags.DenyOutOfMemory | CommandFlags.GrowsValue;
 
+    /// <summary>Text is in a buffer that doubles, and then in pages or in the reply.</summary>
+    protected sealed override int Overhead => 3;
+
     /// <summary>A read starts inline whatever the size of the document, because most paths touch little of it.</summary>
     internal override long ElementsIn(RequestArguments arguments, CollectionItem collection) => 0;
 
@@ -45,7 +48,7 @@ internal abstract class JsonCommand(int code, string line, string summary, Comma
     /// <summary>Stores a document unless the budget is exhausted. Nothing may be charged or fail afterwards.</summary>
     protected static void Store(ref Execution x, scoped in WriteTarget target, JsonTree document)
     {
-        if (!document.Budget.IsExhausted) x.Write(target, document, elements: 1);
+        if (!document.Budget.IsExhausted) x.Write(target, document, elements: 1, Limits.ElementWriteBytes + document.Budget.MemoryBytes);
     }
 
     /// <summary>Applies an editor's changes, if it has any, and stores the result. Returns the error reply, or null.</summary>

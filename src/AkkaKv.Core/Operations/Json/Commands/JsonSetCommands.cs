@@ -126,12 +126,15 @@ internal sealed class JsonMSet() : JsonPutCommand(
     /// <summary>The cost of looking up and storing a key, in visited elements.</summary>
     private const int KeyCost = 100;
 
+    /// <summary>The memory of a key in the dictionary, and then in the table and the undo log.</summary>
+    private const int KeyBytes = 320;
+
     protected override string? Check(RequestArguments arguments) => arguments.Count % 3 == 1 ? null : Errors.WrongNumberOfArguments(Name);
 
     protected override string? Run(ref Execution x, WorkBudget budget)
     {
         var documents = new OrderedDictionary<string, JsonTree>(StringComparer.Ordinal);
-        for (var i = 1; i < x.Count && budget.Visit(KeyCost) && budget.Allocate(2L * x[i].Length); i += 3)
+        for (var i = 1; i < x.Count && budget.Visit(KeyCost) && budget.Allocate(2L * x[i].Length) && budget.Hold(KeyBytes); i += 3)
         {
             var key = Encoding.Latin1.GetString(x[i]);
             var error = Parse(x, i + 1, budget, out var path, out var value);

@@ -12,6 +12,9 @@ internal sealed class FtAggregate() : IndexQuery(
         + "[ADDSCORES] [SCORER scorer] [PARAMS count name value [name value ...]] [DIALECT dialect]",
     "Groups, sorts and transforms the documents that match a query.")
 {
+    /// <summary>A reply in the log has the rows in both protocols.</summary>
+    protected override int Overhead => 2;
+
     protected override string? Read(ref Execution x, IndexReader reader)
     {
         var handover = x.IsInLog ? null : x.Read.Inputs.Cursor;

@@ -10,6 +10,9 @@ namespace AkkaKv.Core.State.Collections;
 /// <param name="isJournaled">True if a rollback may need the old value, see <see cref="RollbackMethod.Journaled"/>.</param>
 internal sealed class SparseWriter(SparseValue value, TreeWriter writer, bool isJournaled)
 {
+    /// <summary>The memory of a writer and its empty journal, which the undo log keeps.</summary>
+    public const int OwnBytes = 256;
+
     /// <summary>The memory of a journal entry without its bytes, with the spare capacity of the list.</summary>
     private const int EntryBytes = 72;
 

@@ -17,6 +17,9 @@ internal sealed class PendingEdit(StreamGroup group, long entriesMax) : IDisposa
     private TreeEdit _edit = new(ElementsPerEntry * (int)Math.Min(entriesMax, BatchEntriesMax));
     private int _count;
 
+    /// <summary>Estimates the memory of the buffers for this many entries.</summary>
+    public static long BytesOf(long entries) => 144 * Math.Min(entries, BatchEntriesMax);
+
     /// <summary>Makes an entry pending for a consumer, replacing any previous owner.</summary>
     public void Put(StreamId id, in PendingEntry entry)
     {

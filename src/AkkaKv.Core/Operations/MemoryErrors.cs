@@ -1,0 +1,8 @@
+namespace AkkaKv.Core.Operations;
+
+/// <summary>The errors of commands that meet the memory limits (rule R23). They are part of the replicated state machine.</summary>
+internal static class MemoryErrors
+{
+    public const string HardLimit =
+        "OOM the command would grow the data beyond what the servers' memory can hold; nothing of it was executed";
+}
