@@ -75,6 +75,7 @@ internal sealed record Rules
     public static readonly Rules V7 = V6 with
     {
         Level = FeatureLevel.V7,
+        CountsWholeIndexes = true,
         HasMemoryLimits = true,
         ChargesTemporaryMemory = true,
     };
@@ -209,6 +210,9 @@ internal sealed record Rules
 
     /// <summary>An increment of a field that has expired, but has not been removed yet, is stored instead of only being replied.</summary>
     public bool IncrementsExpiredFields { get; private init; }
+
+    /// <summary>A query compares <see cref="Search.IndexContent.HeapBytes"/> with the ceiling of an index (rule R34).</summary>
+    public bool CountsWholeIndexes { get; private init; }
 
     /// <summary>The state holds the memory limits, which are enforced when an entry is applied (rule R23).</summary>
     public bool HasMemoryLimits { get; private init; }

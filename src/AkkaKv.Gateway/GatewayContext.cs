@@ -50,7 +50,7 @@ internal sealed class GatewayContext
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
         Cursors = new CursorTable(() => LargeReadBytesMax / 4);
-        Graphs = new GraphCache(GraphRules.Default, graphFiles);
+        Graphs = new GraphCache(GraphRules.Default, graphFiles, settings.Heap);
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);

@@ -13,7 +13,7 @@ public sealed class IndexingDelayTests
     private const string Count = "FT.SEARCH i * LIMIT 0 0";
 
     private static readonly string Text = new(' ', 2_000);
-    private static readonly string Words = string.Join(' ', Enumerable.Range(0, 1_000).Select(static word => $"w{word}"));
+    private static readonly string Words = SearchStore.Words(0, 300).PadRight(5_000);
 
     private readonly TestCluster _cluster = TestCluster.Running();
 
@@ -43,7 +43,7 @@ public sealed class IndexingDelayTests
         Assert.Equal("1", _cluster.LocalGet(0, "other"));
         Release(Leader);
         Assert.All(_cluster.Servers, static server =>
-            Assert.Equal(1, server.Replica!.State.Indexes.Catalog.All[0].Index.Published!.Content.Documents.Count));
+            Assert.Equal(1, server.Replica!.State.Indexes.Catalog.All[0].Index.Published!.Parts!.Content.Documents.Count));
     }
 
     [Theory]
@@ -108,84 +108,83 @@ public sealed class IndexingDelayTests
 
         Release(follower);
 
-        Assert.Equal(2, follower.Replica.State.Indexes.Catalog.All[0].Index.Published!.Content.Documents.Count);
+        Assert.Equal(2, follower.Replica.State.Indexes.Catalog.All[0].Index.Published!.Parts!.Content.Documents.Count);
     }
 
     [Fact]
-    public void Documents_that_expire_together_are_removed_in_short_rounds()
+    public void Documents_that_expire_together_are_removed_ahead_of_their_indexing_and_leave_no_debt()
     {
-        WriteTexts(_cluster, 300, expiresAfter: 200);
+        WriteTexts(_cluster, 1_000, expiresAfter: 1_000);
+        _cluster.Run(900);
 
-        Assert.InRange(LargestRoundOfRemovals(), 10, 100);
-        Assert.Equal(0, State.Count);
-    }
-
-    [Fact]
-    public void Documents_beyond_a_lowered_limit_are_evicted_in_short_rounds()
-    {
-        WriteTexts(_cluster, 600, expiresAfter: null);
-        _cluster.Run(1_000);
-        var max = State.MemoryBytes / 2;
-
-        Submit($"CONFIG SET maxmemory-policy allkeys-lru maxmemory {max}");
-
-        Assert.InRange(LargestRoundOfRemovals(), 10, 100);
-        Assert.InRange(State.MemoryBytes, max / 2, max);
-    }
-
-    [Fact]
-    public void Postponed_expiry_leaves_eviction_its_share_and_no_key_is_evicted_ahead_of_a_postponed_one()
-    {
-        var store = new SearchStore([CreateText, "MSET first 1 last 1", .. Documents(50)]);
-        string[] keys = ["first", .. Enumerable.Range(20, 30).Select(static key => $"k{key}"), "last"];
-        var evicted = keys.Select(key => (Item: Find(store, key), Database: 0)).ToList();
-        var expired = Expire(store, "PEXPIRE {0} 1", 20);
-
-        new RemovalPacer(store.Log.State.Indexes).Trim(store.Log.State, expired, expiredIn: 0, evicted);
-
-        Assert.Equal(16, expired.Count);
-        Assert.Equal(keys[..17], evicted.Select(static key => TestLog.Text(key.Item.Key)));
-    }
-
-    /// <summary>The first round follows the writes. Before each further one, 100 documents are written without growing.</summary>
-    [Theory]
-    [InlineData("PEXPIRE {0} 1", new[] { 301, 17, 33, 65 })]
-    [InlineData("HPEXPIRE {0} 1 FIELDS 1 w", new[] { 301, 117, 133, 165 })]
-    public void Rounds_of_expiry_grow_while_the_index_keeps_up_and_cover_what_was_written(string expire, int[] rounds)
-    {
-        var store = new SearchStore(CreateText, "SET other 1");
-        var pacer = new RemovalPacer(store.Log.State.Indexes);
-        foreach (var write in Documents(400)) store.Do(write);
-        var expired = Expire(store, expire, 300);
-        int Round(int _)
+        for (var i = 0; i < 1_000 && State.Count > 0; i++)
         {
-            List<Item> items = [.. expired, Find(store, "other")];
-            pacer.Trim(store.Log.State, items, expiredIn: 0, evicted: []);
-            foreach (var write in Documents(400).Skip(300)) store.Do(write);
-            return items.Count;
+            _cluster.Run(1);
+            Assert.Equal((0, false), (State.Indexes.Debt.Owed, State.Indexes.HoldsWrites));
         }
 
-        Assert.Equal(rounds, Enumerable.Range(0, 4).Select(Round));
+        Assert.Equal((0, true), (State.Count, State.Indexes.MemoryBytes > 2 * State.Indexes.ExpectedBytes));
+        _cluster.Run(1_000);
+        Assert.Equal(State.Indexes.ExpectedBytes, State.Indexes.MemoryBytes);
     }
 
+    [Fact]
+    public void Round_takes_what_the_backlog_has_room_for_and_no_key_is_evicted_ahead_of_a_postponed_one()
+    {
+        var store = new SearchStore([CreateText, "MSET first 1 last 1", .. Documents(100, new string('-', 10_000))]);
+        string[] keys = ["first", .. Enumerable.Range(10, 90).Select(static key => $"k{key}"), "last"];
+        var evicted = keys.Select(key => (Item: store.Find(key), Database: 0)).ToList();
+        var expired = Expire(store, "PEXPIRE {0} 1", 10);
+        store.Fill(partBytes: 400_000);
+
+        new RemovalPacer().Trim(store.Log.State, expired, expiredIn: 0, evicted);
+
+        Assert.Equal(10, expired.Count);
+        Assert.InRange(evicted.Count, 15, 30);
+        Assert.Equal(keys[..evicted.Count], evicted.Select(static key => TestLog.Text(key.Item.Key)));
+    }
+
+    /// <summary>The first round follows the writes. Before the second, 100 documents are written without growing.</summary>
     [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public void Short_write_does_not_wait_for_all_the_eviction_that_large_values_cause(int values)
+    [InlineData("PEXPIRE {0} 1", 300, 30)]
+    [InlineData("HPEXPIRE {0} 1 FIELDS 1 w", 300, 100)]
+    public void Round_of_expiry_has_an_allowance_and_covers_what_was_written(string expire, int first, int second)
+    {
+        var (store, pacer, text) = (new SearchStore(CreateText), new RemovalPacer(), new string('-', 1_000));
+        foreach (var write in Documents(400, text)) store.Do(write);
+        var expired = Expire(store, expire, 300);
+        store.Log.State.Budget = store.Log.State.Budget with { WorkBytes = 70_000 };
+
+        Assert.Equal(first, Round());
+        foreach (var write in Documents(400, text).Skip(300)) store.Do(write);
+        Assert.InRange(Round(), second, second + 5);
+
+        int Round()
+        {
+            List<Item> items = [.. expired];
+            pacer.Trim(store.Log.State, items, expiredIn: 0, evicted: []);
+            return items.Count;
+        }
+    }
+
+    [Fact]
+    public void Large_value_evicts_documents_without_waiting_for_their_index()
     {
         var (cluster, state) = FullCache(600);
         var max = state.MemoryBytes;
-        for (var key = 0; key < values; key++)
+        var large = cluster.Submit(0, writer => writer.Add("SETRANGE", "large", $"{max / 2}", "x"));
+        while (large.Status is null) cluster.Run(1);
+        var small = cluster.Submit(0, static writer => writer.Add("SET", "small", "1"));
+
+        for (var i = 0; i < 50; i++)
         {
-            var large = cluster.Submit(0, writer => writer.Add("SETRANGE", $"large{key}", $"{max / 2 / values}", "x"));
-            while (large.Status is null) cluster.Run(1);
+            cluster.Run(1);
+            Assert.False(state.Indexes.HoldsWrites);
         }
 
-        var small = cluster.Submit(0, static writer => writer.Add("SET", "small", "1"));
-        while (small.Status is null) cluster.Run(1);
-
-        Assert.Equal(ReplyStatus.Committed, small.Status);
-        Assert.InRange(state.MemoryBytes, max * 5 / 4, 2 * max);
+        var index = state.Indexes.Catalog.All[0].Index;
+        Assert.Equal((ReplyStatus.Committed, true, true), (small.Status, index.HasHidden, index.Published is not null));
+        Assert.InRange(state.MemoryBytes - state.Indexes.MemoryBytes + state.Indexes.ExpectedBytes, max / 2, max + (max / 100));
     }
 
     [Fact]
@@ -194,13 +193,12 @@ public sealed class IndexingDelayTests
         var (cluster, state) = FullCache(1_000, expiresAfter: 1_000);
         var first = cluster.Submit(0, static writer => writer.Add("SETRANGE", "first", "1000000", "x"));
         while (first.Status is null) cluster.Run(1);
-        foreach (var key in Enumerable.Range(0, 200)) cluster.Submit(0, writer => writer.Add("SET", $"s{key}", Value(50_000)));
+        foreach (var key in Enumerable.Range(0, 40)) cluster.Submit(0, writer => writer.Add("SET", $"s{key}", Value(50_000)));
 
         var reply = cluster.Submit(0, static writer => writer.Add("SET", "long", Value(300_000)));
         while (reply.Status is null) cluster.Run(1);
 
         Assert.Equal((ReplyStatus.Committed, 0), (reply.Status, state.EvictedCount));
-        Assert.InRange(state.CountOf(0).Expiring, 300, 1_000);
 
         static string Value(int bytes) => new('v', bytes);
     }
@@ -219,7 +217,8 @@ public sealed class IndexingDelayTests
         Assert.True(index.IsBuilt);
     }
 
-    private static IEnumerable<string> Documents(int count) => Enumerable.Range(0, count).Select(static key => $"HSET k{key} w word x 1");
+    private static IEnumerable<string> Documents(int count, string text) =>
+        Enumerable.Range(0, count).Select(key => $"HSET k{key} w {text} x 1");
 
     /// <summary>Runs a command for the first documents, lets its time pass, and returns what is due.</summary>
     private static List<Item> Expire(SearchStore store, string command, int count)
@@ -258,23 +257,7 @@ public sealed class IndexingDelayTests
         return (cluster, state);
     }
 
-    private static Item Find(SearchStore store, string key) => store.Log.State.Find(TestLog.Bytes(key))!;
-
     private void Submit(string line) => _cluster.Submit(0, writer => writer.Add(SearchStore.Split(line)));
-
-    /// <summary>Runs for a second, and returns the most keys that disappeared in one step.</summary>
-    private long LargestRoundOfRemovals()
-    {
-        var largest = 0L;
-        for (var i = 0; i < 1_000; i++)
-        {
-            var before = State.Count;
-            _cluster.Run(1);
-            largest = Math.Max(largest, before - State.Count);
-        }
-
-        return largest;
-    }
 
     private void Release(TestServer server)
     {

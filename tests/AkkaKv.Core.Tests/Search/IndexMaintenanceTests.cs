@@ -64,12 +64,12 @@ public sealed class IndexMaintenanceTests
         store.Log.Reload();
         store.Log.State.ReplayedUpTo = LogIndex.End;
 
-        Assert.False(IsOffThread(store, "DEL k1"));
+        Assert.False(store.IsOffThread("DEL k1"));
         store.Do("DEL k1");
-        Assert.InRange(store.Log.State.Indexes.MemoryBytes, 0, 100);
-        Assert.True(IsOffThread(store, "EVAL return 0"));
+        Assert.Equal(0, store.Log.State.Indexes.Catalog.All[0].Index.Progress);
+        Assert.True(store.IsOffThread("EVAL return 0"));
         Assert.Contains("total_results, 9999", store.Do(Count));
-        Assert.False(IsOffThread(store, "EVAL return 0"));
+        Assert.False(store.IsOffThread("EVAL return 0"));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class IndexMaintenanceTests
         store.Log.Do("HSET", "k", "w", string.Join(' ', Enumerable.Range(0, 50_000).Select(static i => $"w{i}")));
 
         Assert.Equal(SearchStore.Behind, store.Read(Count));
-        Assert.True(IsOffThread(store, "SET other 1"));
+        Assert.True(store.IsOffThread("SET other 1"));
         store.Settle();
         Assert.Equal("k", store.Keys("w0 w49999"));
 
@@ -130,26 +130,26 @@ public sealed class IndexMaintenanceTests
         var store = new SearchStore([.. Enumerable.Range(0, 33).Select(static i => $"FT.CREATE i{i} PREFIX 2 k k SCHEMA t TAG")]);
         var (indexes, keys) = (store.Log.State.Indexes, Enumerable.Range(0, 20).Select(static i => $"k{i}").ToList());
         foreach (var key in keys) store.Do($"HSET {key} w {new string('x', 100_000)}");
-        Assert.True(IsOffThread(store, "DEL k1"));
+        Assert.True(store.IsOffThread("DEL k1"));
 
-        indexes.Room = new IndexRoom(New: 0, All: 1_000_000);
+        (indexes.Room, indexes.Workspace.BytesMax) = (new IndexRoom(New: 0, All: 1_000_000), 32_000_000);
         indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
         store.Do(["DEL", .. keys[1..]]);
         Assert.Contains(indexes.Catalog.All, static listed => !listed.Index.IsBuilt);
 
         store.Do("FT.DROPINDEX i0");
         store.Settle();
-        Assert.False(IsOffThread(store, "DEL k1"));
+        Assert.False(store.IsOffThread("DEL k1"));
     }
 
     [Fact]
     public void Script_that_queries_more_indexes_than_fit_builds_one_after_another()
     {
         var store = new SearchStore([.. Enumerable.Range(0, 10).Select(static i => $"FT.CREATE i{i} SCHEMA t TAG")]);
+        var (indexes, empty) = (store.Log.State.Indexes, store.Log.State.Indexes.MemoryBytes);
         for (var i = 0; i < 100; i++) store.Do($"HSET k{i} t tag{i}");
         store.Settle();
-        var indexes = store.Log.State.Indexes;
-        indexes.Room = new IndexRoom(New: 0, All: indexes.MemoryBytes / 4);
+        indexes.Room = new IndexRoom(New: 0, All: empty + ((indexes.MemoryBytes - empty) / 4));
         indexes.Pace = IndexPace.Default with { InlineTableBytes = 0 };
         store.Do("DEL k0");
 
@@ -157,7 +157,7 @@ public sealed class IndexMaintenanceTests
             "EVAL", "local n = 0 for i = 0, 9 do n = n + redis.call('FT.SEARCH', 'i' .. i, '*', 'LIMIT', 0, 0)[1] end return n", "0");
 
         Assert.Equal("990", total);
-        Assert.InRange(indexes.MemoryBytes, 1, indexes.Room.All);
+        Assert.InRange(indexes.MemoryBytes, empty + 1, indexes.Room.All);
     }
 
     /// <summary>Fifty fields make the index a hundred times as large as the data.</summary>
@@ -169,7 +169,7 @@ public sealed class IndexMaintenanceTests
         var stores = new[] { Heap, long.MaxValue }.Select(room =>
         {
             var store = new SearchStore($"FT.CREATE i SCHEMA {string.Join(' ', fields)}");
-            store.Log.State.Indexes.Room = new IndexRoom(room, room) { Ceiling = Heap };
+            store.Log.State.Indexes.Room = new IndexRoom(room, room) { Rebuilt = room / 4 * 3, Ceiling = Heap };
             store.Settle();
             for (var i = 0; i < 400; i++) store.Do($"HSET k{i} t {new string('x', 512)}");
             return store;
@@ -216,29 +216,23 @@ public sealed class IndexMaintenanceTests
         store.Settle();
         store.Log.State.Indexes.Pace = IndexPace.Default with { EntryWork = 1_000 };
         store.Log.Do("EVAL", "for i = 1, 20 do redis.call('COPY', 'k', 'k' .. i) end", "0");
-        Assert.True(IsOffThread(store, "SET other 1"));
+        Assert.True(store.IsOffThread("SET other 1"));
 
-        EndOffThread();
-        Assert.False(IsOffThread(store, "SET other 1"));
+        store.EndOffThread();
+        Assert.False(store.IsOffThread("SET other 1"));
 
         // A write that adds to the backlog is waited for again.
         store.Do("HSET k1 n 1");
-        Assert.True(IsOffThread(store, "SET other 1"));
-        EndOffThread();
-        Assert.Equal((false, true), (IsOffThread(store, "SET other 1"), IsOffThread(store, "EVAL return 0")));
+        Assert.True(store.IsOffThread("SET other 1"));
+        store.EndOffThread();
+        Assert.Equal((false, true), (store.IsOffThread("SET other 1"), store.IsOffThread("EVAL return 0")));
         Assert.Equal((false, SearchStore.Behind), (store.Log.State.Indexes.HasSettled, store.Read(Count)));
         var restarted = new SearchStore(store.Log.Copy());
         Assert.All([store, restarted], one => Assert.Equal(TestLog.TooLarge, one.Log.Do("EVAL", "redis.call('FT.INFO', 'i')", "1", "k")));
 
         store.Settle();
         Assert.Equal("21", store.Log.Do("EVAL", "return redis.call('FT.SEARCH', 'i', 'w7', 'LIMIT', 0, 0)[1]", "1", "k"));
-        Assert.False(IsOffThread(store, "EVAL return 0"));
-
-        void EndOffThread()
-        {
-            store.Log.State.Indexes.BeginEntry(store.Log.NextEntry(payload: default), isOffThread: true);
-            store.Log.State.Indexes.EndEntry(mayBuild: true);
-        }
+        Assert.False(store.IsOffThread("EVAL return 0"));
     }
 
     [Fact]
@@ -280,7 +274,7 @@ public sealed class IndexMaintenanceTests
         indexes.Room = new IndexRoom(New: 0, All: 0);
         store.Do("DEL k1");
         store.Settle();
-        Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 100, store.Read(Count)));
+        Assert.Equal((true, SearchStore.Behind), (indexes.MemoryBytes < 5_000, store.Read(Count)));
 
         store.Do("FT.DROPINDEX i");
         Assert.Equal((0, null), (indexes.MemoryBytes, store.Log.State.TableOf(0)!.Observer));
@@ -353,7 +347,4 @@ public sealed class IndexMaintenanceTests
             store.Log.Run(writer => Array.ForEach(batch, i => writer.Add("HSET", $"k{i}", "t", $"t{i % 7}", "n", $"{i}", "w", "a word")));
         return store;
     }
-
-    private static bool IsOffThread(SearchStore store, string line) => store.Log.State.IsLarge(
-        store.Log.NextEntry(store.Log.RequestBytes(store.Log.Session, 1, 1, writer => writer.Add(SearchStore.Split(line)))), out _);
 }

@@ -2,8 +2,10 @@ using System.Text;
 using System.Text.RegularExpressions;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Search;
+using AkkaKv.Core.State;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
 
@@ -34,6 +36,9 @@ internal sealed partial class SearchStore(TestLog log)
                 ? [.. argument[7..].Split(',').SelectMany(static number => BitConverter.GetBytes(float.Parse(number)))]
                 : Encoding.UTF8.GetBytes(argument))),
     ];
+
+    /// <summary>Returns a text of different words.</summary>
+    public static string Words(int first, int count) => string.Join(' ', Enumerable.Range(first, count).Select(static word => $"w{word}"));
 
     /// <summary>Runs a command in the log.</summary>
     public string Do(string line) => Do(Split(line));
@@ -76,6 +81,43 @@ internal sealed partial class SearchStore(TestLog log)
                 return value!.ToString();
             }
         };
+    }
+
+    public Item Find(string key) => log.State.Find(TestLog.Bytes(key))!;
+
+    /// <summary>Evicts keys in one entry.</summary>
+    public void Evict(IEnumerable<string> keys) => log.RunInternal(writer =>
+    {
+        foreach (var key in keys) RemovalIfUnchanged.Write<EvictIfUnchanged>(writer, Find(key), database: 0);
+    });
+
+    /// <summary>Gives the store a heap whose data has just used up its share, and returns the heap.</summary>
+    /// <param name="partBytes">The limit of <see cref="HeapShare.Indexing"/>. That of old versions is three times as much.</param>
+    public HeapTable Fill(long partBytes)
+    {
+        // A small heap gives the data no more than a third.
+        var dataBytes = log.State.MemoryBytes;
+        Assert.InRange(dataBytes, 0, 12 * partBytes);
+        return Use(new HeapTable(dataBytes + (24 * partBytes), dataBytes));
+    }
+
+    /// <summary>Does what the replica does with its heap after each batch of entries.</summary>
+    public HeapTable Use(HeapTable heap)
+    {
+        heap.Report(HeapShare.Data, log.State.MemoryBytes);
+        log.State.Indexes.SetLimits(log.State, heap, new MemoryLimit(heap.Limit.DataBytes, default), heap.Limit);
+        return heap;
+    }
+
+    /// <summary>Returns true if an entry with this command would be applied off the replica's thread.</summary>
+    public bool IsOffThread(string line) =>
+        log.State.IsLarge(log.NextEntry(log.RequestBytes(log.Session, 1, 1, writer => writer.Add(Split(line)))), out _);
+
+    /// <summary>Does the indexing of an empty entry that is applied off the replica's thread.</summary>
+    public void EndOffThread()
+    {
+        log.State.Indexes.BeginEntry(log.NextEntry(payload: default), isOffThread: true);
+        log.State.Indexes.EndEntry(mayBuild: true);
     }
 
     /// <summary>Does what the replica does between entries, until nothing is left.</summary>

@@ -178,7 +178,7 @@ public sealed class TextSearchTests
     [Fact]
     public void Index_is_empty_again_when_its_documents_are_gone()
     {
-        var empty = new SearchStore("FT.CREATE i SCHEMA title TEXT").Log.State.Indexes.MemoryBytes;
+        var empty = new SearchStore("FT.CREATE i SCHEMA title TEXT").Log.State.Indexes.Catalog.All[0].Index.Content.MemoryBytes;
         _store.Do("HSET a body walking");
         _store.Do("DEL a b c");
 

@@ -5,7 +5,7 @@ namespace AkkaKv.Core.Tests.Search;
 /// <summary>Tests VSIM on a set whose graph exists.</summary>
 public sealed class VectorSetGraphTests
 {
-    private readonly GraphCache _graphs = new(GraphRules.Default, files: null);
+    private readonly GraphCache _graphs = new(GraphRules.Default, files: null, new HeapTable());
     private readonly SearchStore _store = new();
     private readonly Random _random = new(1);
 

@@ -23,6 +23,7 @@ internal static class SearchMutants
         Of("a transaction's second query sees a later instant", WrongResult, new() { PinsTransactions = false }) with { FirstSeed = 3 },
         Of("a query in the log goes by its server's heap", "R18|R25", new() { UsesLoggedCeiling = false }, SearchWorkload.SmallHeapBytes),
         Of("a query in the log pays for its server's backlog", "R18|R25", new() { PaysLoggedDebt = false }),
+        Of("a query in the log pays for its server's hidden documents", "R18|R25", new() { PurgesForLog = false }),
         Of("a query misses the vectors written since its graph's version", new() { ScansNewer = false }),
         Of("a query misses the vectors that its graph has not reached", new() { ScansPending = false }),
         Of("a query believes its graph", new() { VerifiesCandidates = false }),

@@ -46,6 +46,9 @@ internal enum SearchEvent
     /// <summary>A replica's step ended with a backlog.</summary>
     Backlog,
 
+    /// <summary>A replica's step ended with a published index that hides removed documents.</summary>
+    HiddenDocuments,
+
     /// <summary>A replica's step ended in the middle of a build.</summary>
     PartialBuild,
 

@@ -93,7 +93,10 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
         using (opened)
         {
             var replies = opened is PinnedTransaction transaction ? Run(transaction, environment) : [Run((ReadSet)opened, environment)];
-            foreach (var reply in replies) hasDocuments |= History.Check(_query, reply, index) > 0;
+
+            // A small heap may have no room for the old versions that a query needs.
+            foreach (var reply in replies.Where(reply => Cluster.Plan.SmallHeapBytes == 0 || !$"{reply}".StartsWith("-OOM the query")))
+                hasDocuments |= History.Check(_query, reply, index) > 0;
         }
 
         workload.Count(SearchEvent.QueryInPinnedTransaction, hasDocuments && opened is PinnedTransaction);
@@ -105,7 +108,7 @@ internal sealed class SearchReader(SimulatedCluster cluster, SearchWorkload work
     private RespValue Run(ReadSet opened, in ReadEnvironment environment)
     {
         using var reply = new ReplyWriter();
-        var field = _query.IsNearest ? opened.Index!.Content?.Definition.FindField("vector"u8) : null;
+        var field = _query.IsNearest && !opened.Index!.IsReleased ? opened.Index.Content?.Definition.FindField("vector"u8) : null;
         var graph = field is null ? null : environment.Graphs!.Find(field)?.Version;
         workload.Count(SearchEvent.QueryOfOtherGraph, graph is not null && graph.Tree != opened.Index!.Content![field!]);
         Search.TryReadPinned(RandomCommands.ArgumentsOf(_query.Command), opened, reply, environment);

@@ -125,6 +125,7 @@ internal sealed class SearchWorkload
     {
         if (server.Replica is not { State.Indexes: var indexes } replica) return;
         Count(SearchEvent.Backlog, indexes.HasBacklog);
+        Count(SearchEvent.HiddenDocuments, indexes.Catalog.All.Any(static one => one.Index is { HasHidden: true, Published: not null }));
         Count(SearchEvent.PartialBuild, indexes.Catalog.All.Any(static listed => listed.Index.Progress is > 0 and < 1));
         Count(SearchEvent.OffThreadEntry, indexes.HasBacklog && replica.IsExecutingLargeWork && !_before[server.Id.Ordinal].WasOffThread);
     }

@@ -13,9 +13,14 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     /// <summary>More than any limit, and small enough that sums do not overflow.</summary>
     private const long VisitsMax = 1L << 48;
 
+    /// <summary>The work between two calls of the action of <see cref="Poll"/>: about a millisecond.</summary>
+    private const long PollWork = 100_000L * Limits.ElementBytes;
+
     /// <summary>Work is counted in copied bytes. No budget allows more memory than one array holds.</summary>
     private readonly long _workMax = Math.Min(elementsMax, long.MaxValue / Limits.ElementBytes) * Limits.ElementBytes;
     private readonly long _memoryBytesMax = Math.Min(memoryBytesMax, Array.MaxLength);
+    private Action? _poll;
+    private long _pollAt = long.MaxValue;
     private long _work;
     private long _memoryBytes;
     private long _heapBytesMax = long.MaxValue;
@@ -64,6 +69,13 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
         return !IsExhausted;
     }
 
+    /// <summary>Calls an action now and then regularly, so that a read outside the log can be ended by an exception.</summary>
+    public void Poll(Action check)
+    {
+        (_poll, _pollAt) = (check, _work + PollWork);
+        check();
+    }
+
     /// <summary>Returns a budget for a step that has lower limits. <see cref="Absorb"/> must follow.</summary>
     public WorkBudget NewStep(long elements, long memoryBytes) => new(Math.Min(ElementsLeft, elements), memoryBytes);
 
@@ -89,6 +101,7 @@ internal sealed class WorkBudget(long elementsMax, long memoryBytesMax)
     {
         _work += work;
         IsExhausted |= _work > _workMax;
+        if (_work > _pollAt) Poll(_poll!);
         return !IsExhausted;
     }
 }

@@ -40,7 +40,8 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
             && indexes.Ledger.TryChargeFirstQuery(listed.Index, entry.IsBuilding, budget)
             && indexes.Ledger.TryPay(budget, x.Budget.IsLarge, paysDebt: indexes.Rules.PaysLoggedDebt || indexes.HasBacklog);
         var others = x.Log.Databases.Memory.At(x.Rules) + indexes.Ledger.BytesBeside(listed.Index);
-        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, entry.BytesMaxBeside(others));
+        var bytesMax = entry.BytesMaxBeside(others, x.Log.CommandMemoryMax);
+        var isCurrent = isAffordable && indexes.TryComplete(listed.Index, bytesMax, x.Rules.CountsWholeIndexes);
         return IndexSnapshot.InLog(listed, isCurrent, x.ExpiryTime, isTooLarge: isAffordable && !isCurrent);
     }
 
@@ -86,7 +87,16 @@ internal abstract class IndexRead(int code, string line, string summary, Command
         if (!x.IsInLog && own is not null && MustWaitFor(index)) budget.Visit(long.MaxValue);
         if (budget.IsExhausted) return null;
         if (index.Listed is not { Index.Definition: var definition }) return index.IsBehind ? BuildingError(x[1]) : UnknownError(x[1]);
-        return Authorize(x, definition, budget) ?? Read(ref x, index, budget);
+        try
+        {
+            if (!x.IsInLog) budget.Poll(index.ThrowIfReleased);
+            return Authorize(x, definition, budget) ?? Read(ref x, index, budget);
+        }
+        catch (IndexVersionReleasedException)
+        {
+            return $"OOM the query of the index '{Errors.Quote(x[1])}' was ended, because the server has no memory left for the old "
+                + "versions of the data that changed while it ran; try again, or use a faster query";
+        }
     }
 
     /// <summary>Redis's commands differ in this error, and clients compare it.</summary>

@@ -71,7 +71,9 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
 
         // In a sparse table, a key's partition is larger than a small key, and goes with it.
         var before = x.Keyspace.Table.Memory;
+        x.Log.Databases.Indexes.IsRemoving = true;
         var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
+        x.Log.Databases.Indexes.IsRemoving = false;
         if (isRemoved) CountFreed(x.Keyspace, (before - x.Keyspace.Table.Memory).At(x.Rules));
         x.Reply.Integer(isRemoved ? 1 : 0);
     }

@@ -14,8 +14,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
 
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
-    private RemovalPacer? _pacer;
-    private Epoch _pacedEpoch;
+    private readonly RemovalPacer _pacer = new();
 
     /// <summary>Returns the time at which the next key expires, but at most a minute from now; never if no key has an expiry.</summary>
     public Instant NextWake(KeyValueState state, Instant now) => state.SoonestExpiry is var expiry && expiry != Item.NoExpiry
@@ -36,8 +35,7 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
 
         // A log that is being replayed contains the evictions for its own writes.
         if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
-        if (_pacer is null || epoch != _pacedEpoch) (_pacer, _pacedEpoch) = (new RemovalPacer(state.Indexes), epoch);
-        if (state.Indexes.Catalog.All.Count > 0) _pacer.Trim(state, _expired, expiredIn, _evicted);
+        _pacer.Trim(state, _expired, expiredIn, _evicted);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
         foreach (var (item, database) in _evicted)
         {

@@ -43,6 +43,7 @@ internal sealed class LogApplier(
     public void Replace(KeyValueState next)
     {
         next.ReplayedUpTo = State.ReplayedUpTo;
+        State.Indexes.Close();
         State = Configure(next, settings);
     }
 

@@ -40,7 +40,16 @@ internal sealed class IndexContent(IndexDefinition definition)
     /// <summary>The number of the first field's tree.</summary>
     private const int FirstField = (int)IndexTree.Missing + 1;
 
+    /// <summary>A block of postings has about this many, and repeats their term.</summary>
+    private const int PostingsPerTerm = 24;
+
+    /// <summary>The estimate of a posting includes this many bytes of its term.</summary>
+    private const int ShortTermBytes = 16;
+
     private Tree[] _trees = new Tree[FirstField + definition.Fields.Count];
+
+    /// <summary>The sum, over all postings but the first of each term, of the term's length beyond <see cref="ShortTermBytes"/>.</summary>
+    private long _repeatedTermBytes;
 
     public IndexDefinition Definition => definition;
 
@@ -83,6 +92,12 @@ internal sealed class IndexContent(IndexDefinition definition)
         }
     }
 
+    /// <summary>
+    /// <see cref="MemoryBytes"/> with what that leaves out, but cannot include because replies depend on it: the repetitions of long terms,
+    /// and the objects of the index. All servers with the index agree on it too.
+    /// </summary>
+    public long HeapBytes => MemoryBytes + (_repeatedTermBytes / PostingsPerTerm) + definition.ObjectBytes;
+
     public ref Tree this[IndexTree tree] => ref _trees[(int)tree];
 
     public Tree this[IndexField field] => this[TreeOf(field)];
@@ -116,6 +131,7 @@ internal sealed class IndexContent(IndexDefinition definition)
     {
         var terms = Math.Sign(after) - Math.Sign(before);
         (PostingCount, TermCount, TermBytes) = (PostingCount + after - before, TermCount + terms, TermBytes + (terms * termBytes));
+        _repeatedTermBytes += (after - before - terms) * Math.Max(0, termBytes - ShortTermBytes);
     }
 
     public IndexContent Clone()
@@ -124,6 +140,9 @@ internal sealed class IndexContent(IndexDefinition definition)
         (clone._trees, clone.WordCounts) = ([.. _trees], [.. WordCounts]);
         return clone;
     }
+
+    /// <summary>Estimates the memory that this version keeps alive beside a later one.</summary>
+    public long UnsharedBytes(IndexContent later) => _trees.Zip(later._trees, TreeDiff.UnsharedBytes).Sum();
 
     /// <summary>Returns the id of a key; 0 if it is not indexed.</summary>
     /// <param name="hash">The key's <see cref="KeyTable.Hash"/>.</param>

@@ -67,7 +67,16 @@ internal ref struct DefinitionCodec
         if (codec._isMalformed || !codec._rest.IsEmpty || definition.Prefixes.Count == 0) return null;
         return DocumentFilter.Parse(definition, codec._budget, out var filter) is not null || codec._budget.IsExhausted
             ? null
-            : definition with { Filter = filter, ParsedBytes = codec._budget.MemoryBytes };
+            : definition with { Filter = filter, ParsedBytes = codec._budget.MemoryBytes, ObjectBytes = BytesOf(definition, bytes.Length) };
+    }
+
+    /// <summary>A definition is kept as it is stored and as it is decoded. Each prefix is also in the tree of all prefixes.</summary>
+    private static long BytesOf(IndexDefinition definition, int storedBytes)
+    {
+        const int IndexBytes = 2000, FieldBytes = 300, PrefixBytes = 400, StopWordBytes = 40;
+        var stopWords = definition.StopWords == StopWords.Default ? 0 : definition.StopWords.Words.Count;
+        return IndexBytes + (FieldBytes * definition.Fields.Count) + (StopWordBytes * (long)stopWords) + (2L * storedBytes)
+            + definition.Prefixes.Sum(static prefix => (long)PrefixBytes + prefix.Length);
     }
 
     private static void Write(ArrayBufferWriter<byte> output, IReadOnlyList<byte[]> strings)

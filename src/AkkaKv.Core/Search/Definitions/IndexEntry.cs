@@ -50,5 +50,7 @@ internal readonly ref struct IndexEntry(ReadOnlySpan<byte> bytes)
     public bool DefinesSame(IndexEntry other) => IsAlias == other.IsAlias && Content.SequenceEqual(other.Content);
 
     /// <summary>Returns the most memory of the index with which a query in the log may use it.</summary>
-    public long BytesMaxBeside(long dataBytes) => Ceiling <= NoCeiling ? Limits.OrdinaryMemoryBytesMax : Ceiling - dataBytes;
+    /// <param name="commandBytes">The memory that the heaps have for the query, which counts until a ceiling is announced.</param>
+    public long BytesMaxBeside(long dataBytes, long commandBytes) =>
+        Ceiling <= NoCeiling ? Math.Min(Limits.OrdinaryMemoryBytesMax, commandBytes) : Ceiling - dataBytes;
 }

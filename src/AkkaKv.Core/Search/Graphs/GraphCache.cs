@@ -9,11 +9,13 @@ namespace AkkaKv.Core.Search;
 /// its recall depend on them. One thread of the host calls <see cref="Refresh"/> and <see cref="Step"/>; the rest is for any thread.
 /// </summary>
 /// <param name="files">Null to save no graphs.</param>
-internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
+/// <param name="heap">Counts the <see cref="TreeGraph.SurplusBytes"/>, as old versions.</param>
+internal sealed class GraphCache(GraphRules rules, IGraphFiles? files, HeapTable heap)
 {
     private static readonly Dictionary<object, TreeGraph> NoGraphs = [];
 
     private readonly SavedGraphs? _saved = files is null ? null : new SavedGraphs(files);
+    private readonly OldVersionClaim _claim = new(heap);
 
     /// <summary>The graphs by the identities of their sources. Replaced, never modified, like the following collections.</summary>
     private volatile Dictionary<object, TreeGraph> _graphs = NoGraphs;
@@ -58,9 +60,10 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
         var (graphs, all) = (new Dictionary<object, TreeGraph>(ReferenceEqualityComparer.Instance), new List<TreeGraph>());
         var collections = new Dictionary<byte[], TreeGraph>(new KeyComparer(new KeyHash(state.Cluster)));
         var holding = new List<GraphSource>();
-        foreach (var source in GraphSource.AllOf(state))
+        foreach (var (source, graph) in FollowAll(state))
         {
-            if (Follow(source, state) is not { } graph || !graphs.TryAdd(source.Identity, graph)) continue;
+            if (!graphs.TryAdd(source.Identity, graph)) continue;
+            graph.RoomBytes = _claim.BytesLeft + graph.SurplusBytes;
             all.Add(graph);
             if (source.Key is { } key) collections[NameOf(source.Database, key)] = graph;
             if (graph.HoldsWrites) holding.Add(source with { Tree = null });
@@ -91,10 +94,30 @@ internal sealed class GraphCache(GraphRules rules, IGraphFiles? files)
     {
         foreach (var graph in _all) _saved?.Release(graph);
         _all.Clear();
-        (_graphs, _collections, _holding, _lag) = (NoGraphs, null, [], 0);
+        (_graphs, _collections, _holding, _lag, _claim.Bytes) = (NoGraphs, null, [], 0, 0);
     }
 
     private static byte[] NameOf(int database, ReadOnlySpan<byte> key) => [(byte)(database >> 8), (byte)database, .. key];
+
+    /// <summary>A graph cannot follow an index while that has a backlog, and keeps what the index removes meanwhile.</summary>
+    private static long SurplusOf((GraphSource Source, TreeGraph Graph) one) =>
+        one.Graph.SurplusBytes + (one.Source.Tree is null ? Math.Max(0, one.Graph.LatestBytes - one.Source.Bytes) : 0);
+
+    /// <summary>Returns the graphs that have room. One that has not is saved, and begins again with the latest tree next time.</summary>
+    private List<(GraphSource Source, TreeGraph Graph)> FollowAll(KeyValueState state)
+    {
+        List<(GraphSource Source, TreeGraph Graph)> followed = [];
+        foreach (var source in GraphSource.AllOf(state))
+            if (Follow(source, state) is { } graph) followed.Add((source, graph));
+        for (_claim.Bytes = followed.Sum(SurplusOf); _claim.BytesLeft < 0; _claim.Bytes = followed.Sum(SurplusOf))
+        {
+            var largest = followed.MaxBy(SurplusOf);
+            largest.Graph.Save();
+            followed.Remove(largest);
+        }
+
+        return followed;
+    }
 
     private TreeGraph? Follow(GraphSource source, KeyValueState state)
     {

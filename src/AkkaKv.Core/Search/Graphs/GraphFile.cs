@@ -27,20 +27,32 @@ internal static class GraphFile
     /// <summary>Describes a graph that has a live node.</summary>
     public static GraphSummary SummaryOf(HnswGraph graph)
     {
-        var live = graph.Nodes.Where(static node => node is { IsDead: false }).ToList();
-        var samples = Enumerable.Range(0, Samples).Select(i => live[(int)((long)live.Count * i / Samples)]!.Hash);
+        var (liveCount, live, samples) = (graph.Count - graph.DeadCount, 0L, new List<ulong>());
+        foreach (var node in graph.Nodes)
+        {
+            if (node is not { IsDead: false }) continue;
+            while (samples.Count < Samples && (long)liveCount * samples.Count / Samples == live) samples.Add(node.Hash);
+            live++;
+        }
+
         return new GraphSummary(OptionsOf(graph), graph.Count, [.. samples]);
     }
 
+    /// <summary>Writes the nodes with consecutive ids, so that a graph which has shrunk is small when it is read.</summary>
     public static void Write(HnswGraph graph, GraphSummary summary, Stream output)
     {
         var checksum = new XxHash3();
         Put<ulong>([Magic, summary.Options, (ulong)graph.Count, .. summary.Samples]);
-        for (var id = 0; id < graph.IdCount; id++)
+        var ids = new int[graph.IdCount];
+        for (int id = 0, next = 0; id < ids.Length; id++) ids[id] = graph.Nodes[id] is null ? HnswGraph.NoNode : next++;
+        Span<int> links = stackalloc int[(HnswGraph.LevelMax + 2) * graph.Links];
+        for (var id = 0; id < ids.Length; id++)
         {
             if (graph.Nodes[id] is not { } node) continue;
-            Put<ulong>([(ulong)id, node.Hash]);
-            Put<int>(node.Links);
+            for (var i = 0; i < node.Links.Length; i++)
+                links[i] = node.Links[i] == HnswGraph.NoNode ? HnswGraph.NoNode : ids[node.Links[i]];
+            Put<ulong>([(ulong)ids[id], node.Hash]);
+            Put<int>(links[..node.Links.Length]);
         }
 
         Put<ulong>([checksum.GetCurrentHashAsUInt64()]);

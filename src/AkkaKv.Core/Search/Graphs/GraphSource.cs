@@ -13,6 +13,9 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
 {
     public int Database { get; private init; }
 
+    /// <summary>About the size of the current tree, even while it is being written.</summary>
+    public long Bytes { get; private init; }
+
     /// <summary>The key of a collection; null for an index.</summary>
     public byte[]? Key => Identity as byte[];
 
@@ -38,7 +41,7 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
             {
                 if (state.Peek(key, database) is not CollectionItem { Index: IVectorCollection vectors } item) continue;
                 Tree? tree = item.Ownership.TryPin() ? item.Elements : null;
-                yield return new GraphSource(key, vectors.Space, tree) { Database = database, Type = item.Type };
+                yield return new(key, vectors.Space, tree) { Database = database, Type = item.Type, Bytes = item.Elements.Bytes };
             }
         }
     }
@@ -57,9 +60,10 @@ internal sealed record GraphSource(object Identity, IVectorSpace Space, Tree? Tr
         return isCovered && namesField;
     }
 
-    private static GraphSource Of(LiveIndex index, IndexField field) => new(field, field.Vector!, index.Published?.Content[field])
+    private static GraphSource Of(LiveIndex index, IndexField field) => new(field, field.Vector!, index.Published?.Parts?.Content[field])
     {
         Type = index.Definition.KeyType,
+        Bytes = index.Content[field].Bytes,
         Prefixes = index.Definition.Prefixes,
         HashField = field.Path.Json is null ? field.Path.Text : null,
     };

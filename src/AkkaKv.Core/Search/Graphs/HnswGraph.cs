@@ -26,6 +26,9 @@ internal sealed class HnswGraph(IVectorSpace space, KeyHash hash)
     /// <summary>The memory of a node apart from its links: the node, its place in the array and in the dictionary.</summary>
     private const int NodeBytes = 136;
 
+    /// <summary>The memory of a free id's places in the array and in the stack, with their spare capacity.</summary>
+    private const int FreeIdBytesEach = 16;
+
     private readonly Dictionary<ulong, int> _ids = [];
     private readonly Stack<int> _free = [];
     private volatile GraphNode?[] _nodes = [];
@@ -53,6 +56,15 @@ internal sealed class HnswGraph(IVectorSpace space, KeyHash hash)
     public int Count => _ids.Count;
 
     public int DeadCount { get; private set; }
+
+    /// <summary>The memory of one node with its links.</summary>
+    public long BytesPerNode => NodeBytes + (2 * sizeof(int) * Links);
+
+    /// <summary>The memory of the dead nodes with their copies of the vectors.</summary>
+    public long DeadBytes => DeadCount * (BytesPerNode + HeapSize.OfBytes(space.VectorBytes));
+
+    /// <summary>The memory of the ids that removed nodes have left. It is only freed when the graph is saved and loaded.</summary>
+    public long FreeIdBytes => (long)FreeIdBytesEach * _free.Count;
 
     /// <summary>Estimates the memory of a graph. The result is part of the replicated state.</summary>
     public static long BytesOf(IVectorSpace space, long elements) => elements <= GraphRules.ScannedElementsMax

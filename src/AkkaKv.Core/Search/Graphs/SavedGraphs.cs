@@ -46,7 +46,8 @@ internal sealed class SavedGraphs(IGraphFiles files)
     /// <remarks>A crash during <see cref="Save"/> leaves a torn file that ranks above the intact one before it.</remarks>
     public HnswGraph? Load(GraphMatch match, TreeGraph owner)
     {
-        var candidates = All.Where(saved => match.ShareOf(saved.Summary) >= 0.5)
+        var candidates = All
+            .Where(saved => match.ShareOf(saved.Summary) >= 0.5 && match.SurplusOf(saved.Summary.Nodes) <= owner.RoomBytes)
             .OrderBy(saved => match.ShareOf(saved.Summary) * saved.Summary.Nodes).ThenBy(static saved => saved.Owner is null)
             .Reverse().ToList();
         foreach (var saved in candidates)
@@ -129,8 +130,12 @@ internal sealed class SavedGraphs(IGraphFiles files)
 internal sealed class GraphMatch(HnswGraph empty, Tree tree, List<ulong> samples)
 {
     private readonly Dictionary<ulong, bool> _isPresent = samples.Distinct().ToDictionary(static hash => hash, static _ => false);
+    private long _vectors;
 
     public HnswGraph Empty => empty;
+
+    /// <summary>Returns the memory by which a graph of this many nodes exceeds the tree's. <see cref="Compare"/> must have ended.</summary>
+    public long SurplusOf(long nodes) => Math.Max(0, nodes - _vectors) * empty.BytesPerNode;
 
     /// <summary>Hashes all vectors of the tree, and yields the <see cref="GraphWork"/> of each.</summary>
     public IEnumerable<int> Compare()
@@ -139,6 +144,7 @@ internal sealed class GraphMatch(HnswGraph empty, Tree tree, List<ulong> samples
         {
             var hash = empty.HashOf(vector.In(empty.Space));
             if (_isPresent.ContainsKey(hash)) _isPresent[hash] = true;
+            _vectors++;
             yield return GraphWork.Lookup;
         }
     }

@@ -12,7 +12,7 @@ internal sealed class TreeGraph
     /// <summary>The number of elements from which it concludes what two trees have in common.</summary>
     public const int Samples = 16;
 
-    /// <summary>The graph is repaired when one in this many nodes is dead.</summary>
+    /// <summary>The graph is repaired when one in this many nodes is dead, or the dead ones take half of its room.</summary>
     private const int DeadDivisor = 8;
 
     /// <summary>The graph is saved when one in this many nodes has changed.</summary>
@@ -26,11 +26,20 @@ internal sealed class TreeGraph
     private const int OrdinaryVectorBytes = 2048;
 
     private readonly SavedGraphs? _saved;
+
+    /// <summary>The pages that <see cref="_followed"/> has, and <see cref="_latest"/> has not.</summary>
+    private readonly RetainedPages _pages = new();
     private HnswGraph _graph;
     private IEnumerator<int>? _pass;
 
-    /// <summary>The size of the tree that the pass follows.</summary>
-    private long _passBytes;
+    /// <summary>The tree that the current or the last pass follows.</summary>
+    private Tree _followed;
+
+    /// <summary>The pages of the tree before that, to which nodes refer until the pass ends.</summary>
+    private long _replacedPageBytes;
+
+    /// <summary>The nodes that the pass will find to be dead.</summary>
+    private long _removedNodeBytes;
 
     /// <summary>The work that the pass may still do; negative if it has done more than its share.</summary>
     private long _workLeft;
@@ -44,7 +53,7 @@ internal sealed class TreeGraph
     public TreeGraph(HnswGraph empty, Tree tree, GraphRules rules, SavedGraphs? saved)
     {
         (_graph, _latest, Rules, _saved) = (empty, tree, rules, saved);
-        (_pass, _passBytes) = (Open(tree), tree.Bytes);
+        (_pass, _followed) = (Open(tree), tree);
     }
 
     public GraphRules Rules { get; }
@@ -63,6 +72,18 @@ internal sealed class TreeGraph
     /// <summary>About the number of elements that a query scans.</summary>
     public long Lag => (_version?.PendingCount ?? _latest.Count) + _sincePassBegan.Written;
 
+    /// <summary>
+    /// The memory of old versions of the tree, and of the nodes of removed vectors. The rest of the graph is estimated from the latest
+    /// tree, and counts as data.
+    /// </summary>
+    public long SurplusBytes => _pages.Bytes + _replacedPageBytes + _removedNodeBytes + NodeBytesBeyond(_followed, _latest)
+        + (_version is null ? 0 : _graph.DeadBytes + _graph.FreeIdBytes);
+
+    /// <summary>The <see cref="SurplusBytes"/> for which there is room.</summary>
+    public long RoomBytes { get; set; } = long.MaxValue;
+
+    public long LatestBytes => _latest.Bytes;
+
     /// <summary>Returns evenly spaced elements of a tree.</summary>
     public static IEnumerable<TreeCursor> Sample(Tree tree) =>
         Enumerable.Range(0, tree.IsEmpty ? 0 : Samples).Select(i => tree.At(tree.Count * ((2 * i) + 1) / (2 * Samples)));
@@ -74,12 +95,21 @@ internal sealed class TreeGraph
     public bool TryFollow(Tree tree)
     {
         if (tree.Root == _latest.Root) return true;
-        var isShrunk = _pass is not null && _passBytes - tree.Bytes > Math.Max(RetainedBytesMin, _passBytes / RetainedDivisor);
+        var isShrunk = _pass is not null && _followed.Bytes - tree.Bytes > Math.Max(RetainedBytesMin, _followed.Bytes / RetainedDivisor);
         if (isShrunk || !Sample(_latest).Any(element => IsIn(tree, element))) return false;
         foreach (var change in TreeDiff.FindChanges(_latest, tree))
             _sincePassBegan.Written += Space.VectorsIn(change.Value.Span).Length / Space.VectorBytes;
+        _pages.AddAtMost(TreeDiff.UnsharedBytes(_latest, tree));
         _latest = tree;
+        if (_pages.IsDue(isExact: false)) _pages.Set(TreeDiff.UnsharedBytes(_followed, tree));
         return true;
+    }
+
+    /// <summary>Saves the graph, so that one which replaces it loses no work.</summary>
+    public void Save()
+    {
+        if (_version is not null && _graph.Count > _graph.DeadCount) _saved?.Save(_graph, owner: this);
+        _unsaved = 0;
     }
 
     /// <summary>Does about this much <see cref="GraphWork"/>, or less with long vectors. Returns false if there was none.</summary>
@@ -91,13 +121,21 @@ internal sealed class TreeGraph
             return false;
         }
 
-        if (_pass is null) (_pass, _passBytes) = (Follow(_version!.Tree, _latest), _latest.Bytes);
+        if (_pass is null)
+        {
+            (_replacedPageBytes, _removedNodeBytes) = (_pages.Bytes, NodeBytesBeyond(_followed, _latest));
+            (_pass, _followed) = (Follow(_followed, _latest), _latest);
+            _pages.Set(0);
+        }
+
         var weight = 1 + (Space.VectorBytes / OrdinaryVectorBytes);
         for (_workLeft += work; _workLeft > 0 && _pass.MoveNext(); _workLeft -= weight * _pass.Current)
             _sincePassBegan.Work += _pass.Current;
-        if (_workLeft > 0) (_pass, _workLeft) = (null, 0);
+        if (_workLeft > 0) (_pass, _workLeft, _replacedPageBytes) = (null, 0, 0);
         return true;
     }
+
+    private long NodeBytesBeyond(Tree old, Tree tree) => Math.Max(0, old.Count - tree.Count) * _graph.BytesPerNode;
 
     private IEnumerator<int> Open(Tree tree)
     {
@@ -106,11 +144,11 @@ internal sealed class TreeGraph
         foreach (var work in match?.Compare() ?? []) yield return work;
         if (match is not null && _saved!.Load(match, owner: this) is { } loaded)
         {
-            (_graph, pending) = (loaded, []);
+            (_graph, pending, _removedNodeBytes) = (loaded, [], match.SurplusOf(loaded.Count));
             foreach (var work in Attach(tree, pending).Concat(GraphRepair.Run(loaded))) yield return work;
         }
 
-        _version = new GraphVersion(_graph, tree, pending);
+        (_version, _removedNodeBytes) = (new GraphVersion(_graph, tree, pending), 0);
         foreach (var work in AddPending(_version)) yield return work;
     }
 
@@ -147,7 +185,8 @@ internal sealed class TreeGraph
         }
 
         old = default; // The rest of the pass may take long, and must not keep the removed elements in memory.
-        if (_graph.DeadCount > _graph.Count / DeadDivisor)
+        _removedNodeBytes = 0;
+        if (_graph.DeadCount > _graph.Count / DeadDivisor || _graph.DeadBytes > RoomBytes / 2)
         {
             _unsaved += _graph.DeadCount;
             foreach (var work in GraphRepair.Run(_graph)) yield return work;
@@ -173,12 +212,7 @@ internal sealed class TreeGraph
     {
         if (_graph.TryAttach(vector)) return GraphWork.Lookup;
         GraphLinker.Connect(_graph, _graph.Add(vector));
-        if (++_unsaved >= Math.Max(Rules.UnsavedMin, _graph.Count / UnsavedDivisor))
-        {
-            _saved?.Save(_graph, owner: this);
-            _unsaved = 0;
-        }
-
+        if (++_unsaved >= Math.Max(Rules.UnsavedMin, _graph.Count / UnsavedDivisor)) Save();
         return GraphWork.Insertion;
     }
 

@@ -18,13 +18,16 @@ internal sealed class BacklogPacer
     /// <summary>True if the next entry should wait for the backlog, if there is one.</summary>
     public bool HoldsWrites => !IsBacklogLong || _addedWork > 0;
 
+    /// <summary>Returns the most work for which the next entry waits.</summary>
+    public static long WaitMax(IndexPace pace) => AwaitedEntries * pace.EntryWork;
+
     /// <summary>Returns the work to do at the end of an entry.</summary>
     /// <param name="isOffThread">True if the entry is applied off the replica's thread, and may take its time.</param>
     /// <param name="addedWork">The work that the entry has added within its allowance.</param>
     public long Plan(IndexPace pace, bool isOffThread, long addedWork)
     {
         var wanted = IsBacklogLong ? _addedWork + addedWork : long.MaxValue;
-        var work = isOffThread ? Math.Clamp(wanted, pace.EntryWork, AwaitedEntries * pace.EntryWork) : pace.EntryWork;
+        var work = isOffThread ? Math.Clamp(wanted, pace.EntryWork, WaitMax(pace)) : pace.EntryWork;
         _addedWork = IsBacklogLong && !isOffThread ? Math.Max(0, wanted - work) : 0;
         return work;
     }

@@ -8,7 +8,7 @@ namespace AkkaKv.Core.Search;
 /// Collects the additions for the new documents of a build, and then applies them tree by tree. A page or a term is then written once for
 /// thousands of documents.
 /// </summary>
-internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : IIndexWriter
+internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace) : IIndexWriter
 {
     /// <summary>The work of applying a full batch, in elements. Each tree's part is done in one piece.</summary>
     private const long WorkMax = 8_000_000;
@@ -18,21 +18,37 @@ internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : 
     /// <summary>The cost of merging one element into a tree.</summary>
     private const int MergeCost = 50;
 
+    /// <summary>The memory of an element or a posting apart from its key and value, with the spare capacity of the buffers.</summary>
+    private const int ChangeBytes = 40;
+
+    /// <summary>The memory of a term's list, and of its places in the collections.</summary>
+    private const int ListBytes = 256;
+
     private readonly Changes?[] _changes = new Changes?[content.TreeCount];
     private long _work;
+    private long _bytes;
     private int _nextTree;
+
+    /// <summary>The most bytes of pages that applying one tree's changes copies. The old pages are alive until that ends.</summary>
+    private long _copiedBytes;
+
+    public long MemoryBytes => _bytes + _copiedBytes;
 
     public bool IsEmpty => _work == 0;
 
     /// <summary>True if the batch should be applied at the next convenient point.</summary>
-    public bool IsNearlyFull => _work >= WorkMax * 3 / 4 || IsFull;
+    public bool IsNearlyFull => Exceeds(0.75) || IsFull;
 
     /// <summary>True if the batch takes no more changes until it has been applied.</summary>
-    public bool IsFull => _work >= WorkMax || _nextTree > 0;
+    public bool IsFull => Exceeds(1) || _nextTree > 0;
 
     public long Put(IndexTree tree, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
-        ChangesOf(tree, MergeCost + key.Length + (value.Length / 2)).Edit.Put(key, value);
+        var changes = ChangesOf(tree, MergeCost + key.Length + (value.Length / 2), ChangeBytes + (2L * (key.Length + value.Length)));
+        changes.Edit.Put(key, value);
+
+        // A key that is only an id is higher than all others, and so changes the last page.
+        if (key.Length > DocumentId.Bytes) CountPage(tree, changes);
         return AddCost;
     }
 
@@ -40,9 +56,15 @@ internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : 
 
     public long Set(IndexTree tree, ReadOnlySpan<byte> term, Posting posting)
     {
-        var changes = ChangesOf(tree, AddCost);
+        var changes = ChangesOf(tree, AddCost, ChangeBytes);
         ref var postings = ref CollectionsMarshal.GetValueRefOrAddDefault(changes.PostingsByTerm, term, out var exists);
-        if (!exists) ChangesOf(tree, DirectWriter.WriteCost + term.Length).Lists.Add((term.ToArray(), postings = []));
+        if (!exists)
+        {
+            ChangesOf(tree, DirectWriter.WriteCost + term.Length, ListBytes + (4L * term.Length));
+            changes.Lists.Add((term.ToArray(), postings = []));
+            CountPage(tree, changes);
+        }
+
         postings!.Add(posting);
         return AddCost;
     }
@@ -67,14 +89,19 @@ internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : 
             (_changes[_nextTree], _work, work) = (null, _work - changes.Work, work - changes.Work);
         }
 
-        if (IsEmpty) _nextTree = 0;
+        if (IsEmpty) (_nextTree, _bytes, _copiedBytes) = (0, 0, 0);
     }
 
-    private Changes ChangesOf(IndexTree tree, long work)
+    private bool Exceeds(double share) => _work > share * WorkMax || MemoryBytes > share * workspace.BatchBytes;
+
+    private void CountPage(IndexTree tree, Changes changes) =>
+        _copiedBytes = Math.Max(_copiedBytes, Math.Min(content[tree].Bytes, ++changes.Pages * Page.BytesMax));
+
+    private Changes ChangesOf(IndexTree tree, long work, long bytes)
     {
-        var changes = _changes[(int)tree] ??= new Changes(comparer);
+        var changes = _changes[(int)tree] ??= new Changes(workspace.Comparer);
         changes.Work += work;
-        _work += work;
+        (_work, _bytes) = (_work + work, _bytes + bytes);
         return changes;
     }
 
@@ -88,5 +115,8 @@ internal sealed class BatchWriter(IndexContent content, KeyComparer comparer) : 
             comparer.NewMap<List<Posting>>();
 
         public long Work { get; set; }
+
+        /// <summary>The most pages that the changes replace.</summary>
+        public long Pages { get; set; }
     }
 }

@@ -40,6 +40,8 @@ internal sealed class DocumentValues
     /// <summary>The number in the index's SCORE_FIELD; the index's own score if the document has none.</summary>
     public double Score { get; private set; }
 
+    public long MemoryBytes => _values.Capacity + ((long)sizeof(long) * _fields.Capacity);
+
     /// <summary>
     /// Returns the values of a field. Strings have their lengths before them. Numbers and points are 8 bytes that sort like their values,
     /// and vectors are as <see cref="VectorFormat"/> stores them.

@@ -26,7 +26,10 @@ internal static class FieldTerms
     {
         if (text.IsEmpty && field.Is(FieldOptions.IndexEmpty)) changes.Add([], isAfter);
         foreach (var word in new Words(text))
+        {
+            if (changes.HasOverflowed) return;
             if (!definition.StopWords.Contains(word)) changes.Add(word, isAfter);
+        }
     }
 
     private static void CountTag(IndexField field, ReadOnlySpan<byte> tag, TermChanges changes, bool isAfter)

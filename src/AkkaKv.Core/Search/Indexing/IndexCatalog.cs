@@ -18,7 +18,6 @@ internal sealed record ListedIndex(byte[] Name, LiveIndex Index, LogIndex Buildi
 /// </summary>
 internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, IndexMaintainer maintainer)
 {
-    private readonly PagePool _pages = new();
     private readonly ScriptTableReference _definitions = new(databases, IndexTable.Name);
 
     /// <summary>The indexes of each name. Within an entry there may be several, so that a rollback needs no new build.</summary>
@@ -55,12 +54,12 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         foreach (var known in indexes)
             if (known.Table == table && entry.Content.SequenceEqual(known.Encoded)) return known;
 
-        var index = new LiveIndex(entry.Content.ToArray(), table, comparer, _pages, maintainer.Reading);
+        var index = new LiveIndex(entry.Content.ToArray(), table, maintainer.Workspace, maintainer.Readers);
         ((PrefixRouter)(table.Observer ??= new PrefixRouter(table, maintainer))).Add(index);
         indexes.Add(index);
         _attached.Add(index);
         _source = default;
-        if (!entry.IsBuilding) maintainer.OnCreated(index);
+        maintainer.OnCreated(index, entry.IsBuilding);
         return index;
     }
 
@@ -111,6 +110,7 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         var router = (PrefixRouter)dropped.Table.Observer!;
         router.Remove(dropped);
         if (router.IsEmpty) dropped.Table.Observer = null;
+        dropped.Close();
         return _attached.Remove(dropped);
     }
 }

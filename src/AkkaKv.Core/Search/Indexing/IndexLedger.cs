@@ -42,6 +42,9 @@ internal sealed class IndexLedger(Databases databases)
     /// <summary>The writes of large documents since the entry's last query.</summary>
     public LargeDocumentWrites LargeWrites { get; } = new();
 
+    /// <summary>The free work of each entry, which covers replacing as much text as a batch of requests holds.</summary>
+    public long Allowance => databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
+
     /// <summary>The part of the entry's work that its allowance has covered.</summary>
     public long FreeWork => _allowance + Math.Min(0, _unpaid);
 
@@ -53,11 +56,11 @@ internal sealed class IndexLedger(Databases databases)
 
     public bool HasCharges => _elements > 0;
 
-    /// <summary>Gives the entry an allowance, which covers replacing as much text as a batch of requests holds.</summary>
+    /// <summary>Gives the entry its <see cref="Allowance"/>.</summary>
     /// <param name="isBulk">See <see cref="IndexMaintainer.IsBulk"/>.</param>
     public void BeginEntry(LogIndex entry, bool isBulk)
     {
-        _allowance = databases.Budget.WorkBytes / 2 * IndexingWeight.TextFactor;
+        _allowance = Allowance;
         (_entry, _isBulk) = (entry, isBulk);
         (_unpaid, _hasPaidDebt, _elements, _queriedBytes) = (-_allowance, false, 0, 0);
         _queried.Clear();

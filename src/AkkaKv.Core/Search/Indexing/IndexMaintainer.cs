@@ -9,8 +9,11 @@ namespace AkkaKv.Core.Search;
 /// </summary>
 internal sealed class IndexMaintainer
 {
-    /// <summary>The queued documents may have this many bytes together, even if there is no <see cref="Room"/>.</summary>
-    private const long BacklogBytesMax = 32 * 1024 * 1024;
+    /// <summary>However large the heap, a query in the log waits for no more hidden documents than have this many bytes.</summary>
+    private const long HiddenBytesMax = 32 * 1024 * 1024;
+
+    /// <summary>The work between two looks at the room. It adds up to 2 MiB to an index.</summary>
+    private const long SliceWork = 200_000;
 
     /// <summary>A build gets as much work as the backlogs before it, up to this many times <see cref="IndexPace.EntryWork"/>.</summary>
     private const int BuildShareMax = 16;
@@ -28,21 +31,40 @@ internal sealed class IndexMaintainer
     /// <summary>The indexes that were not built when they were last looked at.</summary>
     private readonly List<ListedIndex> _unbuilt = [];
 
+    /// <summary>The indexes that have hidden documents, in the order in which they are purged.</summary>
+    private readonly List<LiveIndex> _hiding = [];
+
+    /// <summary>What <see cref="Room"/> follows from; null if it has been set directly.</summary>
+    private (KeyValueState State, HeapTable Heap, MemoryLimit Limit, HeapLimit Smallest)? _limits;
+
+    private IndexUsage _usage;
     private long _memoryBytes;
     private long _expectedBytes;
-    private long _backlogBytes;
     private bool _isOffThread;
     private bool _mustRecount;
     private volatile bool _lacksMemory;
 
-    public IndexMaintainer(Databases databases, KeyHash hash) =>
-        (_databases, Catalog, Ledger) = (databases, new IndexCatalog(databases, new KeyComparer(hash), this), new IndexLedger(databases));
+    public IndexMaintainer(Databases databases, KeyHash hash)
+    {
+        (_databases, Workspace) = (databases, new IndexWorkspace(new KeyComparer(hash), databases.Writer.Pool));
+        (Catalog, Ledger) = (new IndexCatalog(databases, Workspace.Comparer, this), new IndexLedger(databases));
+        Readers = new ReaderGuard(databases);
+    }
+
+    private delegate void IndexWork(LiveIndex index, ref long work);
 
     public IndexCatalog Catalog { get; }
 
     public IndexLedger Ledger { get; }
 
-    public ReadingLimit Reading { get; } = new();
+    public IndexWorkspace Workspace { get; }
+
+    public ReaderGuard Readers { get; }
+
+    public ReadingLimit Reading => Workspace.Reading;
+
+    /// <summary>True while a key is being expired or evicted. No client waits for that, so the indexes may take their time.</summary>
+    public bool IsRemoving { get; set; }
 
     public IndexDebt Debt => Ledger.Debt;
 
@@ -75,11 +97,17 @@ internal sealed class IndexMaintainer
     /// <summary>True if an entry has left work that its budget did not cover.</summary>
     public bool HasBacklog => _changed.Count > 0 && _changed.Exists(static index => index.HasBacklog);
 
-    /// <summary>Counts the entries whose backlog took more than <see cref="IndexPace.EntryWork"/>.</summary>
-    public long LaggingEntries { get; private set; }
+    /// <summary>The memory of the backlogs and the scratch space.</summary>
+    public long WorkingBytes => _usage.WorkingBytes + Workspace.SpareBytes;
 
-    /// <summary>True if the next entry should wait for the backlog, so that writes are no faster than their indexing.</summary>
-    public bool HoldsWrites => HasBacklog && _pacer.HoldsWrites;
+    /// <summary>The bytes of further documents that may expire or be evicted now. With none hidden, there is room for one.</summary>
+    public long RemovalRoom => _hiding.Count == 0 && !HasBacklog ? Math.Max(1, FreeBytes) : FreeBytes;
+
+    /// <summary>
+    /// True if the next entry should wait for the backlog, so that writes are no faster than their indexing. It waits for hidden
+    /// documents only if they exceed their room.
+    /// </summary>
+    public bool HoldsWrites => (HasBacklog && _pacer.HoldsWrites) || HasTooManyHidden;
 
     /// <inheritdoc cref="PrefixRouter.IsCrowded"/>
     public bool IsCrowded => _databases.First.Table.Observer is PrefixRouter { IsCrowded: true };
@@ -90,7 +118,7 @@ internal sealed class IndexMaintainer
         get
         {
             if (!Catalog.IsPublished || _mustRecount) Refresh();
-            return _pacer.IsBacklogLong
+            return _pacer.IsBacklogLong || _usage.HiddenBytes > Pace.InlineTableBytes
                 || (_unbuilt.Count > 0 && _unbuilt.Sum(static one => one.Index.BuildBytes) > Pace.InlineTableBytes);
         }
     }
@@ -101,14 +129,33 @@ internal sealed class IndexMaintainer
     /// <summary>True if this server has worked off the <see cref="IndexDebt"/>, or has announced the indexes that it gave up.</summary>
     public bool HasSettled => !HasBacklog && !Unannounced.Any(static announcement => announcement.IsLoss);
 
+    private long FreeBytes => Math.Min(Workspace.BytesMax - WorkingBytes, HiddenBytesMax - _usage.HiddenBytes);
+
+    private bool HasTooManyHidden => _usage.HiddenBytes > Math.Min(Workspace.BytesMax, HiddenBytesMax);
+
+    /// <summary>What exceeds the share for indexing takes the place of data, as the documents in a backlog did before.</summary>
+    private long ClaimedBytes => _usage.MemoryBytes + Math.Max(0, WorkingBytes - Workspace.BytesMax);
+
     private bool IsTableSmall => _databases.First.Table.ItemMemory.Bytes <= Pace.InlineTableBytes;
 
     /// <summary>Estimates by how much removing a key of database 0 lowers <see cref="ExpectedBytes"/>.</summary>
     public long BytesOf(Item item) => _databases.First.Table.Observer is PrefixRouter router ? router.BytesOf(item) : 0;
 
     /// <inheritdoc cref="IndexRoom.Of"/>
-    public void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest) =>
-        Room = IndexRoom.Of(state, heap, limit, smallest);
+    public void SetLimits(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
+    {
+        _limits = (state, heap, limit, smallest);
+        Readers.CountIn(heap);
+        UpdateRoom();
+    }
+
+    /// <summary>Gives back what the indexes of a state that is being replaced have counted in the heap's table.</summary>
+    public void Close()
+    {
+        _limits?.Heap.Report(HeapShare.Indexing, 0);
+        _limits = null;
+        Readers.CountIn(new HeapTable());
+    }
 
     /// <summary>Returns true if queries may index much of an entry's writes without a charge. It is the same on all replicas.</summary>
     public bool IsBulk(Entry entry) => entry.Payload.Length > BulkEntryBytes && Catalog.HasDefinitions;
@@ -132,14 +179,26 @@ internal sealed class IndexMaintainer
     public void EndEntry(bool mayBuild)
     {
         Refresh();
+        if (_usage.MemoryBytes == 0 && _changed.Count == 0)
+        {
+            EndWork();
+            return;
+        }
+
+        UpdateRoom();
         var work = _pacer.Plan(Pace, _isOffThread, addedWork: IndexReader.IndexingCost * Ledger.FreeWork);
         var spent = WorkOffBacklogs(work, _isOffThread);
+
+        // A cache removes as many documents as are written, and busy writers leave no time for steps.
+        Purge(spent);
+        for (var left = _isOffThread ? BacklogPacer.WaitMax(Pace) : 0; left > 0 && HasTooManyHidden; left -= SliceWork) Purge(SliceWork);
+        MakeRoom(kept: null);
 
         // A large table is built in steps. While writes keep the indexes busy there are few of those, so the entries take a share.
         var idleWork = _unbuilt.Count > 0 && IsTableSmall ? Pace.EntryWork - spent : 0;
         Build(mayBuild ? Math.Max(Math.Min(spent, BuildShareMax * Pace.EntryWork), idleWork) : 0);
-        if (HasBacklog || spent > Pace.EntryWork) LaggingEntries++;
         if (HasBacklog && _isOffThread) _pacer.OnWaitExceeded();
+        EndWork();
     }
 
     /// <summary>Does a little work between entries. Returns false if there was none.</summary>
@@ -148,7 +207,10 @@ internal sealed class IndexMaintainer
     {
         Refresh();
         var spent = WorkOffBacklogs(Pace.StepWork, isOffThread);
-        return Build(mayBuild ? Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent) : 0) || spent > 0;
+        var rest = Math.Max(Math.Min(spent, Pace.StepWork), Pace.StepWork - spent);
+        var hasWorked = Purge(rest) | Build(mayBuild ? rest : 0);
+        EndWork();
+        return hasWorked || spent > 0;
     }
 
     /// <summary>
@@ -156,24 +218,31 @@ internal sealed class IndexMaintainer
     /// the other indexes that give way if there is no room.
     /// </summary>
     /// <param name="bytesMax">The most memory of the index. It must be the same on all replicas.</param>
+    /// <param name="countsAll">See <see cref="Core.Rules.CountsWholeIndexes"/>.</param>
     /// <returns>False if the current index would be larger. No more of it is built than it takes to know that.</returns>
-    public bool TryComplete(LiveIndex index, long bytesMax)
+    public bool TryComplete(LiveIndex index, long bytesMax, bool countsAll)
     {
         if (Ledger.WasTooLarge(index)) return false;
+        UpdateRoom();
         if (!Rules.UsesLoggedCeiling) bytesMax = Room.All;
         Reading.Work = DocumentValues.WorkMax;
-        while (!index.IsCurrent && !(index.OnlyGrows && index.Content.MemoryBytes > bytesMax))
+        while ((Rules.PurgesForLog ? !index.IsCurrent : index.MustBuild) && !(index.OnlyGrows && Bytes() > bytesMax))
         {
-            var slice = Pace.EntryWork;
-            Work(index, ref slice, builds: true);
-            if (_memoryBytes > Room.All) MakeRoomFor(index);
+            var slice = SliceWork;
+            if (index.HasHidden) Work(index, ref slice, static (LiveIndex one, ref long work) => one.Purge(ref work));
+            else Work(index, ref slice, static (LiveIndex one, ref long work) => one.Build(ref work));
+            Schedule(index);
+            MakeRoom(kept: index);
+            Readers.Check();
 
             // The rest of the queue may shrink the index again. A build from the start tells without exceeding the limit.
-            if (!index.OnlyGrows && index.Content.MemoryBytes > Math.Max(bytesMax, Room.All)) Discard(index);
+            if (!index.OnlyGrows && Bytes() > Math.Max(bytesMax, Room.All)) Discard(index);
         }
 
-        Ledger.OnQueried(index, index.Content.MemoryBytes <= bytesMax ? index.Content.MemoryBytes : null);
+        Ledger.OnQueried(index, Bytes() <= bytesMax ? Bytes() : null);
         return Ledger.IsQueried(index);
+
+        long Bytes() => countsAll ? index.Content.HeapBytes : index.Content.MemoryBytes;
     }
 
     /// <summary>Frees an index, which is then built again if it still exists.</summary>
@@ -185,50 +254,79 @@ internal sealed class IndexMaintainer
         (index.IsLost, _mustRecount) = (true, true);
     }
 
-    /// <summary>Notes a new index that counts as built, so that a query in the same entry pays for the build.</summary>
-    public void OnCreated(LiveIndex index) => Ledger.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
+    /// <summary>Notes a new index. If it counts as built, a query in the same entry pays for the build.</summary>
+    public void OnCreated(LiveIndex index, bool isBuilding)
+    {
+        Recount(index, before: default);
+        if (!isBuilding) Ledger.AddWork(index.WorstBuildBytes + (KeyTable.PartitionCount / IndexReader.IndexingCost));
+    }
 
     /// <summary>Notes that a document of an index is about to change. An item is null if the key has no document.</summary>
     public void OnChanging(LiveIndex index, Item? old, Item? item)
     {
         if (!Rules.FollowsRollbacks && _databases.UndoLog.IsRollingBack) return;
-        if (index.BacklogBytes > 0 && _backlogBytes > Math.Max(BacklogBytesMax, Room.All - _memoryBytes)) Discard(index);
+        if (_usage.WorkingBytes > Workspace.BytesMax && !index.OnlyGrows && LacksRoom()) Discard(index);
         var before = index.Usage;
-        index.OnChanging(old, item);
+        index.OnChanging(old, item, isRemoved: IsRemoving && item is null);
         Recount(index, before);
-        NoteBacklog(index);
+        if (index.HasBacklog) Schedule(index);
     }
 
-    private void NoteBacklog(LiveIndex index)
+    /// <summary>Lists an index for its backlog, or to be published.</summary>
+    private void Schedule(LiveIndex index)
     {
-        if (index.IsScheduled || !index.HasBacklog) return;
+        if (index.IsScheduled) return;
         index.IsScheduled = true;
         _changed.Add(index);
     }
 
-    private bool Refresh()
+    private void Refresh()
     {
-        if (!Catalog.Refresh() && !_mustRecount) return false;
+        if (!Catalog.Refresh() && !_mustRecount) return;
         _mustRecount = false;
+
+        // A build that has begun has a batch, so it ends before another one begins.
         _unbuilt.Clear();
-        _unbuilt.AddRange(Catalog.All.Where(static listed => !listed.Index.IsBuilt));
+        _unbuilt.AddRange(Catalog.All.Where(static one => !one.Index.IsBuilt).OrderByDescending(static one => one.Index.Progress));
+        _hiding.RemoveAll(static index => !index.HasHidden);
         _announcer.Follow(Catalog.All);
-        Volatile.Write(ref _memoryBytes, Catalog.All.Sum(static listed => listed.Index.Content.MemoryBytes));
-        Volatile.Write(ref _expectedBytes, Catalog.All.Sum(static listed => listed.Index.Usage.ExpectedBytes));
-        _backlogBytes = Catalog.All.Sum(static listed => listed.Index.BacklogBytes);
-        return true;
+        SetUsage(Catalog.All.Aggregate(default(IndexUsage), static (sum, listed) => sum.Replace(default, listed.Index.Usage)));
+    }
+
+    private void UpdateRoom()
+    {
+        if (_limits is not var (state, heap, limit, smallest)) return;
+        (Room, Workspace.BytesMax) = (IndexRoom.Of(state, heap, limit, smallest), heap.LimitOf(HeapShare.Indexing));
+    }
+
+    /// <summary>The data may have shrunk since the room was computed.</summary>
+    private bool LacksRoom()
+    {
+        if (ClaimedBytes > Room.All) UpdateRoom();
+        return ClaimedBytes > Room.All;
+    }
+
+    private void EndWork()
+    {
+        Readers.Check();
+        _limits?.Heap.Report(HeapShare.Indexing, WorkingBytes);
     }
 
     /// <summary>Works off backlogs, and publishes what is current. Returns the work done.</summary>
     private long WorkOffBacklogs(long workMax, bool isOffThread)
     {
-        Reading.IsBlocking = false;
-        if (_changed.Count == 0 && _unbuilt.Count == 0) return 0;
-        Reading.Work = isOffThread ? DocumentValues.WorkMax : Pace.ReadingWork;
+        (Reading.IsBlocking, Reading.Work) = (false, isOffThread ? DocumentValues.WorkMax : Pace.ReadingWork);
+        if (_changed.Count == 0) return 0;
         var work = workMax;
         foreach (var index in _changed)
         {
-            WorkOff(index, ref work);
+            while (work > 0 && index.HasBacklog)
+            {
+                Work(index, ref work, static (LiveIndex one, ref long slice) => one.Update(ref slice));
+                MakeRoom(kept: null);
+                Readers.Check();
+            }
+
             index.Publish(Rules);
             index.IsScheduled = index.HasBacklog;
         }
@@ -236,6 +334,20 @@ internal sealed class IndexMaintainer
         _changed.RemoveAll(static index => !index.IsScheduled);
         if (_changed.Count == 0) _pacer.OnBacklogEnded();
         return workMax - work;
+    }
+
+    /// <summary>Purges hidden documents, and publishes their indexes again. Returns false if it did no work.</summary>
+    private bool Purge(long workMax)
+    {
+        var work = workMax;
+        while (work > 0 && _hiding is [var index, ..])
+        {
+            Work(index, ref work, static (LiveIndex one, ref long slice) => one.Purge(ref slice));
+            Readers.Check();
+            if (work <= 0 || !index.HasHidden) index.Publish(Rules);
+        }
+
+        return work < workMax;
     }
 
     /// <summary>Continues the builds that have room, and publishes what is current. Returns false if it did no work.</summary>
@@ -246,10 +358,10 @@ internal sealed class IndexMaintainer
         foreach (var (_, index, buildingSince) in _unbuilt)
         {
             var room = Math.Min(Room.Rebuilt, buildingSince == LogIndex.Zero ? long.MaxValue : Room.New);
-            var fits = _memoryBytes <= room || index.Table.Count == 0;
-            lacksMemory |= !fits;
-            if (fits && work > 0) Work(index, ref work, builds: true);
-            NoteBacklog(index);
+            while (work > 0 && index.MustBuild && Fits(index, room))
+                Work(index, ref work, static (LiveIndex one, ref long slice) => one.Build(ref slice));
+            lacksMemory |= index.MustBuild && !Fits(index, room);
+            if (index.HasBacklog) Schedule(index);
             index.Publish(Rules);
         }
 
@@ -258,41 +370,40 @@ internal sealed class IndexMaintainer
         return work < workMax;
     }
 
-    /// <summary>Works off a backlog in slices, and discards the index as soon as it lacks room.</summary>
-    private void WorkOff(LiveIndex index, ref long work)
+    private bool Fits(LiveIndex index, long room) => _usage.MemoryBytes <= room || index.Table.Count == 0;
+
+    /// <summary>Discards indexes until the rest has room: the largest first, and last those that the entry has queried.</summary>
+    private void MakeRoom(LiveIndex? kept)
     {
-        do
-        {
-            var slice = Math.Min(work, Pace.EntryWork);
-            work -= slice;
-            Work(index, ref slice, builds: false);
-            work += slice;
-            if (_memoryBytes > Room.All && index.Content.LastId > 0) Discard(index);
-        }
-        while (work > 0 && index.HasBacklog);
+        if (!LacksRoom()) return;
+        var others = Catalog.All.Select(static listed => listed.Index).Where(index => index != kept && !index.IsEmpty);
+        foreach (var index in others.OrderBy(Ledger.IsQueried).ThenByDescending(static one => one.Usage.TotalBytes))
+            if (ClaimedBytes > Room.All) Discard(index);
     }
 
-    private void MakeRoomFor(LiveIndex index)
+    /// <summary>Does one slice of some work, and subtracts it.</summary>
+    private void Work(LiveIndex index, ref long work, IndexWork perform)
     {
-        foreach (var other in Catalog.All.Select(static listed => listed.Index).OrderBy(Ledger.IsQueried))
-            if (_memoryBytes > Room.All && other != index && other.Content.LastId > 0) Discard(other);
-    }
-
-    private void Work(LiveIndex index, ref long work, bool builds)
-    {
-        if (!builds && !index.HasBacklog) return;
-        var before = index.Usage;
-        if (builds) index.Build(ref work);
-        else index.Update(ref work);
+        var (before, slice) = (index.Usage, Math.Min(work, SliceWork));
+        work -= slice;
+        perform(index, ref slice);
+        work = Reading.IsBlocking ? Math.Min(0, slice) : work + slice;
         Recount(index, before);
     }
 
     /// <summary>Updates the sums over all indexes after one has changed.</summary>
-    private void Recount(LiveIndex index, IndexUsage before)
+    private void Recount(LiveIndex index, in IndexUsage before)
     {
         var after = index.Usage;
-        Volatile.Write(ref _memoryBytes, _memoryBytes + after.MemoryBytes - before.MemoryBytes);
-        Volatile.Write(ref _expectedBytes, _expectedBytes + after.ExpectedBytes - before.ExpectedBytes);
-        _backlogBytes += after.BacklogBytes - before.BacklogBytes;
+        if (before.HiddenBytes == 0 && after.HiddenBytes > 0) _hiding.Add(index);
+        if (before.HiddenBytes > 0 && after.HiddenBytes == 0) _hiding.Remove(index);
+        SetUsage(_usage.Replace(before, after));
+    }
+
+    private void SetUsage(in IndexUsage usage)
+    {
+        _usage = usage;
+        Volatile.Write(ref _memoryBytes, usage.MemoryBytes);
+        Volatile.Write(ref _expectedBytes, usage.ExpectedBytes);
     }
 }

@@ -25,7 +25,8 @@ internal readonly record struct IndexRoom(long New, long All)
     /// <param name="smallest">The smallest limits of all servers, as far as this one knows.</param>
     public static IndexRoom Of(KeyValueState state, HeapTable heap, MemoryLimit limit, HeapLimit smallest)
     {
-        var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes);
+        // An upload is the input of a command, and has that command's share.
+        var (own, others) = (heap.Limit, state.MemoryBytes - state.Indexes.MemoryBytes - state.Uploads.MemoryBytes);
         var margin = limit.Policy == EvictionPolicy.NoEviction ? 0 : limit.Max / EvictionMarginDivisor;
         var max = limit.Max == 0 ? own.HardBytes : Math.Min(limit.Max + margin, own.HardBytes);
 

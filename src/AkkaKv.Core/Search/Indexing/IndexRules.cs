@@ -23,6 +23,9 @@ internal sealed record IndexRules
     /// <summary>A query in the log pays the <see cref="IndexDebt"/> also on a server that has no backlog.</summary>
     public bool PaysLoggedDebt { get; init; } = true;
 
+    /// <summary>A query in the log first purges the hidden documents, of which servers have different ones left.</summary>
+    public bool PurgesForLog { get; init; } = true;
+
     /// <summary>A query outside the log leaves out the keys and fields that have expired.</summary>
     public bool HidesExpired { get; init; } = true;
 

@@ -20,12 +20,13 @@ internal sealed class KeyScan
     private readonly DocumentUpdate _update;
     private readonly List<Item> _items = [];
     private readonly Queue<CollectionItem> _documents = [];
+    private long _copiedBytes;
     private volatile int _nextPartition;
 
-    public KeyScan(IndexContent content, KeyTable table, KeyComparer comparer, ReadingLimit limit)
+    public KeyScan(IndexContent content, KeyTable table, IndexWorkspace workspace)
     {
-        (_content, _table, _batch) = (content, table, new BatchWriter(content, comparer));
-        _update = new DocumentUpdate(content, comparer.Hash, _batch, limit);
+        (_content, _table, _batch) = (content, table, new BatchWriter(content, workspace));
+        _update = new DocumentUpdate(content, _batch, workspace);
     }
 
     /// <summary>The keys of this and later partitions have not been looked at. For any thread.</summary>
@@ -35,6 +36,8 @@ internal sealed class KeyScan
     public bool HasUnfinished => !_batch.IsEmpty || HasDocuments;
 
     public bool IsDone => _nextPartition == KeyTable.PartitionCount && !HasUnfinished;
+
+    public long MemoryBytes => _batch.MemoryBytes + _update.MemoryBytes + _copiedBytes;
 
     private bool HasDocuments => _documents.Count > 0 || !_update.IsDone;
 
@@ -59,7 +62,12 @@ internal sealed class KeyScan
         partition.CopyTo(_items, ItemAccess.View);
         work -= KeyCost * _items.Count;
         foreach (var item in _items)
-            if (_content.Definition.Covers(item)) _documents.Enqueue((CollectionItem)item.Pin());
+        {
+            if (!_content.Definition.Covers(item)) continue;
+            _documents.Enqueue((CollectionItem)item.Pin());
+            if (item is RecordItem) _copiedBytes += KeyQueue.BytesOf(item);
+        }
+
         _items.Clear();
     }
 
@@ -70,6 +78,7 @@ internal sealed class KeyScan
         {
             _content.DocumentBytes += IndexContent.SizeOf(_documents.Peek());
             _update.Begin(before: null, _documents.Dequeue(), ref slice);
+            if (_documents.Count == 0) _copiedBytes = 0;
         }
 
         _update.Continue(ref slice);

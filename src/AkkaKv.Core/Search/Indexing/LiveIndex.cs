@@ -7,7 +7,8 @@ namespace AkkaKv.Core.Search;
 /// <summary>
 /// Keeps one index in step with one key table (rule R34). A write only queues its key with the previous document, and
 /// <see cref="Update"/> works off the queue. A <see cref="KeyScan"/> adds the existing keys. A version is published only when
-/// nothing is left to do, and withdrawn by the next write, so no query sees an index that lags.
+/// the queue is empty, and withdrawn by the next write, so no query sees an index that lags. A document that has expired or was evicted
+/// is only hidden at first, and <see cref="Purge"/> does the rest.
 /// </summary>
 /// <remarks>
 /// Indexed documents are pinned, so that the previous version of a large one is still intact when it is written. Used by the thread that
@@ -15,29 +16,30 @@ namespace AkkaKv.Core.Search;
 /// </remarks>
 internal sealed class LiveIndex
 {
-    private const int RetainedKeysMax = 16 * 1024;
-
-    /// <summary>The queue waits for the batch of the build until its documents have this many bytes.</summary>
+    /// <summary>The queue waits for the batch of the build until it has this many bytes, or half of the batch's limit.</summary>
     private const long DeferredBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>The memory of a key's places in the queue and in the dictionary, with their spare capacity.</summary>
-    private const int QueuedKeyBytes = 64;
-
     private readonly TreeWriter _writer;
-    private readonly ReadingLimit _limit;
-    private readonly Queue<byte[]> _queue = [];
+    private readonly IndexWorkspace _workspace;
+    private readonly ReaderGuard _readers;
 
-    /// <summary>Maps the queued keys to the documents that the index has for them.</summary>
-    private readonly Dictionary<byte[], CollectionItem?>.AlternateLookup<ReadOnlySpan<byte>> _previous;
+    /// <summary>Null while no key is queued.</summary>
+    private KeyQueue? _queue;
+
+    /// <summary>Null while no document is hidden.</summary>
+    private HiddenDocuments? _hidden;
 
     private DocumentUpdate _update;
-    private SupersededDocument _superseded = new(null);
+    private KeyTable? _table;
     private volatile IndexVersion? _published;
     private volatile bool _isBuilt;
 
-    /// <summary>The <see cref="IndexContent.MemoryBytes"/> after the last work, and without documents.</summary>
+    /// <summary>The <see cref="IndexContent.HeapBytes"/> after the last work, and without documents.</summary>
     private long _contentBytes;
     private long _emptyBytes;
+
+    /// <summary>The memory of the scan and the update after the last work.</summary>
+    private long _scratchBytes;
 
     /// <summary>By how much the queued writes change <see cref="IndexContent.DocumentBytes"/>.</summary>
     private long _queuedGrowth;
@@ -45,10 +47,10 @@ internal sealed class LiveIndex
     /// <summary>Null once all existing keys have been indexed. Writes to keys that it has not reached need no attention.</summary>
     private volatile KeyScan? _scan;
 
-    public LiveIndex(byte[] encoded, KeyTable table, KeyComparer comparer, PagePool pages, ReadingLimit limit)
+    public LiveIndex(byte[] encoded, KeyTable table, IndexWorkspace workspace, ReaderGuard readers)
     {
-        (Encoded, Definition, Table, Comparer) = (encoded, DefinitionCodec.Decode(encoded)!, table, comparer);
-        (_writer, _previous, _limit) = (new TreeWriter(pages), comparer.NewMap<CollectionItem?>(), limit);
+        (Encoded, Definition, _table) = (encoded, DefinitionCodec.Decode(encoded)!, table);
+        (_writer, _workspace, _readers) = (new TreeWriter(workspace.Pages), workspace, readers);
         Weight = new IndexingWeight(Definition);
         Discard();
     }
@@ -66,11 +68,12 @@ internal sealed class LiveIndex
     /// <summary>Like <see cref="BuildBytes"/>, if all their bytes were different words.</summary>
     public long WorstBuildBytes => Weight.WorstOf(Table.Count, Table.ItemMemory.Bytes);
 
-    public KeyTable Table { get; }
+    /// <summary>Valid until <see cref="Close"/>.</summary>
+    public KeyTable Table => _table!;
 
-    public KeyComparer Comparer { get; }
+    public KeyComparer Comparer => _workspace.Comparer;
 
-    /// <summary>The writer's version, which is consistent only if the index <see cref="IsCurrent"/>.</summary>
+    /// <summary>The writer's version, which is consistent only if the index is built and has no backlog.</summary>
     public IndexContent Content { get; private set; }
 
     /// <summary>The version for queries outside the log; null while there is work to do. For any thread.</summary>
@@ -92,93 +95,121 @@ internal sealed class LiveIndex
     public bool IsScheduled { get; set; }
 
     /// <summary>True if <see cref="Update"/> should run.</summary>
-    public bool HasBacklog => !_update.IsDone || (_queue.Count > 0 && (_scan?.HasUnfinished != true || BacklogBytes > DeferredBytesMax));
+    public bool HasBacklog => !_update.IsDone || (_queue is not null
+        && (_scan?.HasUnfinished != true || _queue.MemoryBytes > Math.Min(DeferredBytesMax, _workspace.BatchBytes / 2)));
 
-    /// <summary>The memory of the queued keys and documents.</summary>
-    public long BacklogBytes { get; private set; }
+    /// <summary>True if <see cref="Purge"/> should run.</summary>
+    public bool HasHidden => _hidden is not null;
 
     /// <summary>Growth is not predicted: a long document may have nothing to index, and a cache would be emptied for it.</summary>
-    public IndexUsage Usage => new(_contentBytes, _contentBytes - ShareOf(Math.Max(0, -_queuedGrowth)), BacklogBytes);
+    public IndexUsage Usage
+    {
+        get
+        {
+            var (hidden, removed) = (_hidden?.MemoryBytes ?? 0, Math.Max(0, (_hidden?.DocumentBytes ?? 0) - _queuedGrowth));
+            return new(_contentBytes, _contentBytes - ShareOf(removed), _scratchBytes + (_queue?.MemoryBytes ?? 0) + hidden, hidden);
+        }
+    }
 
-    public bool IsCurrent => _scan is null && !HasBacklog;
+    /// <summary>True if <see cref="Build"/> should run.</summary>
+    public bool MustBuild => _scan is not null || HasBacklog;
+
+    /// <summary>True if <see cref="Discard"/> would free nothing.</summary>
+    public bool IsEmpty => Usage.TotalBytes == _emptyBytes;
+
+    /// <summary>True if the index has exactly the documents of its table, as a query in the log needs it.</summary>
+    public bool IsCurrent => !MustBuild && !HasHidden;
 
     /// <summary>True if the index has nothing to remove, so that its memory can only grow until it is current.</summary>
-    public bool OnlyGrows => _queue.Count == 0 && _update.IsDone;
+    public bool OnlyGrows => _queue is null && _update.IsDone && !HasHidden;
+
+    /// <summary>The withdrawn versions that may still have readers; null if there are none.</summary>
+    public WithdrawnVersions? Withdrawn { get; private set; }
 
     /// <summary>True if a query may still be reading a withdrawn version.</summary>
     public bool HasReaders
     {
         get
         {
-            _writer.EndBorrows();
-            return _writer.HasBorrowers;
+            Withdrawn?.ReleaseUnread();
+            return Withdrawn is { IsEmpty: false };
         }
     }
 
     private int NextPartition => _scan?.NextPartition ?? KeyTable.PartitionCount;
 
-    public bool IsQueued(ReadOnlySpan<byte> key) => _previous.ContainsKey(key);
+    /// <summary>Returns a version of a table's document that never changes.</summary>
+    public static CollectionItem Pin(KeyTable table, Item document) =>
+        (CollectionItem)table.Heap.Read(document.Location.Address, document.Hash)!.Pin();
 
     /// <summary>Estimates the memory that the index has for one of its documents.</summary>
     public long BytesOf(Item document) => HasPassed(document.Hash) ? ShareOf(IndexContent.SizeOf(document)) : 0;
 
+    /// <summary>Forgets <see cref="Withdrawn"/>, and returns false, unless the index <see cref="HasReaders"/>.</summary>
+    public bool KeepWithdrawn()
+    {
+        if (!HasReaders) Withdrawn = null;
+        return Withdrawn is not null;
+    }
+
     /// <summary>Notes that a key with one of the prefixes is about to change. An item is null if the key has no document.</summary>
-    public void OnChanging(Item? old, Item? item)
+    /// <param name="isRemoved">True if the key expires or is evicted.</param>
+    public void OnChanging(Item? old, Item? item, bool isRemoved)
     {
         Withdraw();
-        var key = (item ?? old)!.Key;
-        var hash = (item ?? old)!.Hash;
-        if (HasPassed(hash)) _queuedGrowth += IndexContent.SizeOf(item) - IndexContent.SizeOf(old);
-        var (hasReaders, mustQueue) = (HasReaders, HasPassed(hash) && !IsQueued(key));
-        if (!hasReaders && !mustQueue) return;
-        var previous = old is null ? null : (CollectionItem)Table.Heap.Read(old.Location.Address, hash)!.Pin();
-        if (hasReaders && previous is not null) _superseded = _superseded.Append(previous);
-        if (mustQueue) Enqueue(previous?.KeyArray ?? key.ToArray(), previous);
+        var (document, previous) = ((item ?? old)!, (CollectionItem?)null);
+        if (HasPassed(document.Hash))
+        {
+            _queuedGrowth += IndexContent.SizeOf(item) - IndexContent.SizeOf(old);
+            if (!(_queue ??= _workspace.RentQueue()).TryUpdate(document.Key, isRemoved))
+            {
+                previous = old is null ? null : Pin(Table, old);
+                _queue.Enqueue(previous?.KeyArray ?? document.Key.ToArray(), new QueuedKey(previous, isRemoved));
+            }
+        }
+
+        if (old is not null && HasReaders) Withdrawn!.OnChanging(old, previous);
     }
 
     /// <summary>Works off the queue, until it is empty or the work is used up.</summary>
     /// <param name="work">The elements that may be visited, which it reduces.</param>
     public void Update(ref long work)
     {
+        var start = BeginWork(work);
         _scan?.Continue(ref work, mayAdvance: false);
-        _writer.EndBorrows();
-        for (_update.Continue(ref work); work > 0 && _queue.TryDequeue(out var key); _update.Continue(ref work))
-        {
-            _previous.Dictionary.Remove(key, out var previous);
-            BacklogBytes -= BytesOf(key, previous);
-            var item = Table.Find(key, previous?.Hash ?? Table.Hash(key), ItemAccess.View);
-            var current = item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null;
-            var growth = IndexContent.SizeOf(current) - IndexContent.SizeOf(previous);
-            (_queuedGrowth, Content.DocumentBytes) = (_queuedGrowth - growth, Content.DocumentBytes + growth);
-            _update.Begin(previous, current, ref work);
-        }
+        for (_update.Continue(ref work); work > 0 && _queue is not null; _update.Continue(ref work)) BeginNext(ref work);
+        EndWork(start - work);
+    }
 
-        _contentBytes = Content.MemoryBytes;
-        if (_queue.Count == 0) _queuedGrowth = 0;
-        if (_queue.Count > 0 || _queue.Capacity <= RetainedKeysMax) return;
-        _queue.TrimExcess();
-        _previous.Dictionary.TrimExcess();
+    /// <summary>Removes the values of hidden documents, until none is left or the work is used up.</summary>
+    public void Purge(ref long work)
+    {
+        if (_hidden is null) return;
+        var start = BeginWork(work);
+        _hidden.Purge(ref work);
+        if (_hidden.IsEmpty) _hidden = null;
+        EndWork(start - work);
     }
 
     /// <summary>Like <see cref="Update"/>, and then continues with the existing keys.</summary>
     public void Build(ref long work)
     {
-        while (work > 0 && !IsCurrent)
+        while (work > 0 && MustBuild)
         {
             if (HasBacklog) Update(ref work);
             else _scan!.Continue(ref work, mayAdvance: true);
             if (_scan?.IsDone == true) _scan = null;
         }
 
-        _contentBytes = Content.MemoryBytes;
+        EndWork(0);
     }
 
-    /// <summary>Opens the index to queries outside the log, if it is current. Must not be called in the middle of an entry.</summary>
+    /// <summary>Opens the index to queries outside the log, if it lacks nothing. Must not be called in the middle of an entry.</summary>
     public void Publish(IndexRules rules)
     {
-        var ignoresBacklog = !rules.PublishesOnlyCurrent || (!rules.AwaitsLongDocuments && _limit.IsBlocking);
-        if (!(IsCurrent || (ignoresBacklog && _isBuilt)) || _published is not null) return;
-        _published = new IndexVersion(Content.Clone(), _superseded);
+        var ignoresBacklog = !rules.PublishesOnlyCurrent || (!rules.AwaitsLongDocuments && _workspace.Reading.IsBlocking);
+        if ((MustBuild && !(ignoresBacklog && _isBuilt)) || _published is not null || IsDropped) return;
+        _published = new IndexVersion(Content.Clone(), Table);
         (_isBuilt, IsLost) = (true, false);
     }
 
@@ -187,21 +218,22 @@ internal sealed class LiveIndex
     public void Discard()
     {
         Withdraw();
-        (_isBuilt, BacklogBytes, _queuedGrowth) = (false, 0, 0);
-        _queue.Clear();
-        _previous.Dictionary.Clear();
+        Withdrawn?.OnDiscarded();
+        (_isBuilt, _queue, _hidden, _queuedGrowth, _scratchBytes) = (false, null, null, 0, 0);
         Content = new IndexContent(Definition);
-        _contentBytes = _emptyBytes = Content.MemoryBytes;
-        _update = new DocumentUpdate(Content, Comparer.Hash, new DirectWriter(Content, _writer), _limit);
-        _scan = new KeyScan(Content, Table, Comparer, _limit);
+        _contentBytes = _emptyBytes = Content.HeapBytes;
+        _update = NewUpdate();
+        _scan = new KeyScan(Content, Table, _workspace);
 
-        // The new trees have no published version, and the writer must not keep the old one alive.
+        // The new trees have no published version.
         _writer.SetItem(null);
         _writer.Acquire();
     }
 
-    private static long BytesOf(byte[] key, CollectionItem? previous) =>
-        QueuedKeyBytes + HeapSize.OfBytes(key.Length) + (previous?.MemoryBytes ?? 0);
+    /// <summary>Lets go of the table of a dropped index, to which requests that wait may refer for long.</summary>
+    public void Close() => (_table, _scan) = (null, null);
+
+    private DocumentUpdate NewUpdate() => new(Content, new DirectWriter(Content, _writer), _workspace);
 
     private bool HasPassed(ulong hash) => KeyTable.NumberOf(hash) < NextPartition;
 
@@ -210,18 +242,55 @@ internal sealed class LiveIndex
         ? 0
         : (long)((_contentBytes - _emptyBytes) * Math.Min(1, (double)documentBytes / Content.DocumentBytes));
 
+    private long BeginWork(long work)
+    {
+        Withdraw();
+        _writer.EndBorrows();
+        return work;
+    }
+
+    private void EndWork(long spent)
+    {
+        (_contentBytes, _scratchBytes) = (Content.HeapBytes, _update.MemoryBytes + (_scan?.MemoryBytes ?? 0));
+        Withdrawn?.OnIndexed(spent);
+    }
+
+    /// <summary>Takes the first key from the queue, and begins its update.</summary>
+    private void BeginNext(ref long work)
+    {
+        var key = _queue!.Dequeue(out var queued);
+        var (previous, item) = (queued.Previous, Table.Find(key, queued.Previous?.Hash ?? Table.Hash(key), ItemAccess.View));
+        var current = item?.Type == Definition.KeyType ? (CollectionItem)item.Pin() : null;
+        var growth = IndexContent.SizeOf(current) - IndexContent.SizeOf(previous);
+        _queuedGrowth -= growth;
+        if (_queue.Count == 0)
+        {
+            _workspace.Return(_queue);
+            (_queue, _queuedGrowth) = (null, 0);
+        }
+
+        var id = 0L;
+        if (queued.IsRemoved && previous is not null && current is null) id = _update.Hide(previous, ref work);
+        else _update.Begin(previous, current, ref work);
+        if (id != 0) (_hidden ??= new HiddenDocuments(Content, NewUpdate())).Add(id, previous!);
+        else Content.DocumentBytes += growth;
+    }
+
     private void Withdraw()
     {
         if (_published is not { } version) return;
         _published = null;
         _writer.SetItem(version);
         _writer.Acquire();
-    }
 
-    private void Enqueue(byte[] key, CollectionItem? previous)
-    {
-        _previous.Dictionary.Add(key, previous);
-        _queue.Enqueue(key);
-        BacklogBytes += BytesOf(key, previous);
+        // The writer refers to the version until the next one, and must not keep its pages alive.
+        if (!version.Ownership.HasReaders)
+        {
+            version.Release();
+            return;
+        }
+
+        if (Withdrawn is null) _readers.Add(this);
+        (Withdrawn ??= new WithdrawnVersions(Table)).Add(version);
     }
 }

@@ -34,13 +34,17 @@ internal sealed class PrefixRouter(KeyTable table, IndexMaintainer maintainer) :
     /// <summary>Returns the indexes that have a prefix of a key. The list is valid until the next call.</summary>
     public List<LiveIndex> IndexesOf(ReadOnlySpan<byte> key) => _indexes.Find(key);
 
-    /// <summary>Returns the most work of adding an item to the indexes, or of removing it; 0 if none has its type and a prefix.</summary>
-    public long WeightOf(Item item)
+    /// <summary>Returns the number of indexes that cover an item, and the most work of adding it to them or of removing it.</summary>
+    public (int Indexes, long Weight) WeightOf(Item item)
     {
-        var weight = 0L;
+        var (count, weight) = (0, 0L);
         foreach (var index in IndexesOf(item.Key))
-            if (!index.IsDropped && index.Definition.KeyType == item.Type) weight += index.Weight.WorstOfDocument(item.MemoryBytes);
-        return weight;
+        {
+            if (index.IsDropped || index.Definition.KeyType != item.Type) continue;
+            (count, weight) = (count + 1, weight + index.Weight.WorstOfDocument(item.MemoryBytes));
+        }
+
+        return (count, weight);
     }
 
     /// <summary>Estimates the memory that all indexes have for an item.</summary>

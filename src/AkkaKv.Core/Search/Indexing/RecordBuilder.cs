@@ -4,31 +4,43 @@ using AkkaKv.Core.State.Collections;
 
 namespace AkkaKv.Core.Search;
 
-/// <summary>Makes the <see cref="DocumentRecord"/>s of an index. An instance is reused for many documents.</summary>
-internal sealed class RecordBuilder(IndexDefinition definition)
+/// <summary>Makes <see cref="DocumentRecord"/>s. An instance is reused for many documents, of any index.</summary>
+internal sealed class RecordBuilder
 {
     private readonly ArrayBufferWriter<byte> _statistics = new();
     private ArrayBufferWriter<byte> _record = new();
 
-    /// <summary>The counts of the current document, by the ordinals of the fields.</summary>
-    public WordCount[] Counts { get; } = new WordCount[definition.Fields.Count];
+    /// <summary>The counts of the current document, by the ordinals of the fields. The array may be longer than the schema.</summary>
+    public WordCount[] Counts { get; private set; } = [];
+
+    public long MemoryBytes => _statistics.Capacity + _record.Capacity + ((long)sizeof(long) * Counts.Length);
 
     /// <summary>Begins with the counts of a document's previous version, so that its unchanged fields need not be read.</summary>
-    public void Begin(DocumentRecord previous)
+    public void Begin(IndexDefinition definition, DocumentRecord previous)
     {
+        BeginNew(definition);
         var statistics = new DocumentStatistics(definition, previous.Statistics);
-        for (var i = 0; i < Counts.Length; i++)
+        for (var i = 0; i < definition.Fields.Count; i++)
             if (definition.Fields[i].Kind == FieldKind.Text) Counts[i] = statistics.TakeCount();
     }
 
-    public void BeginNew() => Array.Clear(Counts);
+    public void BeginNew(IndexDefinition definition)
+    {
+        if (Counts.Length < definition.Fields.Count) Counts = new WordCount[definition.Fields.Count];
+        else Array.Clear(Counts, 0, definition.Fields.Count);
+    }
 
-    public ReadOnlySpan<byte> RecordOf(CollectionItem document, DocumentValues values)
+    /// <summary>Frees the buffer if it has grown large.</summary>
+    public void Clear()
     {
         if (_record.Capacity > Page.OnlyPageBytesMax) _record = new ArrayBufferWriter<byte>();
+    }
+
+    public ReadOnlySpan<byte> RecordOf(IndexDefinition definition, CollectionItem document, DocumentValues values)
+    {
         _record.ResetWrittenCount();
         _statistics.ResetWrittenCount();
-        DocumentStatistics.Write(_statistics, definition, values.Score, Counts);
+        DocumentStatistics.Write(_statistics, definition, values.Score, Counts.AsSpan(0, definition.Fields.Count));
         DocumentRecord.Begin(_record, document.Version, document.Key, _statistics.WrittenSpan);
         for (var i = 0; i < definition.Fields.Count; i++)
         {

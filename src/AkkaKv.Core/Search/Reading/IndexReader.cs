@@ -9,7 +9,7 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// What one query reads: an index as of the snapshot's time, and its documents. Expired keys and fields stay in the index until the log
-/// removes them, so the reader takes them out (rule R14).
+/// removes them, so the reader takes them out (rule R14). A removed document that the index has not purged yet counts as expired.
 /// </summary>
 /// <remarks>
 /// A query in the log must cost the same on every server and in every release. All charges therefore follow from the documents and the
@@ -30,6 +30,9 @@ internal sealed class IndexReader
     public const int IndexingCost = 2;
 
     private const int LoadCost = 64;
+
+    /// <summary>The room for indexing hashes without their expired fields.</summary>
+    private const int ScratchBytesMax = 4 * 1024 * 1024;
 
     private readonly IndexSnapshot _snapshot;
 
@@ -97,7 +100,7 @@ internal sealed class IndexReader
     }
 
     /// <summary>Returns the id of a key; 0 if it is not in the index.</summary>
-    public long IdOf(ReadOnlySpan<byte> key) => Content.IdOf(key, _snapshot.Listed!.Index.Table.Hash(key), out _);
+    public long IdOf(ReadOnlySpan<byte> key) => Content.IdOf(key, _snapshot.Table.Hash(key), out _);
 
     /// <summary>Returns a document that the query has found, without its expired fields.</summary>
     public CollectionItem Load(ReadOnlySpan<byte> key)
@@ -140,7 +143,8 @@ internal sealed class IndexReader
 
         if (Budget.IsExhausted) return Content;
         var (content, work) = (Content.Clone(), long.MaxValue);
-        var update = new DocumentUpdate(content, Comparer.Hash, new DirectWriter(content, writer: null), new ReadingLimit());
+        var workspace = new IndexWorkspace(Comparer, new PagePool()) { BytesMax = ScratchBytesMax };
+        var update = new DocumentUpdate(content, new DirectWriter(content, writer: null), workspace);
         foreach (var (stored, live) in ExpiringHashes(hashes))
         {
             update.Begin(stored, live, ref work);

@@ -5,13 +5,14 @@ namespace AkkaKv.Core.Search;
 
 /// <summary>
 /// One index and its documents at one instant. Outside the log it is opened in constant time, and stays as it is until it is disposed,
-/// while writes continue. Used by one thread at a time.
+/// while writes continue, unless its version is released: its members then throw <see cref="IndexVersionReleasedException"/>. Used by one
+/// thread at a time.
 /// </summary>
 internal sealed class IndexSnapshot : IDisposable
 {
     private IndexVersion? _entered;
-    private SupersededDocument? _superseded;
-    private Dictionary<byte[], CollectionItem>? _old;
+    private IndexContent? _contentInLog;
+    private bool _readsSuperseded;
 
     private IndexSnapshot(ListedIndex? listed, long expiryTime) => (Listed, ExpiryTime) = (listed, expiryTime);
 
@@ -19,7 +20,10 @@ internal sealed class IndexSnapshot : IDisposable
     public ListedIndex? Listed { get; }
 
     /// <summary>Null if there is no such index, or if it is <see cref="IsBehind"/>.</summary>
-    public IndexContent? Content { get; private init; }
+    public IndexContent? Content => _entered is null ? _contentInLog : Parts.Content;
+
+    /// <summary>The table of the documents, if there is <see cref="Content"/>.</summary>
+    public KeyTable Table => _entered is null ? Listed!.Index.Table : Parts.Table;
 
     /// <summary>True if this server cannot answer yet, because the index lacks documents.</summary>
     public bool IsBehind { get; private init; }
@@ -33,6 +37,11 @@ internal sealed class IndexSnapshot : IDisposable
     /// <summary>Keys and fields whose expiry is at or before this time are gone, although the index may still have them.</summary>
     public long ExpiryTime { get; }
 
+    /// <summary>True if the version has been released to free memory, so that the query must fail.</summary>
+    public bool IsReleased => _entered is { Parts: null };
+
+    private VersionParts Parts => _entered!.Parts ?? throw new IndexVersionReleasedException();
+
     /// <summary>Opens an index outside the log. Like any read, it counts only if the state has not changed meanwhile.</summary>
     public static IndexSnapshot Open(KeyValueState state, ReadOnlySpan<byte> name)
     {
@@ -41,11 +50,10 @@ internal sealed class IndexSnapshot : IDisposable
         var version = listed?.Index.Published is { } published && published.Ownership.TryEnterRead() ? published : null;
         return new IndexSnapshot(listed, state.Indexes.Rules.HidesExpired ? state.ExpiryTime : 0)
         {
-            Content = version?.Content,
             IsBehind = listed is null ? !isPublished : version is null,
             Shard = state.Shard,
             _entered = version,
-            _superseded = state.Indexes.Rules.ReadsSuperseded ? version?.Superseded : null,
+            _readsSuperseded = version is not null && state.Indexes.Rules.ReadsSuperseded,
         };
     }
 
@@ -54,7 +62,7 @@ internal sealed class IndexSnapshot : IDisposable
     public static IndexSnapshot InLog(ListedIndex? listed, bool isCurrent, long expiryTime, bool isTooLarge = false) =>
         new(listed, expiryTime)
         {
-            Content = isCurrent ? listed?.Index.Content : null,
+            _contentInLog = isCurrent ? listed?.Index.Content : null,
             IsBehind = listed is not null && !isCurrent,
             IsTooLarge = isTooLarge,
         };
@@ -62,17 +70,22 @@ internal sealed class IndexSnapshot : IDisposable
     /// <summary>Returns a document of the index as it is stored, including what has expired.</summary>
     public CollectionItem Load(ReadOnlySpan<byte> key)
     {
-        // The writer adds a document to the list before it replaces it, so the table must be read first.
-        var index = Listed!.Index;
-        var current = index.Table.Find(key, index.Table.Hash(key), ItemAccess.Copy);
-        for (; _superseded?.Next is { Document: { } document } next; _superseded = next)
-            (_old ??= new Dictionary<byte[], CollectionItem>(index.Comparer)).TryAdd(document.KeyArray, document);
-        return _old?.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var old) == true ? old : (CollectionItem)current!;
+        // The writer keeps a document, or releases the version, before it replaces the document, so the table must be read first.
+        var current = Table.Find(key, Table.Hash(key), ItemAccess.Copy);
+        Volatile.ReadBarrier();
+        return _readsSuperseded && Parts.Superseded is { IsEmpty: false } superseded && superseded.TryGetValue(key.ToArray(), out var old)
+            ? old.Document
+            : (CollectionItem)current!;
+    }
+
+    public void ThrowIfReleased()
+    {
+        if (IsReleased) throw new IndexVersionReleasedException();
     }
 
     public void Dispose()
     {
         _entered?.Ownership.ExitRead();
-        (_entered, _superseded, _old) = (null, null, null);
+        (_entered, _readsSuperseded) = (null, false);
     }
 }

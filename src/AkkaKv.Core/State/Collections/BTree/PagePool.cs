@@ -43,12 +43,7 @@ internal sealed class PagePool
     public void Return(byte[] page)
     {
         if (page.Length is 0 or > Page.OnlyPageBytesMax) return;
-        if (_bytes > BytesMax)
-        {
-            _links.RemoveRange(1, _links.Count - 1);
-            (_chains, _free, _bytes) = ([], 0, 0);
-        }
-
+        if (_bytes > BytesMax) Clear();
         if (page.Length >= _chains.Length) Array.Resize(ref _chains, 2 * page.Length);
         var (next, count) = _chains[page.Length];
         if (count == PagesPerLengthMax) return;
@@ -61,6 +56,12 @@ internal sealed class PagePool
         _chains[page.Length] = new PageChain(_free, count + 1);
         (_links[_free], _free) = (new PageLink(page, next), _links[_free].Next);
         _bytes += page.Length;
+    }
+
+    public void Clear()
+    {
+        _links.RemoveRange(1, _links.Count - 1);
+        (_chains, _free, _bytes) = ([], 0, 0);
     }
 
     private readonly record struct PageLink(byte[]? Page, int Next);

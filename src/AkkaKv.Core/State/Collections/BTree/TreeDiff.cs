@@ -35,6 +35,26 @@ internal static class TreeDiff
         }
     }
 
+    /// <summary>Estimates the memory that an old tree keeps alive beside a current one.</summary>
+    public static long UnsharedBytes(Tree old, Tree current)
+    {
+        const int PageHeaderBytes = 32, PathBytes = 1024, BytesPerNodeByte = 12;
+        if (old.Root == current.Root) return 0;
+        if (current.IsEmpty) return HeapSize.OfTree(old.Bytes);
+        var (bytes, pages) = (0L, 0L);
+        foreach (var gap in FindGaps(old, current))
+        {
+            for (var index = gap.OldIndex; index < gap.OldIndex + gap.OldCount; pages++)
+            {
+                var page = old.At(index).CurrentPage;
+                (bytes, index) = (bytes + PageHeaderBytes + page.Length, index + Page.Count(page));
+            }
+        }
+
+        // A few pages keep the inner nodes on their paths, and many keep all.
+        return bytes + Math.Min(pages * PathBytes, old.Bytes / BytesPerNodeByte);
+    }
+
     /// <summary>Matches the shared nodes of one level, and descends into those between them.</summary>
     /// <param name="oldIndex">The number of elements before <paramref name="oldNodes"/>.</param>
     /// <param name="index">The number of elements before <paramref name="nodes"/>.</param>

@@ -75,8 +75,7 @@ internal sealed class TreeWriter(PagePool? pool = null)
     /// </summary>
     private long? _ownedSince;
 
-    /// <summary>True if something may still read an acquired item, as of the last <see cref="EndBorrows"/>.</summary>
-    public bool HasBorrowers => _borrowedBefore != 0;
+    public PagePool Pool => _pool;
 
     /// <summary>Selects the item to modify, or none. After a change the caller must replace that item.</summary>
     /// <param name="isBorrowed">True if a view needs the item unchanged.</param>

@@ -1,0 +1,52 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Search;
+
+/// <summary>
+/// Counts what the running queries of one replica keep alive in <see cref="HeapShare.OldVersions"/>, and ends the oldest ones when that is
+/// used up (rule R34). Used by the thread that applies entries.
+/// </summary>
+internal sealed class ReaderGuard(Databases databases)
+{
+    /// <summary>The indexes that have <see cref="LiveIndex.Withdrawn"/> versions.</summary>
+    private readonly List<LiveIndex> _indexes = [];
+    private OldVersionClaim _claim = new(new HeapTable());
+
+    /// <summary>Moves the count to another table.</summary>
+    public void CountIn(HeapTable heap)
+    {
+        if (heap == _claim.Heap) return;
+        var bytes = _claim.Bytes;
+        _claim.Bytes = 0;
+        _claim = new OldVersionClaim(heap) { Bytes = bytes };
+    }
+
+    /// <summary>Notes an index whose first withdrawn version has readers.</summary>
+    public void Add(LiveIndex index) => _indexes.Add(index);
+
+    /// <summary>Frees what no query needs any longer, and enforces the limit. Must not be called in the middle of a write.</summary>
+    public void Check()
+    {
+        if (_indexes.Count == 0) return;
+        Measure(isExact: false);
+        if (_claim.BytesLeft >= 0) return;
+        for (Measure(isExact: true); _claim.BytesLeft < 0; Measure(isExact: true))
+            _indexes.MaxBy(index => index.Withdrawn!.Bytes + BytesOf(index.Withdrawn.Table))!.Withdrawn!.ReleaseOldest();
+    }
+
+    private void Measure(bool isExact)
+    {
+        _indexes.RemoveAll(static index => !index.KeepWithdrawn());
+        var (bytes, hasOldTable) = (0L, false);
+        foreach (var index in _indexes)
+        {
+            index.Withdrawn!.Measure(index.Content, isExact);
+            (bytes, hasOldTable) = (bytes + index.Withdrawn.Bytes, hasOldTable || index.IsDropped);
+        }
+
+        _claim.Bytes = bytes + (hasOldTable ? _indexes.Select(static index => index.Withdrawn!.Table).Distinct().Sum(BytesOf) : 0);
+    }
+
+    /// <summary>Returns the memory of a table that a flush or a restore has replaced; otherwise 0.</summary>
+    private long BytesOf(KeyTable table) => databases.Contains(table) ? 0 : table.Memory.Bytes;
+}
