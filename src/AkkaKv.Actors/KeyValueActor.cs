@@ -25,6 +25,9 @@ internal sealed class KeyValueActor : ReplicationShell
     /// <summary>The last claim that has arrived while the storage was being recovered.</summary>
     private Claim? _earlyClaim;
 
+    /// <summary>The entry that a snapshot must cover because of <see cref="CompactLog"/>; null if none is awaited.</summary>
+    private LogIndex? _compactAt;
+
     // Null until the storage is recovered.
     private Replica? _replica;
     private ReplicaStorage? _storage;
@@ -138,6 +141,12 @@ internal sealed class KeyValueActor : ReplicationShell
             case KillScripts kill:
                 replica.Kill(kill);
                 return true;
+            case CompactLog:
+                _compactAt = replica.State.AppliedIndex;
+                if (_storage!.Log.Base.Index < _compactAt)
+                    _schedule.OnRequested();
+                ReportCompaction();
+                return true;
             case ChangeMembers change:
                 replica.ChangeMembers(change);
                 return true;
@@ -186,6 +195,7 @@ internal sealed class KeyValueActor : ReplicationShell
             case Checkpointed checkpointed:
                 replica.OnSnapshotTaken(checkpointed.Position);
                 OpenRequestedSnapshots();
+                ReportCompaction();
                 return true;
             case ReplicaCallback step:
                 step.Apply(replica);
@@ -248,7 +258,7 @@ internal sealed class KeyValueActor : ReplicationShell
             "Recovered {0} keys from the snapshot at entry {1}, and {2} later log entries, in {3:F0} ms",
             state.Count, state.AppliedIndex, state.LastLogIndex - state.AppliedIndex, recovered.Duration.TotalMilliseconds);
         _storage = storage;
-        _writer = recovered.StartWriter(new LogWriterRelay(Self, Log));
+        _writer = recovered.StartWriter(new LogWriterRelay(Self, Log, Options.OnFatal));
         _schedule.OnRecovered(storage.Log.Base.Index, storage.SnapshotLength, recovered.Replica.RecoveredBytes, state.LastLogIndex);
         _snapshots = recovered.Snapshots;
         _replica = recovered.Replica;
@@ -340,10 +350,19 @@ internal sealed class KeyValueActor : ReplicationShell
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure switch
             {
-                StorageFailureException { IsDiskFull: true } or OutOfMemoryException => new SnapshotFailed(failure.Message),
+                StorageFailureException { IsDiskFull: true } or InsufficientMemoryException => new SnapshotFailed(failure.Message),
                 SnapshotDamagedException => new SnapshotUnreadable(failure.Message),
                 _ => new Failed(failure),
             });
+    }
+
+    private void ReportCompaction()
+    {
+        var covered = _storage!.Log.Base.Index;
+        if (_compactAt is not { } wanted || covered < wanted)
+            return;
+        _compactAt = null;
+        Log.Info("The requested snapshot is written. A restart replays the log after entry {0}", covered);
     }
 
     private void Start(Effect effect)
@@ -445,10 +464,14 @@ internal sealed class KeyValueActor : ReplicationShell
         if (_stopped)
             return;
 
-        _stopped = true;
-        Options.View.Clear();
+        // An embedded server that has run out of memory needs that of its state in order to stop.
+        (_stopped, _replica) = (true, null);
         if (failure is StorageRolledBackException back && _storage is { } storage)
+        {
+            Options.View.Clear();
             failure = storage.MarkDistrusted(back.Message);
+        }
+
         base.Fail(failure);
     }
 

@@ -46,8 +46,8 @@ internal sealed record ReplicaOptions
     public required ReplicaView View { get; init; }
 
     /// <summary>
-    /// Called when the server cannot continue: its data is damaged, its disk has failed or an invariant is violated (rule R13). The
-    /// callback must end the process or the actor system; the actors only stop themselves.
+    /// Called when the server cannot continue: its data is damaged, its disk has failed, its heap has run out or an invariant is violated
+    /// (rule R13). The callback may run on any thread. It must end the process or the actor system; the actors only stop themselves.
     /// </summary>
     public required Action<Exception> OnFatal { get; init; }
 }

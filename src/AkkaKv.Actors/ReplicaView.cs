@@ -14,7 +14,7 @@ namespace AkkaKv.Actors;
 public sealed class ReplicaView(ReplicaId self) : IReplicaView
 {
     private readonly NoReplica _noReplica = new(self);
-    private volatile IReplicaView? _replica;
+    private volatile Replica? _replica;
     private volatile LogWriter? _writer;
     private volatile ReplicationThread? _thread;
     private volatile bool _isDraining;
@@ -55,6 +55,8 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
     /// <summary>False while the storage is being recovered, and after the replica has stopped.</summary>
     internal bool HasReplica => _replica is not null;
 
+    internal OutOfMemoryReport OutOfMemory { get; } = new();
+
     /// <inheritdoc cref="ReplicaStatus.IsSnapshotUnreadable"/>
     internal bool IsSnapshotUnreadable
     {
@@ -62,7 +64,7 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
         set => _isSnapshotUnreadable = value;
     }
 
-    private IReplicaView Current => _replica ?? _noReplica;
+    private IReplicaView Current => (IReplicaView?)_replica ?? _noReplica;
 
     /// <summary>The log writer's counters; null while there is no replica.</summary>
     public LogWriterCounters? DiskCounters => _writer?.Counters;
@@ -78,6 +80,9 @@ public sealed class ReplicaView(ReplicaId self) : IReplicaView
 
     /// <summary>Watches a thread for stalls, also after <see cref="Clear"/>: a stopping replica may hang in its log writer.</summary>
     internal void Watch(ReplicationThread thread) => _thread = thread;
+
+    /// <inheritdoc cref="OutOfMemoryReport.Write"/>
+    internal ReadOnlySpan<byte> DescribeOutOfMemory() => OutOfMemory.Write(_replica?.State);
 
     internal void Set(Replica replica, LogWriter writer)
     {

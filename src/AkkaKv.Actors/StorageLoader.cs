@@ -19,12 +19,14 @@ internal sealed class StorageLoader : IAsyncDisposable
     private Task<(ReplicaStorage Storage, RecoveredReplica Content)>? _recovered;
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly CancellationTokenSource _closing = new();
+    private readonly LoadProgress _progress;
     private Task _done;
     private ReplicaStorage? _storage;
     private SnapshotFiles? _snapshots;
 
-    private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
+    private StorageLoader(IFileSystem files, StorageOptions options, bool mayBootstrapItself, LoadProgress progress)
     {
+        _progress = progress;
         Rosters = new("the list of servers", roster => RosterFile.Write(files, roster));
         Origins = new("the origin of the store", origin => OriginFile.Write(files, _storage!.Identity.StoreId, origin));
         Proofs = new("the list of servers that have run", members => ProofFile.Write(files, members));
@@ -46,8 +48,10 @@ internal sealed class StorageLoader : IAsyncDisposable
     /// <param name="files">The directory.</param>
     /// <param name="options">The storage's layout and owner.</param>
     /// <param name="mayBootstrapItself">Whether empty storage may bootstrap a cluster without an operator.</param>
-    public static StorageLoader Begin(IFileSystem files, StorageOptions options, bool mayBootstrapItself = false) =>
-        new(files, options, mayBootstrapItself);
+    /// <param name="progress">Receives the progress of each snapshot that is loaded, now or later.</param>
+    public static StorageLoader Begin(
+        IFileSystem files, StorageOptions options, bool mayBootstrapItself = false, LoadProgress? progress = null) =>
+        new(files, options, mayBootstrapItself, progress ?? new LoadProgress());
 
     /// <summary>
     /// Hands the storage and its recovered state to one replica. The task fails with <see cref="DamagedDataException"/>,
@@ -63,7 +67,7 @@ internal sealed class StorageLoader : IAsyncDisposable
             opened =>
             {
                 var (storage, content) = opened.GetAwaiter().GetResult();
-                _snapshots = new SnapshotFiles(storage, _closing.Token);
+                _snapshots = new SnapshotFiles(storage, _progress, _closing.Token);
                 return new RecoveryResult(storage, _snapshots, createReplica(storage, content), Stopwatch.GetElapsedTime(_startedAt));
             },
             CancellationToken.None, TaskContinuationOptions.LongRunning, TaskScheduler.Default);
@@ -88,7 +92,7 @@ internal sealed class StorageLoader : IAsyncDisposable
     private (ReplicaStorage Storage, RecoveredReplica Content) Open(IFileSystem files, StorageOptions options, bool mayBootstrapItself)
     {
         var closing = _closing.Token;
-        KeyValueState Load(SnapshotFileReader file) => file.ReadState(includeItems: true, closing);
+        KeyValueState Load(SnapshotFileReader file) => file.ReadState(includeItems: true, _progress, closing);
         var storage = ReplicaStorage.Open(files, options, Load);
         try
         {

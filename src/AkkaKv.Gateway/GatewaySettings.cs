@@ -160,6 +160,9 @@ internal sealed record GatewaySettings
     /// <summary>The directory in which vector graphs are saved; null to save none.</summary>
     public string? GraphDirectory { get; init; }
 
+    /// <summary>Stops the server when the heap has run out, because shared state may be half changed. Called on any thread.</summary>
+    internal Action<Exception>? OnOutOfMemory { get; init; }
+
     /// <summary>Uses the portable socket polling on Linux too, so that tests can cover it there.</summary>
     internal bool IsPortable { get; init; }
 

@@ -94,6 +94,14 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         Akka.Actor.Props.Create(() => new TcpGatewayActor(settings, view, keyValue));
 
     /// <inheritdoc/>
+    protected override void PreRestart(Exception reason, object message)
+    {
+        if (reason is OutOfMemoryException)
+            _gateway.Settings.OnOutOfMemory?.Invoke(reason);
+        base.PreRestart(reason, message);
+    }
+
+    /// <inheritdoc/>
     protected override void PreStart()
     {
         IPEndPoint endpoint;
@@ -104,6 +112,8 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             _gateway.Sentinel = new SentinelService(_gateway, sentinel is null ? null : Listen(sentinel));
             var threads = _gateway.Settings.Threads > 0 ? _gateway.Settings.Threads : ThreadsForThisMachine;
             _loops = new ClientLoopGroup(threads, _gateway.Settings.IsPortable, _gateway.Time);
+            foreach (var loop in _loops.All)
+                loop.OnOutOfMemory = _gateway.Settings.OnOutOfMemory;
             _gateway.Statistics.Loops = _loops;
         }
         catch (Exception failure) when (failure is SocketException or IOException)

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using AkkaKv.Actors;
@@ -36,6 +37,11 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     /// <summary>The name of the source that emits activities for the commands of TCP clients connected to this server.</summary>
     public const string ClientActivitySourceName = CommandActivities.SourceName;
 
+    /// <summary>Terminating an actor system needs memory, which other threads may hold for a moment.</summary>
+    private const int TerminationAttempts = 50;
+
+    private static readonly TimeSpan TerminationPause = TimeSpan.FromMilliseconds(100);
+
     private readonly Action<Exception>? _onFatal;
     private readonly ValueCommands _values;
     private readonly AnyShardClient _anyShard;
@@ -43,14 +49,15 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
     private readonly StoreMeter _meter;
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private StorageLoader? _opening;
+    private ActorSystem? _failedSystem;
     private volatile ServerList _servers;
 
     /// <summary>Creates a server without starting it.</summary>
     /// <param name="options">The cluster's settings and this server's id.</param>
     /// <param name="onFatal">
-    /// Called if the server cannot continue: its data is damaged, its disk has failed or an invariant is violated. The callback runs on the
-    /// thread that detected the failure and may end the process. If it returns, the actor system terminates without leaving the cluster
-    /// gracefully, and Akka.Hosting stops the application.
+    /// Called if the server cannot continue: its data is damaged, its disk has failed, the heap has run out or an invariant is violated.
+    /// The callback runs on the thread that detected the failure and may end the process. If it returns, the actor system terminates
+    /// without leaving the cluster gracefully, and Akka.Hosting stops the application.
     /// </param>
     /// <exception cref="ConfigurationProblemException">The options are invalid.</exception>
     public KeyValueStore(KeyValueStoreOptions options, Action<Exception>? onFatal = null)
@@ -143,6 +150,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
             throw new ConfigurationProblemException($"Server {Options.ServerId} was removed from the cluster, and cannot start again");
         PortGuard.InspectData();
         if (_opening is not null) return;
+        View.OutOfMemory.Clear();
         var files = LocalFiles.In(Options.DataDirectory, EventLoop.IsPortable);
         StartingRoster.AssignEmptyStorage(files, Options.Self.Ordinal);
         _opening = StorageLoader.Begin(
@@ -158,7 +166,8 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
                 RetainedSegments = (int)((Options.LogRetention + Options.LogSegmentSize - 1) / Options.LogSegmentSize),
                 DiscardDamagedInto = Options.DiscardDamaged ? $"damaged-{DateTime.UtcNow:yyyyMMdd-HHmmss}" : null,
             },
-            mayBootstrapItself: Options.BootstrapMode == BootstrapMode.Automatic && Options.StoredRoster is null);
+            mayBootstrapItself: Options.BootstrapMode == BootstrapMode.Automatic && Options.StoredRoster is null,
+            View.OutOfMemory.Loading);
     }
 
     /// <summary>
@@ -282,21 +291,39 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         Startup.Actors?.Replica.Tell(new KeyValueActor.JoinAttempted(problem), ActorRefs.NoSender);
 
     /// <summary>
-    /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13).
+    /// Terminates the actor system without a graceful leave, because the in-memory state can no longer be trusted (rule R13). The server
+    /// stops serving and reports the failure before anything is allocated. Only the first failure in an actor system counts.
     /// </summary>
     internal void Fail(ActorSystem system, Exception reason)
     {
+        if (Interlocked.Exchange(ref _failedSystem, system) == system) return;
         Failure ??= reason;
+        var report = reason is OutOfMemoryException ? View.DescribeOutOfMemory() : default;
+        View.Clear();
+        Exception? callbackFailure = null;
         try
         {
             _onFatal?.Invoke(reason);
         }
         catch (Exception failure)
         {
-            system.Log.Error(failure, "The application's onFatal callback failed");
+            callbackFailure = failure;
         }
 
-        system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
-        _ = system.Terminate();
+        for (var attempt = 0; attempt < TerminationAttempts; attempt++)
+        {
+            try
+            {
+                if (callbackFailure is not null) system.Log.Error(callbackFailure, "The application's onFatal callback failed");
+                if (!report.IsEmpty) system.Log.Error("{0}", Encoding.ASCII.GetString(report).TrimEnd());
+                system.Log.Error(reason, "Fatal error in the key-value store; terminating the actor system");
+                _ = system.Terminate();
+                return;
+            }
+            catch (OutOfMemoryException)
+            {
+                Thread.Sleep(TerminationPause);
+            }
+        }
     }
 }

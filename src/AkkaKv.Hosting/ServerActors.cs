@@ -39,7 +39,7 @@ internal sealed class ServerActors
         _keyValue = system.ActorOf(KeyValueActor.Props(replica), ActorPaths.ReplicaName);
         Leader = system.ActorOf(LeaderActor.Props(replica), ActorPaths.LeaderActorName);
         _stoodDown = new(() => Leader.GracefulStop(StepTimeout, LeaderActor.StandDown.Instance));
-        var gateway = GatewaySettingsFor(store) with { ShardLinks = shards.Links };
+        var gateway = GatewaySettingsFor(store) with { ShardLinks = shards.Links, OnOutOfMemory = replica.OnFatal };
         _gateway = system.ActorOf(TcpGatewayActor.Props(gateway, store.View, _keyValue), "akkakv-gateway");
         shards.Start(_keyValue);
         store.Startup.OnStarted(new StoreActors(_keyValue, _gateway, shards.Links, system.WhenTerminated));

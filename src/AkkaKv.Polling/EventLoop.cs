@@ -72,6 +72,9 @@ internal class EventLoop : IDisposable
     /// </summary>
     public bool IsDispatchingBatch { get; private set; }
 
+    /// <summary>Called on the loop's thread when the heap has run out. The loop continues, so that its members can be closed.</summary>
+    public Action<Exception>? OnOutOfMemory { get; set; }
+
     /// <summary>True if the loop uses Linux system calls directly.</summary>
     internal bool IsNative { get; }
 
@@ -190,31 +193,50 @@ internal class EventLoop : IDisposable
     {
         while (!_isStopping || Load > 0)
         {
-            var count = Wait();
-            Now = _time.GetMilliseconds();
-            Volatile.Write(ref _busySince, Now);
-            Iterations++;
-            IsDispatchingBatch = count > 1;
-            for (var i = 0; i < count; i++)
+            try
             {
-                var ready = _poller.GetEvent(i, out var key);
-                Dispatch(key, ready);
+                RunOnce();
             }
-
-            if (IsDispatchingBatch)
+            catch (OutOfMemoryException failure) when (OnOutOfMemory is { } report)
             {
-                IsDispatchingBatch = false;
-                OnBatchDispatched();
+                report(failure);
             }
-
-            DispatchSignals();
-            RunTimeSlices();
-            RunTimers();
-            Volatile.Write(ref _busySince, NotBusy);
         }
 
         OnStopped();
         _poller.Dispose();
+    }
+
+    private void RunOnce()
+    {
+        var count = Wait();
+        Now = _time.GetMilliseconds();
+        Volatile.Write(ref _busySince, Now);
+        Iterations++;
+        IsDispatchingBatch = count > 1;
+        for (var i = 0; i < count; i++)
+        {
+            var ready = _poller.GetEvent(i, out var key);
+            Dispatch(key, ready);
+        }
+
+        if (IsDispatchingBatch)
+        {
+            IsDispatchingBatch = false;
+            OnBatchDispatched();
+        }
+
+        DispatchSignals();
+        RunTimeSlices();
+        RunTimers();
+        Volatile.Write(ref _busySince, NotBusy);
+    }
+
+    private void Fail(LoopMember member, Exception failure)
+    {
+        if (failure is OutOfMemoryException)
+            OnOutOfMemory?.Invoke(failure);
+        member.OnFailure(failure);
     }
 
     private int Wait()
@@ -247,7 +269,7 @@ internal class EventLoop : IDisposable
         }
         catch (Exception failure)
         {
-            member.OnFailure(failure);
+            Fail(member, failure);
         }
     }
 
@@ -271,7 +293,7 @@ internal class EventLoop : IDisposable
             }
             catch (Exception failure)
             {
-                member.OnFailure(failure);
+                Fail(member, failure);
             }
         }
     }
@@ -287,7 +309,7 @@ internal class EventLoop : IDisposable
             }
             catch (Exception failure)
             {
-                member.OnFailure(failure);
+                Fail(member, failure);
             }
         }
 
@@ -305,7 +327,7 @@ internal class EventLoop : IDisposable
             }
             catch (Exception failure)
             {
-                member.OnFailure(failure);
+                Fail(member, failure);
             }
         }
     }

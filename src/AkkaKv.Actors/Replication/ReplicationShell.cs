@@ -51,6 +51,19 @@ internal abstract class ReplicationShell : UntypedActor
         Context.Stop(Self);
     }
 
+    /// <summary>Supervision would only stop the actor, and leave the server running without it.</summary>
+    public sealed override void AroundPreStart()
+    {
+        try
+        {
+            base.AroundPreStart();
+        }
+        catch (Exception failure)
+        {
+            Fail(failure);
+        }
+    }
+
     /// <inheritdoc/>
     protected sealed override void OnReceive(object message)
     {

@@ -40,6 +40,7 @@ internal sealed class ReplicationThread : IExtension, IDisposable
     {
         if (_peers is not null)
             return _peers;
+        _loop.OnOutOfMemory = options.OnFatal;
         _peers = new PeerDirectory(_system, _loop, _runQueue, options);
         _loop.Peers = _peers;
         return _peers;

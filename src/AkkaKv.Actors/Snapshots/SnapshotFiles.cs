@@ -12,7 +12,7 @@ namespace AkkaKv.Actors;
 /// </summary>
 /// <param name="storage">The storage, which must stay open until <see cref="CloseAsync"/> has completed.</param>
 /// <param name="closing">Cancels the long tasks, so that a server stops quickly whatever the size of its data.</param>
-internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken closing)
+internal sealed class SnapshotFiles(ReplicaStorage storage, LoadProgress progress, CancellationToken closing)
 {
     private readonly Dictionary<SnapshotTransfer, SnapshotFileReader> _outgoing = [];
     private IncomingFile? _incoming;
@@ -108,14 +108,14 @@ internal sealed class SnapshotFiles(ReplicaStorage storage, CancellationToken cl
         using (file)
             file.Complete();
         using var reader = storage.Snapshots.Open(position);
-        return (reader.ReadState(includeItems: false, closing), reader.Length);
+        return (reader.ReadState(includeItems: false, cancellation: closing), reader.Length);
     }
 
     /// <summary>Loads an installed snapshot, including its items.</summary>
     public KeyValueState Load(LogPosition position)
     {
         using var reader = storage.Snapshots.Open(position);
-        return reader.ReadState(includeItems: true, closing);
+        return reader.ReadState(includeItems: true, progress, closing);
     }
 
     /// <summary>

@@ -89,7 +89,7 @@ internal sealed class SnapshotSchedule(long bytesMin, ReplicaId self, ReplicaSet
         _bytes += entryBytes;
     }
 
-    /// <summary>Makes a snapshot due regardless of the log's size, because another server needs one.</summary>
+    /// <summary>Makes a snapshot due regardless of the log's size, because another server or an operator needs one.</summary>
     public void OnRequested() => _isRequested = true;
 
     /// <summary>Records a change in free disk space.</summary>

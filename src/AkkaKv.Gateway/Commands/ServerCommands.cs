@@ -1,4 +1,6 @@
 using System.Globalization;
+using Akka.Actor;
+using AkkaKv.Core;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands.Introspection;
@@ -35,8 +37,7 @@ internal static class ServerCommands
             static (context, _) => Save(context, "OK"u8)),
         new("server", "BGSAVE [SCHEDULE]", "Does nothing: acknowledged writes are already on disk.", AdminFlags,
             static (context, _) => Save(context, "Background saving started"u8)),
-        new("server", "BGREWRITEAOF", "Does nothing: the log is compacted automatically.", AdminFlags,
-            static (context, _) => context.Replies.SimpleString("Background append only file rewriting started"u8)),
+        new("server", "BGREWRITEAOF", "Has this server write a snapshot now, which shortens its log.", AdminFlags, Compact),
         new("server", "MODULE|LIST", "Returns the modules of Redis whose commands are built in.", AdminFlags,
             static (context, _) => Modules.WriteList(context.Replies)),
         new("sentinel", "SENTINEL subcommand [argument ...]", "", CommandFlags.Unlisted,
@@ -91,6 +92,12 @@ internal static class ServerCommands
         // A write gets its reply just before the applied index shows it.
         context.Gateway.Backups.SavedIndex = context.Gateway.View.State.LastLogIndex.Value;
         context.Replies.SimpleString(reply);
+    }
+
+    private static void Compact(CommandContext context, RequestArguments arguments)
+    {
+        context.Gateway.KeyValue.Tell(new CompactLog(), ActorRefs.NoSender);
+        context.Replies.SimpleString("Background append only file rewriting started"u8);
     }
 
     private static void LastSave(CommandContext context, RequestArguments arguments) =>

@@ -225,6 +225,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         if (_phase == ConnectionPhase.Ended)
             return;
         _phase = ConnectionPhase.Ended;
+        if (_failure is OutOfMemoryException)
+            Loop.OnOutOfMemory?.Invoke(_failure);
         StopMessages();
         Client.Transaction = null;
         _gateway.ClientMemory.Remove(Client.Memory);

@@ -26,7 +26,7 @@ internal sealed class ServerStatistics
     private long _evictedClients;
 
     /// <summary>The event loops; null until the gateway has started.</summary>
-    public ClientLoopGroup? Loops { private get; set; }
+    public ClientLoopGroup? Loops { get; set; }
 
     /// <summary>The summary of the connected clients, at most half a second old.</summary>
     public ClientSummary Clients

@@ -27,6 +27,8 @@ internal static class ServeCommand
     public static async Task<int> RunAsync(
         string? config, int? server, string? data, bool discardDamaged, string? bindHost, JoinOptions join, RemovedData? removed)
     {
+        _ = ProcessLimits.Current; // It may raise the heap limit, which the message of a failure names.
+        FatalExit.Install();
         var hasJoinOption = !join.Servers.IsEmpty;
         var options = SelectServer(config, server, data, SettingVariables.OfProcess(), hasJoinOption);
         options = options with { DiscardDamaged = discardDamaged };

@@ -109,8 +109,8 @@ internal sealed class ServerRunner
     /// <returns>True if the server has stopped in order to join.</returns>
     private async Task<bool> RunStoreAsync(KeyValueStoreOptions options, ClusterJoin? joining, CancellationToken stop)
     {
-        using var store = new KeyValueStore(options, FailFast);
-        _view = store.View;
+        using var store = new KeyValueStore(options, FatalExit.Fail);
+        FatalExit.View = _view = store.View;
         store.Open();
         using var idleTrimmer = new IdleMemoryTrimmer(store);
         using var shrinkTrimmer = new ShrinkTrimmer(store);
@@ -131,7 +131,7 @@ internal sealed class ServerRunner
     }
 
     /// <summary>Runs the actors until a task ends or the server is removed. Their shutdown does not wait for the cluster leave.</summary>
-    /// <exception cref="IOException">The cluster port is in use.</exception>
+    /// <exception cref="IOException">The cluster port is in use, or the actors have stopped without a request.</exception>
     private async Task RunActorsAsync(KeyValueStore store, bool isUnjoined, Task until)
     {
         store.PortGuard.Enforce();
@@ -148,6 +148,8 @@ internal sealed class ServerRunner
         await actors.RequireGatewayAsync().ConfigureAwait(false);
 
         await Task.WhenAny(local.WhenTerminated, store.WhenRemoved, until).ConfigureAwait(false);
+        if (!store.WhenRemoved.IsCompleted && !until.IsCompleted)
+            throw new IOException("The server's actors have stopped, although no shutdown was requested");
         await leave.CancelAsync().ConfigureAwait(false);
         await CoordinatedShutdown.Get(local).Run(CoordinatedShutdown.ClrExitReason.Instance).ConfigureAwait(false);
         await store.WhenClosed.ConfigureAwait(false);
@@ -182,25 +184,6 @@ internal sealed class ServerRunner
         {
             throw new IOException(problem.Message, problem);
         }
-    }
-
-    /// <summary>Exits at once (rule R13). The state in memory can no longer be trusted, not even for a graceful shutdown.</summary>
-    private static void FailFast(Exception reason)
-    {
-        var (code, text) = reason switch
-        {
-            DamagedDataException damaged => (
-                ExitCode.DamagedData, $"{damaged.Message} (start with --discard-damaged to resynchronize from the other servers)"),
-            SoftwareTooOldException old => (ExitCode.BadConfiguration, old.Message),
-            StorageRefusedException refused => (ExitCode.BadConfiguration, refused.Message),
-            ConfigurationProblemException problem => (ExitCode.BadConfiguration, problem.Message),
-            IOException problem => (ExitCode.RuntimeFailure, problem.Message),
-            StorageFailureException failure => (ExitCode.RuntimeFailure, $"The disk failed: {failure.Message}"),
-            InvariantException broken => (ExitCode.RuntimeFailure, $"Invariant violated: {broken}"),
-            _ => (ExitCode.RuntimeFailure, reason.ToString()),
-        };
-        Console.Error.WriteLine(text);
-        Environment.Exit(code);
     }
 
     private void NotifyParentWhenReady()

@@ -68,9 +68,12 @@ internal sealed class SnapshotFileReader : IDisposable
 
     /// <summary>Decodes the content, on all cores.</summary>
     /// <param name="includeItems">False to discard the items, which yields a metadata-only state.</param>
+    /// <param name="progress">Is kept up to date, and stays as it is after a failure.</param>
     /// <exception cref="DamagedDataException">A frame is corrupt.</exception>
-    public KeyValueState ReadState(bool includeItems = true, CancellationToken cancellation = default)
+    public KeyValueState ReadState(bool includeItems = true, LoadProgress? progress = null, CancellationToken cancellation = default)
     {
+        progress ??= new LoadProgress();
+        (progress.Index, progress.LoadedBytes, progress.Length) = (Position.Index, 0, Length);
         var reader = new SnapshotReader(includeItems) { RunPieces = ParallelPieces.Run };
         var buffer = new byte[Math.Min(_frames, FramesPerRead) * _frame.Length];
         Span<byte> FrameAt(long number) => buffer.AsSpan((int)(number % FramesPerRead) * _frame.Length, LengthOf(number));
@@ -80,9 +83,12 @@ internal sealed class SnapshotFileReader : IDisposable
             var count = (int)Math.Min(FramesPerRead, _frames - first);
             ParallelPieces.Run(count, piece => ReadFrame(first + piece, FrameAt(first + piece)));
             for (var i = 0; i < count; i++) reader.Append(FrameAt(first + i)[SnapshotFileFormat.FrameHeaderBytes..]);
+            progress.LoadedBytes = Math.Min(Length, (first + count) * SnapshotFileFormat.FrameBytes);
         }
 
-        return reader.Complete();
+        var state = reader.Complete();
+        progress.Length = 0;
+        return state;
     }
 
     /// <summary>Reads the whole file to verify its checksums.</summary>

@@ -1,0 +1,15 @@
+using AkkaKv.Core;
+
+namespace AkkaKv.Storage.Snapshots;
+
+/// <summary>How much of a snapshot has been loaded into memory. Other threads read it for diagnosis.</summary>
+internal sealed class LoadProgress
+{
+    /// <summary>The last entry that the snapshot covers.</summary>
+    public LogIndex Index { get; set; }
+
+    /// <summary>The size of the snapshot; 0 while none is being loaded.</summary>
+    public long Length { get; set; }
+
+    public long LoadedBytes { get; set; }
+}

@@ -1,0 +1,81 @@
+using AkkaKv.Actors;
+using AkkaKv.Core;
+using AkkaKv.Polling;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace AkkaKv.Hosting.Tests;
+
+/// <summary>An embedded server in which an allocation fails.</summary>
+public sealed class OutOfMemoryTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Server_stops_and_reports_unhealthy_while_the_process_continues(bool isOnReplicaThread)
+    {
+        await using var servers = new EmbeddedServers();
+        await servers.StartAsync(EmbeddedServers.OptionsFor(servers.DirectoryOf(1)));
+        var (store, system) = (servers[1], servers.SystemOf(1));
+        await store.PutAsync("key", "value"u8.ToArray());
+
+        if (isOnReplicaThread)
+        {
+            store.View.Changes.Add(new GreedyListener());
+            _ = store.PutAsync("key", "other"u8.ToArray());
+        }
+        else
+        {
+            await Wait.UntilAsync(() => store.Gateway.Gateway?.Statistics.Loops is not null);
+            new GreedyMember(store.Gateway.Gateway!.Statistics.Loops!.All[0]).Post(1);
+        }
+
+        await system.WhenTerminated.WaitAsync(Wait.Timeout);
+        Assert.IsType<OutOfMemoryException>(store.Failure);
+        Assert.False(store.View.Status.Ready);
+        Assert.Equal(HealthStatus.Unhealthy, (await new StoreHealthCheck(store).CheckHealthAsync(new HealthCheckContext())).Status);
+        var report = System.Text.Encoding.ASCII.GetString(store.View.DescribeOutOfMemory());
+        Assert.Matches(isOnReplicaThread ? @"Entry \d+ was being applied, at the command SET\." : @"Entry \d+ ", report);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Writing_the_report_allocates_nothing(bool isLoading)
+    {
+        var (report, state) = (new OutOfMemoryReport(), new ReplicaView(default).State);
+        (report.Loading.Length, report.Loading.LoadedBytes) = isLoading ? (300 << 20, 100 << 20) : (0, 0);
+        _ = state.MemoryBytes; // A replica measures its state at every flush.
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var length = report.Write(state).Length;
+
+        Assert.Equal(before, GC.GetAllocatedBytesForCurrentThread());
+        Assert.InRange(length, 300, 600);
+    }
+
+    private static bool Exhaust() => new byte[int.MaxValue].Length > 0; // No array can be this long.
+
+    private sealed class GreedyListener : IChangeListener
+    {
+        public bool IsListening => true;
+
+        public bool Wants(int database, ReadOnlySpan<byte> key, KeyEvent keyEvent) => Exhaust();
+
+        public void OnApplied(LogIndex index, ReadOnlySpan<KeyChange> changes)
+        {
+        }
+
+        public void OnReplaced()
+        {
+        }
+    }
+
+    private sealed class GreedyMember(EventLoop loop) : LoopMember(loop)
+    {
+        public override void OnSignals(int signals) => Exhaust();
+
+        public override void OnFailure(Exception failure)
+        {
+        }
+    }
+}
