@@ -30,8 +30,15 @@ internal sealed class StateDigest
     public static ulong HashOf(ItemType type, ReadOnlySpan<byte> key, LogIndex version, long expireAt) =>
         Append(Append(0, [(long)type, version.Value, expireAt]), key);
 
-    /// <summary>Continues a hash with a string's value, or with the key or the value of an element.</summary>
-    public static ulong Append(ulong hash, ReadOnlySpan<byte> bytes) => XxHash3.HashToUInt64(bytes, (long)hash);
+    /// <summary>Continues a hash with a value. A long one has the hash of its summary, see <see cref="BlockTail.Content"/>.</summary>
+    public static ulong Append(ulong hash, ReadOnlySpan<byte> bytes) => XxHash3.HashToUInt64(
+        bytes.Length < BlockTail.LengthMin ? bytes : BlockTail.Summarize(bytes.Length, Crc32C.Compute(bytes)), (long)hash);
+
+    /// <summary>Continues a hash with an element. The key and the value of a long one count as one value.</summary>
+    public static ulong Append(ulong hash, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
+        (long)key.Length + value.Length is var length && length < BlockTail.LengthMin
+            ? Append(Append(hash, key), value)
+            : Append(hash, BlockTail.Summarize(length, Crc32C.Append(Crc32C.Compute(key), value)));
 
     /// <summary>Adds everything except the items.</summary>
     public void AddMetadata(PointInTimeView view)
@@ -91,7 +98,7 @@ internal sealed class StateDigest
 
     private static ulong Append(ulong hash, Tree elements)
     {
-        for (var element = elements.First; element.IsFound; element.MoveNext()) hash = Append(Append(hash, element.Key), element.Value);
+        for (var element = elements.First; element.IsFound; element.MoveNext()) hash = Append(hash, element.Key, element.Value);
         return hash;
     }
 

@@ -70,38 +70,7 @@ public sealed class SnapshotVerificationTests
         AssertVerifiesInLittleMemory(log);
     }
 
-    [Fact]
-    public void Verifying_a_long_value_allocates_about_one_copy_of_it()
-    {
-        var log = TestLog.AtLevel(FeatureLevel.Current);
-        log.Do("SET", "long", new string('v', 9 << 20));
-
-        AssertVerifiesInLittleMemory(log, share: 1.25);
-    }
-
-    [Fact]
-    public void Buffer_of_a_long_value_is_released_before_that_of_a_longer_one_is_allocated()
-    {
-        var log = TestLog.AtLevel(FeatureLevel.Current);
-        log.Do("SET", "first", new string('v', 9 << 20));
-        log.Do("MOVE", "first", "1");
-        log.Do("SET", "second", new string('v', 8 << 20));
-        var snapshot = TestStorage.Encode(log.State);
-        var (verifier, peak) = (SnapshotReader.Verifying(StateDigest.Of(log.State)), 0);
-
-        foreach (var chunk in snapshot.Chunk(50_000))
-        {
-            var before = verifier.BufferBytes;
-            verifier.Append(chunk);
-            if (verifier.BufferBytes > before) peak = Math.Max(peak, before + verifier.BufferBytes);
-        }
-
-        verifier.Complete();
-        Assert.InRange(peak, 9 << 20, 10 << 20);
-    }
-
-    /// <param name="share">The most memory, as a share of the snapshot's length.</param>
-    private static void AssertVerifiesInLittleMemory(TestLog log, double share = 0.1)
+    private static void AssertVerifiesInLittleMemory(TestLog log)
     {
         var snapshot = TestStorage.Encode(log.State);
         var verifier = SnapshotReader.Verifying(StateDigest.Of(log.State));
@@ -112,7 +81,7 @@ public sealed class SnapshotVerificationTests
             verifier.Append(snapshot.AsSpan(at, Math.Min(50_000, snapshot.Length - at)));
         verifier.Complete();
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, snapshot.Length * share);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, snapshot.Length / 10);
     }
 
     private static KeyValueState After(string command)

@@ -231,11 +231,12 @@ internal sealed class Keyspace(int number, Databases owner)
     }
 
     /// <summary>Adds a string from a snapshot. Returns false if the key already exists.</summary>
-    public bool TryRestore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
+    /// <param name="array">An unshared array that holds exactly the value, which a long item adopts; or null.</param>
+    public bool TryRestore(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt, byte[]? array = null)
     {
         var hash = Table.Hash(key);
         if (Table.Find(key, hash, ItemAccess.View) is not null) return false;
-        Write(new WriteTarget(key, hash, null), value, null, version, expireAt);
+        Write(new WriteTarget(key, hash, null), value, array, version, expireAt);
         return true;
     }
 

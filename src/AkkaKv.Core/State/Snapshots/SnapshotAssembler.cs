@@ -45,7 +45,38 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
 
     public KeyValueState State => _state!;
 
-    public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset)
+    /// <summary>Returns the long value that ends a block, of which only the beginning has arrived; null if there is none.</summary>
+    /// <param name="start">The beginning of the payload, whose checksum is not known yet.</param>
+    /// <param name="length">The length of the whole payload.</param>
+    public BlockTail? FindTail(SnapshotBlock kind, ReadOnlySpan<byte> start, int length)
+    {
+        if (kind == SnapshotBlock.Items) return _items?.FindTail(start, length, keepsBytes: loadsItems || onItem is not null);
+        if (kind == SnapshotBlock.Upload && start.Length >= SnapshotFormat.UploadHeaderBytes)
+        {
+            var field = start[(SnapshotFormat.UploadHeaderBytes - sizeof(int))..];
+            var (total, received) = (field.TakeInt32(), length - SnapshotFormat.UploadHeaderBytes);
+            return total < received || total > Limits.UploadBytesMax ? null : NewTail(received, total);
+        }
+
+        while (kind == SnapshotBlock.Results && start.Length >= SnapshotFormat.ResultHeaderBytes)
+        {
+            start = start[sizeof(long)..];
+            var bytes = start.TakeInt32();
+            length -= SnapshotFormat.ResultHeaderBytes;
+            if (bytes < 0 || bytes > start.Length) return bytes == length ? NewTail(bytes, bytes) : null;
+            start = start[bytes..];
+            length -= bytes;
+        }
+
+        return null;
+
+        BlockTail? NewTail(int bytes, int arrayLength) => bytes < BlockTail.LengthMin
+            ? null
+            : new BlockTail(bytes, loadsItems ? GC.AllocateUninitializedArray<byte>(arrayLength) : null);
+    }
+
+    /// <param name="tail">The result of <see cref="FindTail"/>, which continues the payload; null if the payload is complete.</param>
+    public void ReadBlock(SnapshotBlock kind, ReadOnlySpan<byte> payload, long offset, BlockTail? tail = null)
     {
         _offset = offset;
         if (kind == SnapshotBlock.Header != (_state is null)) throw Damaged("a block is out of order");
@@ -58,11 +89,11 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             case SnapshotBlock.Level: ReadLevel(payload); break;
             case SnapshotBlock.Checksum: ReadChecksum(payload); break;
             case SnapshotBlock.Pending: ReadPending(payload); break;
-            case SnapshotBlock.Upload: ReadUpload(payload); break;
+            case SnapshotBlock.Upload: ReadUpload(payload, tail); break;
             case SnapshotBlock.Outcomes: ReadOutcomes(payload); break;
             case SnapshotBlock.Session: ReadSession(payload); break;
-            case SnapshotBlock.Results: ReadResults(payload); break;
-            case SnapshotBlock.Items: ReadItems(payload); break;
+            case SnapshotBlock.Results: ReadResults(payload, tail); break;
+            case SnapshotBlock.Items: ReadItems(payload, tail); break;
             case SnapshotBlock.Database: ReadDatabase(payload); break;
             case SnapshotBlock.Footer: ReadFooter(payload); break;
             default: ReadPart(kind, payload); break;
@@ -121,7 +152,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         if (loadsItems) area.Pending.Add(payload.ToArray());
     }
 
-    private void ReadUpload(ReadOnlySpan<byte> payload)
+    private void ReadUpload(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
         if (_sessionsRestored || !State.Rules.HasLargeCommands) throw Damaged("an upload is out of order");
         if (payload.Length < SnapshotFormat.UploadHeaderBytes) throw Damaged("an upload is truncated");
@@ -130,11 +161,11 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         var length = payload.TakeInt32();
         if (ordinal >= Limits.ReplicasMax || length < payload.Length || length > Limits.UploadBytesMax)
             throw Damaged("an upload holds an invalid number");
-        digest?.AddUpload(new ReplicaId(ordinal), session, id, deadline, length, payload);
+        digest?.AddUpload(new ReplicaId(ordinal), session, id, deadline, length, tail is null ? payload : tail.Content.Span);
         if (!loadsItems) return;
-        var buffer = GC.AllocateUninitializedArray<byte>(length);
+        var buffer = tail?.Array ?? GC.AllocateUninitializedArray<byte>(length);
         payload.CopyTo(buffer);
-        if (!State.Uploads.TryRestore(new Upload(new ReplicaId(ordinal), session, id, buffer, payload.Length, deadline)))
+        if (!State.Uploads.TryRestore(new Upload(new ReplicaId(ordinal), session, id, buffer, tail?.Length ?? payload.Length, deadline)))
             throw Damaged("a server has two uploads");
     }
 
@@ -160,7 +191,7 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         _sessions.Add(new SessionImage(id, new ReplicaId(ordinal), incarnation, low, _results));
     }
 
-    private void ReadResults(ReadOnlySpan<byte> payload)
+    private void ReadResults(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
         if (_sessionsRestored || _sessions.Count == 0 || payload.IsEmpty) throw Damaged("results are out of order");
         while (!payload.IsEmpty)
@@ -168,11 +199,12 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
             if (payload.Length < SnapshotFormat.ResultHeaderBytes) throw Damaged("a result is truncated");
             var sequence = payload.TakeInt64();
             var length = payload.TakeInt32();
-            if (length < 0 || length > payload.Length) throw Damaged("a result is truncated");
+            var isTail = payload.IsEmpty && length == tail?.Length;
+            if (!isTail && (length < 0 || length > payload.Length)) throw Damaged("a result is truncated");
             var previous = _results.Count == 0 ? _sessions[^1].Low - 1 : _results[^1].Sequence;
             if (sequence <= previous || _results.Count == _resultsExpected) throw Damaged("a result is out of order");
-            _results.Add((sequence, payload[..length].ToArray()));
-            payload = payload[length..];
+            _results.Add((sequence, isTail ? tail!.Content : payload[..length].ToArray()));
+            payload = isTail ? [] : payload[length..];
         }
     }
 
@@ -184,9 +216,9 @@ internal sealed class SnapshotAssembler(bool loadsItems, ItemSink? onItem, State
         State.Restore(_position, _timestamp, _registry, _lastSessionId, _sessions, _outcomes);
     }
 
-    private void ReadItems(ReadOnlySpan<byte> payload)
+    private void ReadItems(ReadOnlySpan<byte> payload, BlockTail? tail)
     {
-        if (_items!.Read(_database, payload) is { } problem) throw Damaged(problem);
+        if (_items!.Read(_database, payload, tail) is { } problem) throw Damaged(problem);
         HasKeys |= _database < Databases.ScriptDatabase;
     }
 

@@ -12,6 +12,10 @@ namespace AkkaKv.Core.State;
 internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, PieceRunner? runPieces) : ISnapshotItems
 {
     private const string KeyOccursTwice = "a key occurs twice";
+    private const string ElementIsOutOfOrder = "an element is out of order";
+
+    /// <summary>A larger collection that is discarded is checked in pieces, because the current state may fill the heap.</summary>
+    private const int DiscardedBytesMax = 256 * 1024;
 
     /// <summary>The batch that is being collected, and the previous one, which is filled and not yet linked.</summary>
     private (RecordBatch Next, RecordBatch Filled) _batches = (new(), new());
@@ -21,12 +25,24 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
     private CollectionHeader _header;
     private TreeBuilder? _elements;
     private TreeBuilder? _auxiliary;
+    private bool _isIncomplete;
+
+    private bool Discards => state.IsMetadataOnly && onItem is null;
 
     public string? AddString(int database, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, LogIndex version, long expireAt)
     {
         if (TryAddRecord(database, RecordHeader.OfString(key.Length, value, version, expireAt), key, value)) return null;
         if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, value, version, expireAt)) return KeyOccursTwice;
         SinkFor(database, key)?.Invoke(database, new StringItem(key, value, version, expireAt));
+        return null;
+    }
+
+    public string? AddLongString(int database, ReadOnlySpan<byte> key, BlockTail value, LogIndex version, long expireAt)
+    {
+        if (value.Array is not { } array) return null;
+        if (!state.IsMetadataOnly && !state.OpenForRestore(database).TryRestore(key, array, version, expireAt, array))
+            return KeyOccursTwice;
+        SinkFor(database, key)?.Invoke(database, new StringItem(key.ToArray(), hash: 0, array, array.Length, version, expireAt));
         return null;
     }
 
@@ -42,14 +58,25 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
 
     public string? AddElement(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool isAuxiliary)
     {
-        var tree = isAuxiliary ? _auxiliary ??= new TreeBuilder() : _elements ??= new TreeBuilder();
-        return tree.TryAdd(key, value, isOrdered: !_header.Type.IsPositional) ? null : "an element is out of order";
+        var tree = TreeOf(isAuxiliary);
+        if (Discards && tree.Bytes > DiscardedBytesMax) (_elements, _auxiliary, _isIncomplete) = (null, null, true);
+        return tree.TryAdd(key, value, isOrdered: !_header.Type.IsPositional) ? null : ElementIsOutOfOrder;
+    }
+
+    public string? AddLongElement(BlockTail element, bool isAuxiliary)
+    {
+        _isIncomplete |= element.Array is null;
+        return element.Array is not { } page || TreeOf(isAuxiliary).TryAddPage(page, isOrdered: !_header.Type.IsPositional)
+            ? null
+            : ElementIsOutOfOrder;
     }
 
     public string? EndCollection()
     {
         var (elements, auxiliary) = (_elements?.Complete() ?? default, _auxiliary?.Complete() ?? default);
-        _elements = _auxiliary = null;
+        var isIncomplete = _isIncomplete;
+        (_elements, _auxiliary, _isIncomplete) = (null, null, false);
+        if (isIncomplete) return null;
         var sink = SinkFor(_database, _header.Key);
         if (!_header.Type.TryRestoreIndex(elements, auxiliary, !state.IsMetadataOnly || sink is not null, out var index))
             return "a collection is invalid";
@@ -78,6 +105,8 @@ internal sealed class SnapshotItemLoader(KeyValueState state, ItemSink? onItem, 
 
         return available - bytes.Length;
     }
+
+    private TreeBuilder TreeOf(bool isAuxiliary) => isAuxiliary ? _auxiliary ??= new TreeBuilder() : _elements ??= new TreeBuilder();
 
     private bool TryAddRecord(int database, in RecordHeader header, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

@@ -20,6 +20,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
     private CollectionHeader _header;
     private ulong _hash;
     private bool _isInAuxiliary;
+    private bool _hasLongElement;
     private TreeBuilder? _retained;
     private long _retainedBytes;
     private Tree? _elementKeys;
@@ -32,9 +33,14 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
             : null;
     }
 
+    public string? AddLongString(int database, ReadOnlySpan<byte> key, BlockTail value, LogIndex version, long expireAt) =>
+        ItemValidator.FindSizeProblem(key.Length, value.Length) is { } problem
+            ? ItemValidator.Describe(database, key, problem)
+            : AddString(database, key, value.Content.Span, version, expireAt);
+
     public void BeginCollection(int database, in CollectionHeader header)
     {
-        (_database, _header, _isInAuxiliary, _retainedBytes) = (database, header, false, 0);
+        (_database, _header, _isInAuxiliary, _hasLongElement, _retainedBytes) = (database, header, false, false, 0);
         _hash = StateDigest.HashOf(header.Type.Code, header.Key, header.Version, header.ExpireAt);
         _retained = header.AuxiliaryCount > 0 && header.Type.Auxiliary!.RefersToElements ? new TreeBuilder() : null;
         _previousKey.ResetWrittenCount();
@@ -55,7 +61,15 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         _previousKey.ResetWrittenCount();
         _previousKey.Write(key);
         Retain(key, isAuxiliary ? value : default);
-        _hash = StateDigest.Append(StateDigest.Append(_hash, key), value);
+        _hash = StateDigest.Append(_hash, key, value);
+        return null;
+    }
+
+    /// <summary>Only the digest covers such an element, and the rules between elements are not checked for its collection.</summary>
+    public string? AddLongElement(BlockTail element, bool isAuxiliary)
+    {
+        if (isAuxiliary && !_isInAuxiliary) BeginAuxiliary();
+        (_hash, _retained, _hasLongElement) = (StateDigest.Append(_hash, element.Content.Span), null, true);
         return null;
     }
 
@@ -66,7 +80,7 @@ internal sealed class SnapshotItemVerifier(StateDigest digest) : ISnapshotItems
         // The last collection of a staging area may still lack elements.
         var isValid = _retained is null
             || _header.Type.Auxiliary!.AreConsistent(_retained.Complete(), isComplete: _database < Databases.FirstStaged);
-        isValid &= _leading.WrittenCount == 0 || _header.Type.AreConsistent(
+        isValid &= _hasLongElement || _leading.WrittenCount == 0 || _header.Type.AreConsistent(
             new Tree(_leading.WrittenSpan.ToArray(), _leading.WrittenCount), allowsSequenced: _database != Databases.ScriptDatabase);
         (_retained, _elementKeys) = (null, null);
         return Describe(isValid ? ItemValidator.FindSizeProblem(_header.Key.Length, valueBytes: 0) : ItemValidator.IsMalformed);

@@ -11,11 +11,8 @@ namespace AkkaKv.Core.State;
 /// </summary>
 internal sealed class SnapshotReader
 {
-    /// <summary>
-    /// The buffer doubles until a long block is at most this many times as long, and then takes the block's size. Doubling to the end would
-    /// need room for two copies of a long value, and one step would allocate whatever a header claims.
-    /// </summary>
-    private const int LastGrowthFactor = 32;
+    /// <summary>A long value gets its array once this fraction of its block has arrived, so a header alone allocates nothing.</summary>
+    private const int TrustedFactor = 128;
 
     private const int BufferBytesMin = 2 * SnapshotFormat.BlockBytesTarget;
 
@@ -26,6 +23,12 @@ internal sealed class SnapshotReader
 
     /// <summary>The size of the incomplete block, once its header has been verified.</summary>
     private long _blockBytes;
+
+    /// <summary>The long value that ends the incomplete block, and is not in the buffer; null if there is none.</summary>
+    private BlockTail? _tail;
+
+    /// <summary>With a tail, the checksum of the payload so far.</summary>
+    private uint _checksum;
 
     private readonly SnapshotAssembler _assembler;
 
@@ -73,9 +76,6 @@ internal sealed class SnapshotReader
     /// <summary>The number of bytes parsed so far.</summary>
     public long Length => _offset;
 
-    /// <summary>The size of the buffer for incomplete blocks.</summary>
-    internal int BufferBytes => _buffer.Length;
-
     /// <summary>True once the footer has been read. No bytes may follow it.</summary>
     public bool IsComplete => _assembler.IsComplete;
 
@@ -84,26 +84,20 @@ internal sealed class SnapshotReader
     /// <exception cref="SoftwareTooOldException">The snapshot has a feature level that this build does not support.</exception>
     public void Append(ReadOnlySpan<byte> bytes)
     {
-        if (_buffer.Length - _bufferLength < bytes.Length)
-        {
-            // A block with a long value is not rounded up to a power of two, which could double the memory that loading needs.
-            var enough = Math.Min(Math.Max(_blockBytes, _bufferLength) + bytes.Length, Array.MaxLength);
-            var grown = (int)(enough <= (long)LastGrowthFactor * _buffer.Length ? enough : 2L * _buffer.Length);
-            Array.Resize(ref _buffer, Math.Max(checked(_bufferLength + bytes.Length), grown));
-        }
+        bytes = ContinueTail(bytes);
+        var needed = checked(_bufferLength + bytes.Length);
+        if (needed > _buffer.Length)
+            Array.Resize(ref _buffer, (int)Math.Max(needed, Math.Min(2L * _buffer.Length, Array.MaxLength)));
 
         bytes.CopyTo(_buffer.AsSpan(_bufferLength));
-        _bufferLength += bytes.Length;
-        var rest = (ReadOnlySpan<byte>)_buffer.AsSpan(0, _bufferLength);
+        var rest = (ReadOnlySpan<byte>)_buffer.AsSpan(0, needed);
         while (TryReadNext(ref rest))
         {
         }
 
-        // A long buffer that the next block outgrows is dropped while it is nearly empty. Growing it would need room for both values.
-        var needed = Math.Max(rest.Length, BufferBytesMin);
-        if (_blockBytes + bytes.Length > _buffer.Length && needed < _buffer.Length / LastGrowthFactor) _buffer = new byte[needed];
-        rest.CopyTo(_buffer);
+        if (rest.Length < needed) rest.CopyTo(_buffer);
         _bufferLength = rest.Length;
+        if (_tail is null && _blockBytes > BlockTail.LengthMin && _bufferLength >= _blockBytes / TrustedFactor) BeginTail();
     }
 
     /// <summary>Returns the state after all bytes have been appended.</summary>
@@ -132,17 +126,39 @@ internal sealed class SnapshotReader
         if (length < 0) throw new SnapshotDamagedException(_offset, "a block has a negative length");
         var blockBytes = (long)SnapshotFormat.BlockHeaderBytes + length + SnapshotFormat.BlockTrailerBytes;
         _blockBytes = blockBytes;
-        if (rest.Length < blockBytes) return false;
+        var tailBytes = _tail?.Length ?? 0;
+        if (rest.Length < blockBytes - tailBytes) return false;
 
-        var payload = rest.Slice(SnapshotFormat.BlockHeaderBytes, length);
-        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(rest[(SnapshotFormat.BlockHeaderBytes + length)..]);
-        if (checksum != SnapshotFormat.Checksum(_offset, payload))
+        var payload = rest.Slice(SnapshotFormat.BlockHeaderBytes, length - tailBytes);
+        var checksum = BinaryPrimitives.ReadUInt32LittleEndian(rest[(SnapshotFormat.BlockHeaderBytes + payload.Length)..]);
+        if (checksum != (_tail is null ? SnapshotFormat.Checksum(_offset, payload) : _checksum))
             throw new SnapshotDamagedException(_offset, "a block does not match its checksum");
 
-        _assembler.ReadBlock((SnapshotBlock)header[0], payload, _offset);
-        _offset += blockBytes;
-        rest = rest[(int)blockBytes..];
+        _assembler.ReadBlock((SnapshotBlock)header[0], payload, _offset, _tail);
+        (_offset, _blockBytes, _tail) = (_offset + blockBytes, 0, null);
+        rest = rest[(int)(blockBytes - tailBytes)..];
         return true;
+    }
+
+    /// <summary>Moves the long value that ends the incomplete block out of the buffer, if it has begun and not yet ended.</summary>
+    private void BeginTail()
+    {
+        var start = _buffer.AsSpan(SnapshotFormat.BlockHeaderBytes.._bufferLength);
+        var length = (int)(_blockBytes - SnapshotFormat.BlockHeaderBytes - SnapshotFormat.BlockTrailerBytes);
+        if (start.Length >= length || _assembler.FindTail((SnapshotBlock)_buffer[0], start, length) is not { } tail) return;
+        var head = length - tail.Length;
+        tail.Append(start[head..]);
+        (_tail, _checksum, _bufferLength) = (tail, SnapshotFormat.Checksum(_offset, start), SnapshotFormat.BlockHeaderBytes + head);
+    }
+
+    /// <summary>Passes bytes to the tail, and returns those that follow it.</summary>
+    private ReadOnlySpan<byte> ContinueTail(ReadOnlySpan<byte> bytes)
+    {
+        if (_tail is null) return bytes;
+        var part = bytes[..Math.Min(bytes.Length, _tail.Missing)];
+        _tail.Append(part);
+        _checksum = Crc32C.Append(_checksum, part);
+        return bytes[part.Length..];
     }
 
     private bool TryReadPreamble(ref ReadOnlySpan<byte> rest)

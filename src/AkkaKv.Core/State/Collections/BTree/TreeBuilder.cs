@@ -51,6 +51,17 @@ internal sealed class TreeBuilder
         return true;
     }
 
+    /// <summary>Like <see cref="TryAdd"/>, for a page with one long element, which the tree takes over.</summary>
+    public bool TryAddPage(byte[] page, bool isOrdered)
+    {
+        if (isOrdered && !IsInOrder(Count > 0 ? LastKey : [], Page.KeyAt(page, 0))) return false;
+        ClosePage();
+        _pages.Add(Next(page));
+        Bytes += page.Length;
+        Count++;
+        return true;
+    }
+
     /// <summary>Returns the tree. The builder cannot be used afterwards.</summary>
     public Tree Complete()
     {
