@@ -18,7 +18,6 @@ namespace AkkaKv.Actors;
 internal sealed class KeyValueActor : ReplicationShell
 {
     private readonly SnapshotSchedule _schedule;
-    private readonly ViewGuard _views;
     private readonly RosterFollower _rosters;
     private readonly List<Effect.OpenSnapshot> _waitingForSnapshot = [];
 
@@ -42,7 +41,6 @@ internal sealed class KeyValueActor : ReplicationShell
         : base(options, Part.Replica)
     {
         _schedule = new SnapshotSchedule(options.SnapshotAfter, SelfId, options.Peers.Roster.Ordinals, options.Clock);
-        _views = new ViewGuard(options.Clock, HeapFigures.OfProcess);
         _rosters = new RosterFollower(options, Peers, Log);
     }
 
@@ -87,6 +85,7 @@ internal sealed class KeyValueActor : ReplicationShell
     {
         Options.View.Clear();
         _writer?.Dispose();
+        Options.Replication.Heap.Report(HeapShare.OldVersions, 0); // The readers of this state are never measured again.
     }
 
     private protected override void Handle(object message)
@@ -322,11 +321,9 @@ internal sealed class KeyValueActor : ReplicationShell
         }
 
         if (!replica.IsExecutingLargeWork)
-        {
-            _views.Check(replica.State);
             Options.BetweenEntries?.Invoke(replica.State);
-        }
-
+        BufferPool.LimitBytes = Options.Replication.Log.PooledBytes;
+        LogMemory.Bytes = replica.LogBytes + Peers.QueuedBytesBeside(replica.State.AppliedIndex) + BufferPool.Bytes;
         if (replica.MustFlushAgain)
             RequestFlushAfterOthers();
         TickAt(replica.NextWake);
@@ -345,7 +342,9 @@ internal sealed class KeyValueActor : ReplicationShell
     private void TakeSnapshot(Replica replica)
     {
         _schedule.OnStarted();
-        _snapshots!.TakeAsync(replica.State.OpenView(), replica.Status.ClusterId).PipeTo(
+        var view = replica.State.OpenView();
+        view.IsOwnSnapshot = true;
+        _snapshots!.TakeAsync(view, replica.Status.ClusterId).PipeTo(
             Self,
             success: taken => new SnapshotTaken(taken.Position, taken.Length),
             failure: failure => failure switch

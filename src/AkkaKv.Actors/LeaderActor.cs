@@ -93,6 +93,7 @@ internal sealed class LeaderActor : ReplicationShell
         Send(_leader.Ready.Send);
         NoticeLog.Write(Log, Options.Peers.Roster, _leader.Ready.Notices);
         _leader.Ready.Clear();
+        LogMemory.Bytes = _leader.LogBytes;
         TickAt(_leader.NextWake);
     }
 }

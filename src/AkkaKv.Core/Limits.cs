@@ -167,7 +167,7 @@ internal static class Limits
     /// <summary>The bytes of recent entries kept in memory for lagging followers. Older entries are read from disk.</summary>
     public const int LogTailBytes = 32 * 1024 * 1024;
 
-    /// <summary>The default of <see cref="Replication.ReplicationSettings.ReplicaTailBytes"/>.</summary>
+    /// <summary>The highest <see cref="Replication.LogLimits.ReplicaTailBytes"/>.</summary>
     internal const int ReplicaTailBytes = LogTailBytes / 8;
 
     /// <summary>

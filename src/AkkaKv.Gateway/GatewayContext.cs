@@ -54,7 +54,7 @@ internal sealed class GatewayContext
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
         Publications = new Publications(keyValue);
-        Receipts = new Receipts(view, Publications, settings.PeerMessageWait);
+        Receipts = new Receipts(view, Publications, settings.PeerMessageWait, settings.Heap);
         CrossShardMessages = new CrossShardMessages(settings, view, Channels, Receipts);
         ShardChannels = new ShardChannelMonitor(view, Channels);
         Log = new RecentLog(view);

@@ -17,12 +17,10 @@ namespace AkkaKv.Actors;
 /// </remarks>
 internal sealed class PeerDirectory : IDisposable
 {
-    /// <summary>The maximum bytes of broadcasts queued for the local gateway. A single larger broadcast is still accepted.</summary>
-    private const long BroadcastBytesMax = 64 * 1024 * 1024;
-
     private readonly ActorSystem _system;
     private readonly ILoggingAdapter _log;
     private readonly ReplicaId _self;
+    private readonly HeapTable _heap;
     private readonly PeerAddresses _addresses;
     private readonly PeerCertificate? _certificate;
     private readonly StreamClaims _claims;
@@ -47,6 +45,7 @@ internal sealed class PeerDirectory : IDisposable
         // The actor system's own logger counts as Akka.NET's, whose warnings the server program filters out.
         (_system, _log, _runQueue) = (system, Logging.GetLogger(system, typeof(PeerDirectory)), runQueue);
         (_self, _addresses, _certificate) = (options.Replication.Self, options.Peers, options.Certificate);
+        _heap = options.Replication.Heap;
         _claims =
             new StreamClaims(() => options.View.Status, _addresses, claim => _replicas[_self.Ordinal].Tell(claim, ActorRefs.NoSender));
         _incoming = new IncomingStreams(loop, _self, _addresses, Deliver, _certificate, _log)
@@ -87,6 +86,20 @@ internal sealed class PeerDirectory : IDisposable
         }
     }
 
+    /// <summary>Returns what the streams use of <see cref="HeapShare.Log"/>. A broadcast has the same bytes in all of them.</summary>
+    /// <param name="applied">The last entry that this server has applied.</param>
+    public long QueuedBytesBeside(LogIndex applied)
+    {
+        var (data, broadcasts) = (0L, 0L);
+        foreach (var peer in _outgoing)
+        {
+            if (peer?.Stream.Outbox is { } outbox)
+                (data, broadcasts) = (data + outbox.DataBytesBeside(applied), Math.Max(broadcasts, outbox.BroadcastBytes));
+        }
+
+        return data + broadcasts + Volatile.Read(ref _broadcastBytes);
+    }
+
     /// <summary>Registers a local actor, or <see cref="ActorRefs.Nobody"/> when it stops.</summary>
     public void SetLocal(Part part, IActorRef actor) => RefsOf(part)[_self.Ordinal] = actor;
 
@@ -118,7 +131,7 @@ internal sealed class PeerDirectory : IDisposable
     private void Add(PeerAddress address)
     {
         var (ordinal, provider) = (address.Ordinal.Ordinal, ((ExtendedActorSystem)_system).Provider);
-        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Ordinal, address.Stream, _certificate, _log)
+        var stream = new OutgoingStream(_runQueue.Loop, _self, address.Ordinal, address.Stream, _certificate, _log, _heap)
         {
             Claims = _claims,
         };
@@ -154,12 +167,12 @@ internal sealed class PeerDirectory : IDisposable
         }
     }
 
-    /// <summary>Drops the broadcast if the gateway is too far behind, which bounds memory use.</summary>
+    /// <summary>Drops the broadcast if the gateway is too far behind. A single one is accepted at any size.</summary>
     private void DeliverBroadcast(ReadOnlyMemory<byte> bytes)
     {
         if (_gateway.IsNobody())
             return;
-        if (Interlocked.Add(ref _broadcastBytes, bytes.Length) > BroadcastBytesMax && bytes.Length < _broadcastBytes)
+        if (Interlocked.Add(ref _broadcastBytes, bytes.Length) > Broadcast.QueuedBytesMaxIn(_heap) && bytes.Length < _broadcastBytes)
             Interlocked.Add(ref _broadcastBytes, -bytes.Length);
         else
             _gateway.Tell(new Broadcast(bytes, () => Interlocked.Add(ref _broadcastBytes, -bytes.Length)), ActorRefs.NoSender);

@@ -24,6 +24,7 @@ internal abstract class ReplicationShell : UntypedActor
     {
         Options = options;
         _part = part;
+        LogMemory = new HeapClaim(options.Replication.Heap, HeapShare.Log);
         var thread = ReplicationThread.Of(Context.System);
         options.View.Watch(thread);
         Peers = thread.Peers(options);
@@ -36,6 +37,9 @@ internal abstract class ReplicationShell : UntypedActor
     private protected ReplicaId SelfId => Options.Replication.Self;
 
     private protected PeerDirectory Peers { get; }
+
+    /// <summary>The actor's part of <see cref="HeapShare.Log"/>.</summary>
+    private protected HeapClaim LogMemory { get; }
 
     private protected ILoggingAdapter Log { get; } = Context.GetLogger();
 
@@ -62,6 +66,13 @@ internal abstract class ReplicationShell : UntypedActor
         {
             Fail(failure);
         }
+    }
+
+    /// <summary>The table of shares outlives the actors.</summary>
+    public sealed override void AroundPostStop()
+    {
+        LogMemory.Bytes = 0;
+        base.AroundPostStop();
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.Serialization;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
@@ -67,7 +66,7 @@ internal sealed class Inbox
     /// </summary>
     private sealed class IncomingLane
     {
-        private const int BlockBytes = 512 * 1024;
+        private const int BlockBytes = 128 * 1024;
 
         private readonly List<byte[]> _blocks = [];
         private int _bytes;
@@ -85,7 +84,7 @@ internal sealed class Inbox
             while (!chunk.IsEmpty)
             {
                 if (_bytes == _blocks.Count * BlockBytes)
-                    _blocks.Add(ArrayPool<byte>.Shared.Rent(BlockBytes));
+                    _blocks.Add(BufferPool.Rent(BlockBytes));
                 var free = _blocks[^1].AsSpan(_bytes % BlockBytes, BlockBytes - (_bytes % BlockBytes));
                 var part = chunk[..Math.Min(chunk.Length, free.Length)];
                 part.CopyTo(free);
@@ -106,7 +105,7 @@ internal sealed class Inbox
         public void Clear()
         {
             foreach (var block in _blocks)
-                ArrayPool<byte>.Shared.Return(block);
+                BufferPool.Return(block);
             _blocks.Clear();
             _bytes = 0;
         }

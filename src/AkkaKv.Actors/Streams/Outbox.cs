@@ -8,7 +8,8 @@ namespace AkkaKv.Actors;
 /// acknowledgements and promises wait for at most one chunk, never for a large value or snapshot. Pub/sub broadcasts alternate with bulk
 /// data, so they cannot take more than half of the bandwidth from writes.
 /// </summary>
-internal sealed class Outbox
+/// <param name="heap">Lowers the limits on a small heap.</param>
+internal sealed class Outbox(HeapTable heap)
 {
     /// <summary>
     /// The maximum queued bytes of bulk data; further messages are dropped. The protocol has at most about 9 MiB in flight to one server,
@@ -23,22 +24,29 @@ internal sealed class Outbox
     public const int SmallMax = 64 * 1024;
 
     private readonly Queue<QueuedMessage> _small = new();
-    private readonly OutgoingLane _data = new(BytesMax);
-    private readonly OutgoingLane _broadcasts = new(Broadcast.QueuedBytesMax);
+    private readonly OutgoingLane _data = new();
+    private readonly OutgoingLane _broadcasts = new();
     private bool _areBroadcastsFirst;
+
+    /// <summary>The bytes of the queued broadcasts.</summary>
+    public long BroadcastBytes => _broadcasts.Bytes;
+
+    /// <inheritdoc cref="OutgoingLane.BytesBeside"/>
+    public long DataBytesBeside(LogIndex applied) => _data.BytesBeside(applied);
 
     /// <summary>Queues a message, or drops it if its lane is full. The message is released once it has been sent.</summary>
     public void Add(Part to, PeerMessage message)
     {
         var queued = new QueuedMessage(to, message.Encoded, message.Message);
         if (message.IsBulk)
-            _data.Add(queued);
+            _data.Add(queued, Math.Min(BytesMax, heap.LimitOf(HeapShare.Log) / 2));
         else if (_small.Count < SmallMax)
             _small.Enqueue(queued);
     }
 
     /// <summary>Queues a gateway broadcast, or drops it if its lane is full.</summary>
-    public void AddBroadcast(ReadOnlyMemory<byte> bytes) => _broadcasts.Add(new QueuedMessage(Part.Gateway, new WireBytes(bytes)));
+    public void AddBroadcast(ReadOnlyMemory<byte> bytes) =>
+        _broadcasts.Add(new QueuedMessage(Part.Gateway, new WireBytes(bytes)), Broadcast.QueuedBytesMaxIn(heap));
 
     /// <summary>Moves as many queued bytes as fit into a packet.</summary>
     /// <param name="packet">A buffer of <see cref="StreamFormat.PacketBytes"/> bytes.</param>

@@ -1,8 +1,10 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Replication;
+
 namespace AkkaKv.Actors;
 
 /// <summary>A queue of large messages, which are sent in order and in chunks.</summary>
-/// <param name="bytesMax">The maximum queued bytes; further messages are dropped.</param>
-internal sealed class OutgoingLane(int bytesMax)
+internal sealed class OutgoingLane
 {
     private readonly Queue<QueuedMessage> _queue = new();
     private long _bytes;
@@ -10,13 +12,27 @@ internal sealed class OutgoingLane(int bytesMax)
     /// <summary>The bytes of the first message that have been sent.</summary>
     private int _sent;
 
+    /// <summary>The queued bytes.</summary>
+    public long Bytes => _bytes;
+
     /// <summary>Queues a message, or drops it if the lane is full.</summary>
-    public void Add(QueuedMessage message)
+    /// <param name="bytesMax">The queued bytes at which the lane is full.</param>
+    public void Add(QueuedMessage message, long bytesMax)
     {
         if (_bytes >= bytesMax)
             return;
         _queue.Enqueue(message);
         _bytes += message.Bytes.Length;
+    }
+
+    /// <summary>Returns the queued bytes, without the entries that the server's own log still has in memory.</summary>
+    /// <param name="applied">The last entry that the server has applied.</param>
+    public long BytesBeside(LogIndex applied)
+    {
+        var bytes = 0L;
+        foreach (var message in _queue)
+            bytes += message.Source is Message.Replicate { Entries: [.., var last] } && applied < last.Index ? 0 : message.Bytes.Length;
+        return bytes;
     }
 
     /// <summary>Moves as many queued bytes as fit into a packet.</summary>

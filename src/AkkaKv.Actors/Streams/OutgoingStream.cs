@@ -16,8 +16,10 @@ namespace AkkaKv.Actors;
 /// <param name="endpoint">The peer's stream endpoint.</param>
 /// <param name="certificate">The certificate for mutual TLS; null for plain TCP.</param>
 /// <param name="log">Receives the problems that an operator must fix.</param>
+/// <param name="heap">Limits the queued messages.</param>
 internal sealed class OutgoingStream(
-    EventLoop loop, ReplicaId self, ReplicaId peer, DnsEndPoint endpoint, PeerCertificate? certificate, ILoggingAdapter log)
+    EventLoop loop, ReplicaId self, ReplicaId peer, DnsEndPoint endpoint, PeerCertificate? certificate, ILoggingAdapter log,
+    HeapTable heap)
     : LoopMember(loop), IDisposable
 {
     private const int Resolved = 1;
@@ -43,8 +45,6 @@ internal sealed class OutgoingStream(
 
     /// <summary>The in-flight limit for broadcasts. It is lower, so that bulk data does not queue behind them.</summary>
     private const long BroadcastInFlightBytesMax = InFlightBytesMax / 4;
-
-    private readonly Outbox _outbox = new();
 
     /// <summary>The packet that is being sent. It contains only complete frames.</summary>
     private readonly byte[] _packet = GC.AllocateUninitializedArray<byte>(StreamFormat.PacketBytes);
@@ -80,6 +80,8 @@ internal sealed class OutgoingStream(
         Open,
     }
 
+    public Outbox Outbox { get; } = new(heap);
+
     /// <summary>Answers a refusal; null to close the connection without an answer.</summary>
     public StreamClaims? Claims { get; init; }
 
@@ -87,7 +89,7 @@ internal sealed class OutgoingStream(
     public void Add(Part to, PeerMessage message)
     {
         if (_phase != Phase.Disconnected || EventLoop.Clock >= _until)
-            _outbox.Add(to, message);
+            Outbox.Add(to, message);
         else
             message.Message.Release();
     }
@@ -96,7 +98,7 @@ internal sealed class OutgoingStream(
     public void AddBroadcast(ReadOnlyMemory<byte> bytes)
     {
         if (_phase != Phase.Disconnected || EventLoop.Clock >= _until)
-            _outbox.AddBroadcast(bytes);
+            Outbox.AddBroadcast(bytes);
     }
 
     /// <summary>Sends as many queued messages as possible, connecting first if necessary.</summary>
@@ -121,7 +123,7 @@ internal sealed class OutgoingStream(
     public void Dispose()
     {
         _phase = Phase.Disconnected;
-        _outbox.Clear();
+        Outbox.Clear();
         _sent = _filled = 0;
         _connection?.Dispose();
         _connection = null;
@@ -304,7 +306,7 @@ internal sealed class OutgoingStream(
             if (_sent == _filled)
             {
                 (_sent, _filled) =
-                    (0, _outbox.Fill(_packet, _inFlightBytes < InFlightBytesMax, _inFlightBytes < BroadcastInFlightBytesMax));
+                    (0, Outbox.Fill(_packet, _inFlightBytes < InFlightBytesMax, _inFlightBytes < BroadcastInFlightBytesMax));
             }
 
             if (_filled == 0)

@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 namespace AkkaKv.Core;
 
 /// <summary>
-/// The bytes of requests, entries and messages, in an array that returns to the shared pool when its last reference is released. As
+/// The bytes of requests, entries and messages, in an array that returns to the <see cref="BufferPool"/> with its last reference. As
 /// garbage, they would outlive the youngest generation or start on the large object heap, and the heap would grow until a full collection.
 /// </summary>
 /// <remarks>
@@ -25,9 +25,9 @@ internal sealed class PooledBuffer : MemoryManager<byte>
 
     /// <summary>Returns uninitialized memory with one reference.</summary>
     public static Memory<byte> Rent(int length) =>
-        length > BytesMax ? GC.AllocateUninitializedArray<byte>(length) : Adopt(ArrayPool<byte>.Shared.Rent(length), length);
+        length > BytesMax ? GC.AllocateUninitializedArray<byte>(length) : Adopt(BufferPool.Rent(length), length);
 
-    /// <summary>Takes over an array of the shared pool, and returns its first bytes with one reference.</summary>
+    /// <summary>Takes over an array of the pool, and returns its first bytes with one reference.</summary>
     public static Memory<byte> Adopt(byte[] rented, int length) => new PooledBuffer(rented, length).CreateMemory(length);
 
     public static void Retain(ReadOnlyMemory<byte> bytes)
@@ -40,7 +40,7 @@ internal sealed class PooledBuffer : MemoryManager<byte>
         if (OwnerOf(bytes) is not { } buffer) return;
         var references = Interlocked.Decrement(ref buffer._references);
         Invariant.Holds(references >= 0);
-        if (references == 0) ArrayPool<byte>.Shared.Return(Interlocked.Exchange(ref buffer._array, null)!);
+        if (references == 0) BufferPool.Return(Interlocked.Exchange(ref buffer._array, null)!);
     }
 
     public override Span<byte> GetSpan()

@@ -8,10 +8,14 @@ namespace AkkaKv.Core;
 /// <param name="onSent">Called once, on any thread, when the next message may be sent. It must be fast and must not throw.</param>
 internal sealed class Broadcast(ReadOnlyMemory<byte> bytes, Action onSent)
 {
-    /// <summary>The bytes of messages that may be queued for one server. Further ones are dropped, so gateways send less ahead.</summary>
-    public const int QueuedBytesMax = 64 * 1024 * 1024;
+    private const int QueuedBytesMax = 64 * 1024 * 1024;
 
     public ReadOnlyMemory<byte> Bytes { get; } = bytes;
+
+    /// <summary>
+    /// Returns the bytes of messages that may be queued for one server. Further ones are dropped, so gateways send less ahead.
+    /// </summary>
+    public static long QueuedBytesMaxIn(HeapTable heap) => Math.Min(QueuedBytesMax, heap.LimitOf(HeapShare.Log));
 
     public void OnSent() => onSent();
 }

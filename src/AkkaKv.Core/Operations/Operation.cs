@@ -184,8 +184,17 @@ internal abstract class Operation : CommandSpec
     public bool TryReadPinned(RequestArguments arguments, ReadSet readSet, ReplyWriter reply, in ReadEnvironment environment)
     {
         var begin = reply.Length;
-        var x = new Execution(new ReadContext(environment, readSet) { CountsAsAccess = CountsAsAccessIn(environment) }, arguments, reply);
-        Run(ref x);
+        var inputs = environment with { Reader = readSet.Reader };
+        var x = new Execution(new ReadContext(inputs, readSet) { CountsAsAccess = CountsAsAccessIn(inputs) }, arguments, reply);
+        try
+        {
+            Run(ref x);
+        }
+        catch (InsufficientMemoryException) when (readSet.View?.IsAbandoned == true)
+        {
+            // The budget replaces the reply by an error.
+        }
+
         return x.Budget.TryEndRead(begin);
     }
 

@@ -118,7 +118,7 @@ internal sealed class Replica : IReplicaView
             State.MarkPending(entry);
             RecoveredBytes += entry.EncodedLength;
             _log.Append(entry);
-            _log.Unload(settings.ReplicaTailBytes);
+            _log.Unload(settings.Log.ReplicaTailBytes);
         }
 
         State.ReplayedUpTo = _log.Last.Index;
@@ -195,11 +195,17 @@ internal sealed class Replica : IReplicaView
     /// <inheritdoc cref="PersistQueue.UnwrittenBytes"/>
     internal long UnwrittenBytes => _disk.UnwrittenBytes;
 
+    /// <summary>What the replica uses of <see cref="HeapShare.Log"/>. Unwritten and unsettled entries are the same, or overlap.</summary>
+    internal long LogBytes => _log.SettledBytes + Math.Max(_log.Bytes - _log.SettledBytes, UnwrittenBytes) + _applier.Entries.Bytes;
+
     /// <summary>The bytes of the entries in memory that are not applied.</summary>
     internal long LoadedBacklogBytes => _log.BytesAfter(Applied);
 
     /// <summary>The bytes of the entries in memory that are not applied, and may be unloaded.</summary>
     internal long UnloadableBytes => LoadedBacklogBytes - _log.BytesAfter(LogIndex.Max(Applied, Unloadable));
+
+    /// <summary>A snapshot that is being loaded may need the whole share of the data, so no other share may borrow from it.</summary>
+    private long DataBytes => State.IsMetadataOnly && _settings.Heap.IsLimited ? _settings.Heap.Limit.DataBytes : State.MemoryBytes;
 
     /// <summary>The last entry that is known to match the log of the leader: on disk or, with option R, in memory.</summary>
     private LogIndex Matched => _settings.CountReceived ? _follower.Received : _follower.Verified;
@@ -322,7 +328,7 @@ internal sealed class Replica : IReplicaView
         if (_rules.UnloadsBacklog) _applier.Entries.UnloadBacklog(Applied, Unloadable);
         _applier.Entries.ReadAhead(Applied);
         UpdateRosters();
-        if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, State.MemoryBytes);
+        if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, DataBytes);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
         if (!IsExecutingLargeWork) State.Indexes.SetLimits(State, _settings.Heap, _memory.LimitAt(State, now), _settings.Heap.Limit);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);

@@ -165,18 +165,12 @@ internal sealed record ReplicationSettings
     public int OverlapBytes { get; init; } = 64 * 1024;
 
     /// <summary>
-    /// The bytes of recent entries that the leader retains for lagging followers. Older entries are fetched from a replica.
+    /// The bytes of recent entries that the leader retains for lagging followers, if the heap has room. See <see cref="LogLimits"/>.
     /// </summary>
     public int LogTailBytes { get; init; } = Limits.LogTailBytes;
 
-    /// <summary>
-    /// The bytes of applied entries that a replica retains, and of recovered entries that it loads. It is asked for entries only when the
-    /// leader's tail is too short, mainly after a failover, when followers lack what was in flight.
-    /// </summary>
-    public int ReplicaTailBytes => LogTailBytes / 8;
-
-    /// <summary>The bytes of entries that may wait in a replica's memory to be applied. Beyond it they are read from disk (R11).</summary>
-    internal int LoadedBacklogBytesMax => LogTailBytes / 2;
+    /// <summary>The current limits on the entries in memory. They fall as the data fills the heap.</summary>
+    internal LogLimits Log => new(Heap.LimitOf(HeapShare.Log), LogTailBytes);
 
     /// <summary>The most bytes of entries in one message, unless a single entry is larger.</summary>
     public int MessageBytes { get; init; } = Limits.MessageBytesTarget;

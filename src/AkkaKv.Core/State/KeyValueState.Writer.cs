@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Legacy;
 using AkkaKv.Core.Operations.Server;
@@ -19,6 +20,7 @@ public sealed partial class KeyValueState
     private readonly SessionTable _sessions = new();
     private readonly EntryExecutor _executor;
     private Instant? _startedAt;
+    private long _appliedBytes;
 
     /// <summary>The last entry in the log that may contain a large command.</summary>
     private LogIndex _lastLarge;
@@ -217,6 +219,7 @@ public sealed partial class KeyValueState
     internal void Publish(Entry entry)
     {
         Applied = entry.Position;
+        _appliedBytes += entry.Payload.Length;
         Volatile.Write(ref _timestamp, entry.Timestamp);
         Volatile.Write(ref _expiryTime, _databases.IsExpiryHeld ? 0 : entry.Timestamp);
         Volatile.Write(ref _applied, entry.Index.Value);
@@ -281,14 +284,21 @@ public sealed partial class KeyValueState
         Invariant.Holds(!IsMetadataOnly);
         var view = OpenViewWithoutItems(isWhole: only is null);
         _databases.Attach(view, only, only is null ? Staging.Area?.Databases : null);
+        NewReaders.Enqueue(view);
         return view;
     }
 
-    internal OpenViews Views => _databases.Views;
+    /// <summary>The readers that the replica has not begun to watch. Any thread may add one.</summary>
+    internal ConcurrentQueue<OldVersionReader> NewReaders { get; } = new();
 
-    /// <summary>Returns the memory that a view keeps beyond this state's. The view may be of a state that this one has replaced.</summary>
-    internal long RetainedBy(PointInTimeView view) =>
-        view.RetainedBytes(table => _databases.Contains(table) || Staging.Area?.Databases.Contains(table) == true);
+    /// <summary>About the most bytes that the applied entries have written: their work, and the values that they carried.</summary>
+    internal long WrittenBytes => WorkDone + _appliedBytes;
+
+    /// <summary>The memory of the results and uploads of all sessions.</summary>
+    internal long SessionBytes => _sessions.MemoryBytes;
+
+    /// <summary>Returns true if a table is part of this state, which it is not after a flush.</summary>
+    internal bool Contains(KeyTable table) => _databases.Contains(table) || Staging.Area?.Databases.Contains(table) == true;
 
     /// <summary>Opens a view of everything except the items. It need not be disposed.</summary>
     /// <param name="isWhole">False to leave out what only a snapshot needs.</param>
@@ -298,7 +308,6 @@ public sealed partial class KeyValueState
         {
             Cluster = Cluster,
             Position = Applied,
-            IsWhole = isWhole,
             Timestamp = Timestamp,
             ExpiryTime = ExpiryTime,
             Registry = Stores,
@@ -309,6 +318,7 @@ public sealed partial class KeyValueState
             StagedBytes = isWhole ? Staging.Area?.Pending.ToArray() ?? [] : [],
             Uploads = isWhole ? Uploads.ToImages() : [],
             Sessions = isWhole ? _sessions.ToImages() : [],
+            SessionBytes = isWhole ? SessionBytes : 0,
             Outcomes = isWhole ? Outcomes.ToImage() : null,
             LastSessionId = _sessions.LastId,
         };

@@ -10,19 +10,10 @@ namespace AkkaKv.Gateway.PubSub;
 /// waited for until it answers again. Thread-safe.
 /// <code>request: id of the gateway's run i64 | position i64</code>
 /// </summary>
-internal sealed class Receipts(IReplicaView view, Publications publications, TimeSpan peerMessageWait)
+internal sealed class Receipts(IReplicaView view, Publications publications, TimeSpan peerMessageWait, HeapTable heap)
 {
     /// <summary>The interval at which a waiting client checks again, and at which a request that may have been lost is repeated.</summary>
     public const int RetryMilliseconds = 100;
-
-    /// <summary>Publishers wait while more bytes than this are on their way, so that they keep to the pace of the other servers.</summary>
-    private const long PacedBytesMax = Broadcast.QueuedBytesMax / 8;
-
-    /// <summary>
-    /// No message is accepted while more bytes than this are on their way. That leaves room in the queue for the slack of
-    /// <see cref="TryBroadcast"/>, and as much again for the publications that are not paced.
-    /// </summary>
-    private const long InFlightBytesMax = Broadcast.QueuedBytesMax - (2 * PacedBytesMax);
 
     private const int RequestBytes = 2 * sizeof(long);
 
@@ -35,6 +26,15 @@ internal sealed class Receipts(IReplicaView view, Publications publications, Tim
     private readonly (long Position, long? AskedAt)[] _peers = new (long, long?)[Limits.ReplicasMax];
     private (long Position, long At) _request;
     private long _arrived;
+
+    /// <summary>Publishers wait while more bytes than this are on their way, so that they keep to the pace of the other servers.</summary>
+    private long PacedBytesMax => Broadcast.QueuedBytesMaxIn(heap) / 8;
+
+    /// <summary>
+    /// No message is accepted while more bytes than this are on their way. That leaves room in the queue for the slack of
+    /// <see cref="TryBroadcast"/>, and as much again for the publications that are not paced.
+    /// </summary>
+    private long InFlightBytesMax => Broadcast.QueuedBytesMaxIn(heap) - (2 * PacedBytesMax);
 
     /// <summary>Returns true if the other servers have received everything up to a <see cref="Publications.Position"/>.</summary>
     /// <param name="connection">Is woken by the next receipt if the result is false; may be null.</param>

@@ -381,7 +381,7 @@ internal sealed class ReadExecutor : IDisposable
                 return;
         }
 
-        Escalate(ReadSet.Of(operation, item!, _context.Client.Database));
+        Escalate(ReadSet.Of(operation, item!, _gateway.View.State, _context.Client.Database));
     }
 
     private void ReadKeys(KeyValueState state)

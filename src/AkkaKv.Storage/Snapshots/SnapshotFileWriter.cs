@@ -12,8 +12,8 @@ namespace AkkaKv.Storage.Snapshots;
 /// </summary>
 internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
 {
-    /// <summary>A snapshot does not pause while its view holds more copies than this, because more would pile up meanwhile.</summary>
-    private const int UnreadCopyBytesMax = 1024 * 1024;
+    /// <summary>A snapshot does not pause while its view keeps more old versions than this, because more would pile up.</summary>
+    private const int RetainedBytesMax = 1024 * 1024;
 
     private readonly SnapshotDirectory _storage;
     private readonly IFile _file;
@@ -138,7 +138,7 @@ internal sealed class SnapshotFileWriter : IBufferWriter<byte>, IDisposable
         // Sync each chunk, so that the log's fdatasync never has to wait for the whole file.
         _file.Sync();
         _unsynced = 0;
-        if (_view?.UnreadCopyBytes > UnreadCopyBytesMax) _throttle.SkipPause();
+        if (_view?.RetainedBytes > RetainedBytesMax) _throttle.SkipPause();
         else _throttle.Pause();
     }
 }

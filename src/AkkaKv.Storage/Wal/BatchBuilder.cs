@@ -11,7 +11,7 @@ namespace AkkaKv.Storage.Wal;
 internal sealed class BatchBuilder
 {
     /// <summary>A buffer that has grown beyond this size is released before the next batch.</summary>
-    private const int RetainedBytesMax = 8 * 1024 * 1024;
+    private const int RetainedBytesMax = 1024 * 1024;
 
     /// <summary>Smaller payloads are copied, because a separate write for each would cost more.</summary>
     private const int BorrowedBytesMin = 256 * 1024;

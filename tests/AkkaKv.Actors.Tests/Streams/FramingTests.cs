@@ -12,7 +12,7 @@ public sealed class FramingTests
     private const int MiB = 1024 * 1024;
     private static readonly ReplicaId Sender = new(2);
 
-    private readonly Outbox _outbox = new();
+    private readonly Outbox _outbox = new(new HeapTable());
     private readonly Inbox _inbox = new();
 
     [Theory]

@@ -36,7 +36,7 @@ internal sealed class StreamServer : IDisposable
         _outgoing =
         [
             .. endpoints.Select((endpoint, to) =>
-                new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log) { Claims = claims }),
+                new OutgoingStream(_loop, Id, new ReplicaId((byte)to), endpoint, certificate, Log, new HeapTable()) { Claims = claims }),
         ];
         Incoming = new IncomingStreams(
             _loop, Id, LoopbackPeers.Of(endpoints.Length, streamPort: to => endpoints[to].Port),

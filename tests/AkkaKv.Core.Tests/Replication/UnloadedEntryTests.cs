@@ -31,7 +31,7 @@ public sealed class UnloadedEntryTests
         GC.Collect();
 
         var retained = payloads.Sum(static payload => (payload.Target as byte[])?.Length ?? 0);
-        Assert.InRange(retained, ValueBytes, _cluster.Settings(default).ReplicaTailBytes + ValueBytes);
+        Assert.InRange(retained, ValueBytes, _cluster.Settings(default).Log.ReplicaTailBytes + ValueBytes);
         Assert.Equal(_cluster.Servers[1].Storage.Entries[^1].Position, replica.Status.Last);
         Assert.True(replica.State.LastWriteTo("first"u8) > replica.State.AppliedIndex);
     }
@@ -86,7 +86,7 @@ public sealed class UnloadedEntryTests
         _cluster.Servers[0].Start();
         _cluster.Run(2_000);
 
-        Assert.True(uncommitted.EncodedLength > _cluster.Settings(default).ReplicaTailBytes);
+        Assert.True(uncommitted.EncodedLength > _cluster.Settings(default).Log.ReplicaTailBytes);
         Assert.DoesNotContain(uncommitted, _cluster.Servers[0].Storage.Entries);
         Assert.Equal(ValueOf(Overwrites), _cluster.LocalGet(0, "k"));
     }
@@ -110,7 +110,7 @@ public sealed class UnloadedEntryTests
         _cluster.Run(100);
 
         Assert.Equal(_cluster.Servers[0].Replica!.Status.Last, replica.Status.Last);
-        Assert.InRange(replica.UnloadableBytes, 0, _cluster.Settings(default).LoadedBacklogBytesMax);
+        Assert.InRange(replica.UnloadableBytes, 0, _cluster.Settings(default).Log.BacklogBytes);
         var loaded = server.Storage.Recover().State;
         replica.OnSnapshotLoaded(loaded);
         Assert.True(loaded.LastWriteTo("first"u8) > loaded.AppliedIndex);
@@ -337,7 +337,7 @@ public sealed class UnloadedEntryTests
     private void AssertIsUnloading(Replica replica)
     {
         Assert.Equal(_cluster.Servers[1].Replica!.State.LastLogIndex, replica.State.LastLogIndex);
-        Assert.InRange(replica.LoadedBacklogBytes, 1, _cluster.Settings(default).LoadedBacklogBytesMax);
+        Assert.InRange(replica.LoadedBacklogBytes, 1, _cluster.Settings(default).Log.BacklogBytes);
     }
 
     /// <summary>Recovers a replica from entries that nothing else references, as those of a real disk.</summary>

@@ -70,8 +70,8 @@ public sealed class PointInTimeViewTests
         foreach (var burst in Enumerable.Range(0, keys).Chunk(keys / 2))
         {
             log.Do(["DEL", .. burst.Select(static i => $"k{i}")]);
-            Assert.InRange(view.UnreadCopyBytes, 256 * 1024, 2 * 1024 * 1024);
-            while (view.UnreadCopyBytes > 0) Assert.True(writer.WriteNext(bytes));
+            Assert.InRange(view.RetainedBytes, 256 * 1024, 2 * 1024 * 1024);
+            while (view.RetainedBytes > 0) Assert.True(writer.WriteNext(bytes));
         }
 
         while (writer.WriteNext(bytes))

@@ -153,7 +153,7 @@ internal sealed partial class SimulatedServer
         }
 
         var settings = _cluster.SettingsOf(Id);
-        recovered = recovered with { Entries = storage.Load(_ => recovered.State, settings.ReplicaTailBytes).Entries };
+        recovered = recovered with { Entries = storage.Load(_ => recovered.State, settings.Log.ReplicaTailBytes).Entries };
         Replica = new Replica(settings, recovered, nonce, Clock, _cluster.RulesFor(Clock.Now)) { Changes = Changes };
         _snapshotAt = recovered.Snapshot.Index;
         _cluster.Trace.Log($"{Id} starts, run {recovered.Incarnation}, {recovered.Mode}, promised {Memory.Promised}, log to {Memory.Last}");

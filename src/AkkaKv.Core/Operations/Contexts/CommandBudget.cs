@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using AkkaKv.Core.Operations.Legacy;
+using AkkaKv.Core.State;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -44,6 +45,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     private long _readMemoryBytesMax = Limits.OrdinaryMemoryBytesMax;
     private LargeCommandLimits? _readLimits;
     private bool _isInlineRead;
+    private OldVersionReader? _reader;
 
     /// <summary>The work so far.</summary>
     public readonly long Work => _charged + reply.Length;
@@ -123,6 +125,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     public void LimitRead(in ReadEnvironment inputs)
     {
         _readLimits = inputs.LargeLimits;
+        _reader = inputs.Reader;
         _readMemoryBytesMax = inputs.MemoryBytesMax;
         _isInlineRead = inputs.WorkBytesMax < long.MaxValue;
         reply.LengthMax = _replyEnd = reply.Length + (long)inputs.ReplyBytesMax;
@@ -140,7 +143,16 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
     /// <param name="replyStart">The offset at which the read's reply begins.</param>
     public readonly bool TryEndRead(int replyStart)
     {
-        if (!EndRead()) return true;
+        var isExceeded = EndRead();
+        Volatile.ReadBarrier(); // The records of an abandoned read may have been reused.
+        if (_reader?.AbandonedBecause is { } reason)
+        {
+            reply.Truncate(replyStart);
+            reply.Error($"OOM the read was cancelled: {reason}. Try again, or read less at once");
+            return true;
+        }
+
+        if (!isExceeded) return true;
         var lacksMemory = _isOutOfMemory || (!IsRefused && _charged <= _readWorkEnd);
         reply.Truncate(replyStart);
         reply.Error(lacksMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
@@ -149,7 +161,7 @@ internal struct CommandBudget(ApplyContext? log, ReplyWriter reply)
 
     /// <summary>Returns true if this many more bytes of reply would exceed a limit.</summary>
     public readonly bool WouldExceed(long bytes) =>
-        reply.Length + bytes > _replyEnd || Work + bytes > WorkEnd || _charged > _readWorkEnd || IsRefused
+        reply.Length + bytes > _replyEnd || Work + bytes > WorkEnd || _charged > _readWorkEnd || IsRefused || _reader?.IsAbandoned == true
         || (Large is { } large && large.WouldExceedMemory(reply.Length + bytes)) || WouldExceedHeap(bytes);
 
     /// <summary>Raises a limit of ordinary commands in proportion to the budget of this one.</summary>

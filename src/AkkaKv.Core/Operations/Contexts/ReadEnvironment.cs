@@ -28,6 +28,9 @@ internal readonly record struct ReadEnvironment(
     /// <summary>Records the accesses to keys; null if they do not count.</summary>
     public KeyReads? Reads { get; init; }
 
+    /// <summary>What keeps the data of a pinned read. The read stops and fails if that is abandoned.</summary>
+    public OldVersionReader? Reader { get; init; }
+
     /// <summary>The database of a single-key read whose key has been looked up.</summary>
     public int Database { get; init; }
 

@@ -30,13 +30,16 @@ internal sealed class ReadSet : IPinnedRead
     private readonly KeyValueState? _source;
     private readonly KeySpec _keys;
     private int _next;
-    private BlockHold? _hold;
 
-    private ReadSet(Operation operation, Item item, int database)
+    /// <summary>Counts what the items keep alive; null if they are small. The reads of a transaction share it.</summary>
+    private SlowRead? _slowRead;
+
+    private ReadSet(Operation operation, Item item, KeyValueState state, int database)
     {
         Database = database;
         _keys = operation.Keys;
         _items = [item.Pin()];
+        if (item.MemoryBytes > CopiedBytesMax) (_slowRead = new SlowRead(state, tables: [])).Items.Add(database, item);
         IsSlow = BytesOf(operation, item) >= SlowBytesMin;
     }
 
@@ -82,6 +85,9 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>The view for a command that iterates over all keys as of one instant.</summary>
     internal PointInTimeView? View { get; }
 
+    /// <summary>The reader whose abandonment fails this read; null if there is none.</summary>
+    internal OldVersionReader? Reader => (OldVersionReader?)View ?? _slowRead;
+
     /// <summary>The index that a search command names.</summary>
     internal IndexSnapshot? Index { get; }
 
@@ -106,16 +112,20 @@ internal sealed class ReadSet : IPinnedRead
     public static ReadSet InTransaction(in OperationFrame command, KeyValueState state, IndexSnapshot? index) =>
         new(command.Operation, command.Arguments, state, command.Database, index) { IsInTransaction = true };
 
-    /// <summary>Pins the items of several reads. Returns the hold that they share, which the caller disposes, or null.</summary>
-    public static BlockHold? PinAll(IReadOnlyCollection<ReadSet> readSets, KeyValueState state)
+    /// <summary>Pins the items of several reads. Returns what counts them, which the caller disposes, or null.</summary>
+    public static SlowRead? PinAll(ReadOnlySpan<ReadSet> readSets, KeyValueState? state)
     {
-        var hold = readSets.Sum(static readSet => readSet.CountRecordBytes()) > CopiedBytesMax ? state.HoldRecords() : null;
-        foreach (var readSet in readSets) readSet.PinItems(isHeld: hold is not null);
-        return hold;
+        var (recordBytes, objectBytes) = (0L, 0L);
+        foreach (var readSet in readSets) readSet.CountBytes(ref recordBytes, ref objectBytes);
+        var slowRead = recordBytes > CopiedBytesMax ? new SlowRead(state!, TablesOf(readSets.ToArray(), state!))
+            : objectBytes > CopiedBytesMax ? new SlowRead(state!, tables: [])
+            : null;
+        foreach (var readSet in readSets) readSet.PinItems(slowRead);
+        return slowRead;
     }
 
     /// <summary>Creates the read set of a single-key read for which <see cref="CanRunInline"/> is false.</summary>
-    public static ReadSet Of(Operation operation, Item item, int database) => new(operation, item, database);
+    public static ReadSet Of(Operation operation, Item item, KeyValueState state, int database) => new(operation, item, state, database);
 
     /// <param name="parts">Must be complete.</param>
     public static ReadSet Of(PartCollector parts) => new(parts);
@@ -142,24 +152,29 @@ internal sealed class ReadSet : IPinnedRead
     /// <summary>Pins the items, so that the read can continue on another thread.</summary>
     public void Pin()
     {
-        if (CountRecordBytes() > CopiedBytesMax) _hold ??= _source!.HoldRecords();
-        PinItems(isHeld: _hold is not null);
+        if (_slowRead is null) PinAll([this], _source);
     }
 
-    private long CountRecordBytes()
+    private static KeyTable[] TablesOf(ReadSet[] readSets, KeyValueState state) =>
+        [.. readSets.Select(readSet => state.TableOf(readSet.Database)).OfType<KeyTable>().Distinct()];
+
+    private void CountBytes(ref long recordBytes, ref long objectBytes)
     {
-        var bytes = 0L;
-        foreach (var item in _items) bytes += (item as RecordItem)?.MemoryBytes ?? 0;
-        return bytes;
+        foreach (var item in _items)
+        {
+            if (item is RecordItem) recordBytes += item.MemoryBytes;
+            else objectBytes += item?.MemoryBytes ?? 0;
+        }
     }
 
-    private void PinItems(bool isHeld)
+    private void PinItems(SlowRead? slowRead)
     {
-        IsInline = false;
+        (IsInline, _slowRead) = (false, slowRead);
         for (var i = 0; i < _items.Length; i++)
         {
-            if (isHeld && _items[i] is RecordItem record) record.Stamp = default;
+            if (slowRead is { HoldsRecords: true } && _items[i] is RecordItem record) record.Stamp = default;
             else _items[i] = _items[i]?.Pin();
+            if (slowRead is not null && _items[i] is { } item && HeldItems.IsShared(item)) slowRead.Items.Add(Database, item);
         }
     }
 
@@ -172,11 +187,12 @@ internal sealed class ReadSet : IPinnedRead
     }
 
     /// <summary>Copies a small collection out of its record. If the record has been reused, the read will fail its validation.</summary>
-    private static Item? Open(Item? item)
+    private Item? Open(Item? item)
     {
         if (item is not RecordItem { Type: not ItemType.String } record) return item;
         var copy = record.Pin();
-        return record.Stamp.IsCurrent ? copy : null;
+        Volatile.ReadBarrier();
+        return record.Stamp.IsCurrent && _slowRead?.IsAbandoned != true ? copy : null;
     }
 
     /// <summary>Counts the keys that were looked up and those that exist.</summary>
@@ -192,7 +208,7 @@ internal sealed class ReadSet : IPinnedRead
     {
         View?.Dispose();
         Index?.Dispose();
-        _hold?.Dispose();
+        _slowRead?.Dispose();
     }
 
     /// <summary>Returns the item of a key that the request names, or null if it was absent.</summary>

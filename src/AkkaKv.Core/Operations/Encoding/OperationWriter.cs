@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics;
 using AkkaKv.Resp;
@@ -125,14 +124,14 @@ internal sealed class OperationWriter
     private void Grow(int bytes)
     {
         var length = checked(Length + Math.Max(Length, bytes));
-        var grown = length <= PooledBuffer.BytesMax ? ArrayPool<byte>.Shared.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
+        var grown = length <= PooledBuffer.BytesMax ? BufferPool.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         Written.CopyTo(grown);
         Replace(grown);
     }
 
     private void Replace(byte[]? grown)
     {
-        if (_grown is not null && IsPooled(_grown)) ArrayPool<byte>.Shared.Return(_grown);
+        if (_grown is not null && IsPooled(_grown)) BufferPool.Return(_grown);
         _grown = grown;
     }
 }

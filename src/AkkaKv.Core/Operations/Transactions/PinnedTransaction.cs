@@ -29,7 +29,7 @@ internal sealed class PinnedTransaction : IPinnedRead
 
     private readonly byte[] _commands;
     private readonly long _now;
-    private readonly BlockHold? _hold;
+    private readonly SlowRead? _slowRead;
 
     /// <summary>Null unless <see cref="IndexRules.PinsTransactions"/> is switched off.</summary>
     private readonly KeyValueState? _unpinned;
@@ -49,7 +49,7 @@ internal sealed class PinnedTransaction : IPinnedRead
         var reader = new OperationReader();
         for (ReadOnlySpan<byte> rest = commands; AwaitedIndex is null && reader.TryRead(ref rest, out var command);)
             _readSets.Add(command.Operation.CheckAt(Rules.Current, command.Arguments) is null ? LookUp(command, state) : null);
-        if (AwaitedIndex is null) _hold = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
+        if (AwaitedIndex is null) _slowRead = ReadSet.PinAll([.. _readSets.OfType<ReadSet>()], state);
     }
 
     public bool IsSlow { get; private set; }
@@ -66,7 +66,7 @@ internal sealed class PinnedTransaction : IPinnedRead
     /// <summary>Executes the commands within the limits of one read. Returns false, with an error as the reply, beyond them.</summary>
     public bool TryRead(ReplyWriter reply, in ReadEnvironment environment, IInterleavedCommands? others = null)
     {
-        var (inputs, begin, reader) = (environment with { Now = _now }, reply.Length, new OperationReader());
+        var (inputs, begin, reader) = (environment with { Now = _now, Reader = _slowRead }, reply.Length, new OperationReader());
         var x = new Execution(new ReadContext(inputs, item: null), default, reply);
         ReadOnlySpan<byte> rest = _commands;
         reply.Array(_readSets.Count + (others?.Count ?? 0));
@@ -91,7 +91,7 @@ internal sealed class PinnedTransaction : IPinnedRead
 
     public void Dispose()
     {
-        _hold?.Dispose();
+        _slowRead?.Dispose();
         foreach (var index in _indexes.Values) index.Dispose();
     }
 

@@ -43,6 +43,12 @@ internal sealed class ReplicaLog
     /// </summary>
     public long LastTimestamp => _entries.Count > 0 ? _entries[_entries.Next - 1].Timestamp : _lastSettledTimestamp;
 
+    /// <summary>The size of the entries in memory.</summary>
+    public long Bytes => _end - _begin;
+
+    /// <summary>The part of <see cref="Bytes"/> that is settled.</summary>
+    public long SettledBytes => Bytes - BytesAfter(_lastSettled.Index);
+
     /// <summary>Returns an entry in memory, which is valid until the log is trimmed. A settled entry is decoded on each call.</summary>
     public Entry this[LogIndex index] => IsSettled(index) ? _settled[index] : _entries[index.Value];
 

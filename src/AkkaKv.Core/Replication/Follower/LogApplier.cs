@@ -8,6 +8,7 @@ internal sealed class LogApplier(
     Ready ready, KeyValueState state)
 {
     private readonly CatchUpThrottle _throttle = new();
+    private readonly ViewGuard _views = new(settings.Heap, clock);
     private ILargeWork? _large;
 
     /// <summary>True from the end of large work until a flush has ended. Snapshots and expiry need that gap.</summary>
@@ -31,11 +32,12 @@ internal sealed class LogApplier(
     /// <summary>The time at which the last large work was completed.</summary>
     public Instant BusyUntil { get; private set; } = Instant.LongAgo;
 
-    /// <summary>The end of the catch-up throttle's pause; null if there is none.</summary>
-    public Instant? PausedUntil => _throttle.PausedUntil;
+    /// <summary>The end of the catch-up throttle's pause, or of a wait for the snapshot; null if there is none.</summary>
+    public Instant? PausedUntil => _views.WaitsUntil ?? _throttle.PausedUntil;
 
-    /// <summary>Whether the catch-up throttle delays applying. A lease holder never pauses, because its clients may be waiting.</summary>
-    public bool IsPaused => _throttle.PausedUntil is not null && _throttle.IsPaused(clock.Now) && !leases.IsValid(clock.Now);
+    /// <summary>Whether applying is delayed. A lease holder ignores the catch-up throttle, because its clients may be waiting.</summary>
+    public bool IsPaused => _views.WaitsUntil is not null
+        || (_throttle.PausedUntil is not null && _throttle.IsPaused(clock.Now) && !leases.IsValid(clock.Now));
 
     public bool IsFarBehind => State.IsMetadataOnly || settings.IsFarBehind(log, Applied);
 
@@ -44,6 +46,7 @@ internal sealed class LogApplier(
     {
         next.ReplayedUpTo = State.ReplayedUpTo;
         State.Indexes.Close();
+        _views.Collect(State);
         State = Configure(next, settings);
     }
 
@@ -59,6 +62,8 @@ internal sealed class LogApplier(
     {
         var before = Applied;
         if (commit <= before || IsBusy) return false;
+        _views.Check(State);
+        if (_views.WaitsUntil is not null) return false;
         var isFarBehind = settings.IsFarBehind(log, before);
         if (!isFarBehind) _throttle.Reset();
         else if (IsPaused) return false;
@@ -86,7 +91,7 @@ internal sealed class LogApplier(
         if (LowPriorityQueue.SlowThreshold <= now - began) forwarder.PauseLowPriority(ServiceClock.At(now), now - began);
 
         // The tail serves other members after a failover.
-        log.Trim(Applied, State.Stores.Roster?.Members.Length == 1 ? 0 : settings.ReplicaTailBytes);
+        log.Trim(Applied, State.Stores.Roster?.Members.Length == 1 ? 0 : settings.Log.ReplicaTailBytes);
         if (isFarBehind) _throttle.EndBatch(clock.Now, Applied, announced);
         return true;
     }
@@ -101,7 +106,12 @@ internal sealed class LogApplier(
         return hasWorked;
     }
 
-    public void OnFlushed() => _isResting = false;
+    public void OnFlushed()
+    {
+        _isResting = false;
+        if (IsBusy) _views.Collect(State);
+        else _views.Check(State);
+    }
 
     /// <summary>Completes the large work, which the host has executed.</summary>
     public void CompleteLarge()

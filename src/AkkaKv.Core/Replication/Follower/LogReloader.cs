@@ -17,6 +17,9 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     /// <summary>Returns an entry that is not applied, up to <see cref="AvailableUpTo"/>.</summary>
     public Entry this[LogIndex index] => log.IsUnloaded(index) ? _entries[index.Value] : log[index];
 
+    /// <summary>The bytes of the entries that have been read back.</summary>
+    public long Bytes => _bytes;
+
     private LogIndex Next => new(_entries.Next);
 
     /// <summary>Returns the last entry that can be applied without waiting for the disk.</summary>
@@ -34,12 +37,12 @@ internal sealed class LogReloader(ReplicationSettings settings, Ready ready, Rep
     /// <param name="last">The last entry that may be unloaded. It must be durable.</param>
     public void UnloadBacklog(LogIndex applied, LogIndex last)
     {
-        if (log.BytesAfter(applied) <= settings.LoadedBacklogBytesMax || last <= LogIndex.Max(applied, log.Base.Index)) return;
+        if (log.BytesAfter(applied) <= settings.Log.BacklogBytes || last <= LogIndex.Max(applied, log.Base.Index)) return;
 
         // What was read ahead beyond the unloaded entries has been truncated since.
         while (_entries.Count > 0 && log.Base.Index < Next.Previous) Release(_entries.TakeLast());
         if (_entries.Count == 0) _entries.Restart(applied.Next.Value);
-        log.UnloadUpTo(applied, last, settings.ReplicaTailBytes);
+        log.UnloadUpTo(applied, last, settings.Log.ReplicaTailBytes);
     }
 
     /// <summary>Releases the applied entries, and requests the next ones.</summary>

@@ -34,10 +34,10 @@ internal sealed class PersistQueue(ReplicationSettings settings, ProtocolRules r
     public bool IsStalled => Wait >= settings.StallTimeout || clock.Now < _stallEndedAt + (settings.HeartbeatInterval * 4);
 
     /// <summary>R11: whether so much waits for the disk that further entries are ignored. The leader sends them again.</summary>
-    public bool IsBacklogged => rules.LimitsUnwrittenEntries && UnwrittenBytes > settings.LogTailBytes;
+    public bool IsBacklogged => rules.LimitsUnwrittenEntries && UnwrittenBytes > settings.Log.UnwrittenBytes;
 
     /// <summary>R11: whether the queue has room for many entries again. Refilling it earlier would have most of them ignored.</summary>
-    public bool HasDrained => UnwrittenBytes <= settings.LogTailBytes / 2;
+    public bool HasDrained => UnwrittenBytes <= settings.Log.UnwrittenBytes / 2;
 
     public bool IsDurable(long ticket) => rules.IsDurable(ticket, Persisted);
 

@@ -135,7 +135,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         }
 
         _cursor = Math.Max(_cursor, _pending.Low);
-        while (_cursor < _pending.Next && _bytesInFlight < Limits.ForwardedBytesInFlightMax) Forward(ready, now);
+        while (_cursor < _pending.Next && _bytesInFlight < settings.Log.ForwardedBytes) Forward(ready, now);
         if (_sweptAt + settings.RetryInterval <= now) Retransmit(ready, now);
     }
 

@@ -26,7 +26,6 @@ internal sealed class RequestQueue(int replicas, OperationSet known)
     {
         var requests = forward.Requests;
         if (!RequestCodec.Validate(requests.Span, _reader, Rules.At(Level))) return false;
-        if (Bytes + requests.Length > Limits.LeaderQueueBytesMax) return true; // The origin retransmits.
 
         var rest = requests.Span;
         var start = 0;

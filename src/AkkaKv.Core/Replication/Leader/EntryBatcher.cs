@@ -33,6 +33,9 @@ internal sealed class EntryBatcher(
     /// <summary>The feature level that a replica has applied, so that it is committed (R22).</summary>
     public int AgreedLevel { get; private set; } = initialLevel;
 
+    /// <inheritdoc cref="RequestQueue.Bytes"/>
+    public long QueuedBytes => _requests.Bytes;
+
     /// <summary>Returns the next time at which a waiting request may be appended without a commit.</summary>
     public Instant NextWake(Instant now)
     {
@@ -45,6 +48,7 @@ internal sealed class EntryBatcher(
 
     public void OnForward(ReplicaId from, Message.Forward forward)
     {
+        if (_requests.Bytes >= settings.Log.LeaderQueueBytes) return; // The origin retransmits.
         if (_requests.IsEmpty) _queuedAt = clock.Now;
         if (!_requests.TryAdd(from, forward)) ready.Notices.Add(new Notice.BadRequests(from, forward.Requests.Length));
     }

@@ -62,6 +62,9 @@ internal sealed class LeaderInstance
     /// <summary>The commit index of the current term; zero until its first commit.</summary>
     public LogIndex CommitIndex => _term?.CommitIndex ?? LogIndex.Zero;
 
+    /// <summary>What the leader uses of <see cref="HeapShare.Log"/>.</summary>
+    public long LogBytes => _term?.LogBytes ?? 0;
+
     /// <summary>The time at which <see cref="Tick"/> is due.</summary>
     public Instant NextWake { get; private set; }
 

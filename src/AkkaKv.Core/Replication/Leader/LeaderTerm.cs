@@ -87,6 +87,9 @@ internal sealed class LeaderTerm
 
     public long LastTimestamp => _term.LastTimestamp;
 
+    /// <summary>The memory of the queue and the tail. The own replica counts the uncommitted entries.</summary>
+    public long LogBytes => _batcher.QueuedBytes + _term.Log.SettledBytes;
+
     public Progress? RejoinCandidate => _replicas.RejoinCandidate;
 
     /// <summary>Returns the roster for which the leader is to start a new epoch (M4); null if there is none.</summary>
@@ -314,7 +317,7 @@ internal sealed class LeaderTerm
         _batcher.OnCommitted(now);
         _leases.OnCommitted(agreed, now);
         _term.Log.DropUpTo(LogIndex.Min(commit, _replicas.MatchedByAll()));
-        _term.Log.Trim(commit, _settings.LogTailBytes);
+        _term.Log.Trim(commit, _settings.Log.LeaderTailBytes);
         if (wasBarrierCommitted || !IsBarrierCommitted) return;
         _reads.OnBarrierCommitted(commit, _term.Barrier, _sequence);
         _ready.Notices.Add(new Notice.BarrierCommitted(_term.Epoch, _term.Barrier));

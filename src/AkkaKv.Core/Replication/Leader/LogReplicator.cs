@@ -137,7 +137,7 @@ internal sealed class LogReplicator(
         {
             var isProbe = progress.Mode == ProgressMode.Probe;
             if (progress.Next > term.Log.Last.Index && !isProbe) return;
-            if (progress.MessagesInFlight >= MessagesInFlightMax || progress.BytesInFlight >= Limits.EntryBytesInFlightMax) return;
+            if (progress.MessagesInFlight >= MessagesInFlightMax || progress.BytesInFlight >= settings.Log.InFlightBytes) return;
             var after = progress.Next.Previous;
             if (!MaySend(progress, after, now)) return;
             if (term.Log.KnowsPosition(after)) Send(progress, MessageAfter(after, progress), now);

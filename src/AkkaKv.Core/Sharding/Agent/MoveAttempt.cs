@@ -48,7 +48,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
         var targetRules = Rules.At((int)_result);
 
         yield return Scan();
-        var copy = new SlotCopy(index, slots, targetRules, limits.PatchedBytesMin);
+        using var copy = new SlotCopy(index, slots, targetRules, limits.PatchedBytesMin);
         yield return SendRound(copy);
         yield return CatchUp(copy);
         _freezeEnd = context.Now + limits.Freeze;
@@ -104,6 +104,7 @@ internal sealed class MoveAttempt(AgentContext context, MoveLimits limits, int t
     {
         while (copy.HasUnsentKeys && context.Now < _freezeEnd)
         {
+            if (copy.AbandonedBecause is { } reason) yield return Fail($"a move to shard {target} was given up: {reason}");
             copy.Fill(limits.ChunkBytes);
             var (start, chunk) = (context.Now, copy.Unsent[..Math.Min(copy.Unsent.Length, limits.ChunkBytes)].ToArray());
             foreach (var wait in Call(target, Request<ShardAppend>(_source, _number, copy.Offset, chunk))) yield return wait;

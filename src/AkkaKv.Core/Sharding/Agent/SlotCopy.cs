@@ -12,20 +12,20 @@ namespace AkkaKv.Core.Sharding;
 /// been written since. It sends values, not commands, because commands depend on the source's index, time and other keys. A large key that
 /// has been sent before is sent as a patch.
 /// </summary>
-internal sealed class SlotCopy
+internal sealed class SlotCopy : IDisposable
 {
     /// <summary>The number of keys that one read looks up on the replica's thread, which takes a few milliseconds.</summary>
     private const int LookupsMax = 4096;
 
     /// <summary>The bytes of records that may wait in the queue. Each is a copy, which is made on the replica's thread.</summary>
-    private const int CopiedBytesMax = 8 * 1024 * 1024;
+    private const int CopiedBytesMax = 2 * 1024 * 1024;
 
     private static readonly Operation Delete = OperationTable.Named("del");
 
-    private readonly Queue<(KeyName Name, Item? Item)> _queue = new();
+    private readonly Queue<(KeyName Name, Item? Item, HeldItems.Held? Held)> _queue = new();
 
     /// <summary>The pinned version of each large key that the target has once it has accepted all that is encoded.</summary>
-    private readonly Dictionary<KeyName, Item> _sent = [];
+    private readonly Dictionary<KeyName, (Item Item, HeldItems.Held? Held)> _sent = [];
     private readonly ArrayBufferWriter<byte> _buffer = new();
     private readonly SlotSet _slots;
     private readonly long? _patchedBytesMin;
@@ -43,6 +43,12 @@ internal sealed class SlotCopy
 
     private long _copiedBytes;
 
+    /// <summary>Counts the old versions in the queue and among the sent keys; null before the first lookup.</summary>
+    private SlowRead? _read;
+
+    /// <summary>The key that is being encoded, unless it is kept among the sent ones.</summary>
+    private HeldItems.Held? _encoding;
+
     /// <summary>Begins the round of the scanned keys.</summary>
     /// <param name="index">An index whose scan is complete.</param>
     /// <param name="target">The rules of a feature level that the target has reached.</param>
@@ -59,6 +65,9 @@ internal sealed class SlotCopy
     /// writes.
     /// </summary>
     public bool IsValid { get; private set; } = true;
+
+    /// <summary>Why the server has given up the old versions that the copy needs; null if it has not.</summary>
+    public string? AbandonedBecause => _read?.AbandonedBecause;
 
     /// <summary>True while the current round has keys that <see cref="Read"/> has not looked up.</summary>
     public bool HasUnreadKeys => _names is not null;
@@ -91,6 +100,7 @@ internal sealed class SlotCopy
     {
         IsValid &= state.Tracker == _tracker;
         if (!IsValid) return;
+        _read ??= new SlowRead(state, tables: []);
         if (_names is null)
         {
             (Keys, Largest, _largestBytes) = (state.CountIn(_slots), null, -1);
@@ -114,7 +124,7 @@ internal sealed class SlotCopy
         {
             if (_records.HasFragments) _records.WriteFragment();
             else if (!_queue.TryDequeue(out var next)) return;
-            else if (Begin(next.Name, next.Item) is var size && size > _largestBytes) (Largest, _largestBytes) = (next.Name, size);
+            else if (Begin(next) is var size && size > _largestBytes) (Largest, _largestBytes) = (next.Name, size);
         }
     }
 
@@ -128,6 +138,8 @@ internal sealed class SlotCopy
         return true;
     }
 
+    public void Dispose() => _read?.Dispose();
+
     private static long CopiedBytesOf(Item? item) => item is { Header.Fits: true } ? item.MemoryBytes : 0;
 
     /// <summary>An expired key is sent as it is, so that both shards count the same keys.</summary>
@@ -135,16 +147,19 @@ internal sealed class SlotCopy
     {
         var item = state.TableOf(name.Database)?.Find(name.Key, name.Hash, ItemAccess.Copy)?.Pin();
         if (item is not null && DataTypeTable.Find(item.Type, _records.Rules) is null) Unsupported = name;
-        _queue.Enqueue((name, item));
+        _queue.Enqueue((name, item, item is not null && HeldItems.IsShared(item) ? _read!.Items.Add(name.Database, item) : null));
         _copiedBytes += CopiedBytesOf(item);
         _tracker.OnCopied(name);
     }
 
     /// <summary>Begins to encode a key, or its removal. Returns the bytes of its value or patch.</summary>
-    private long Begin(KeyName name, Item? item)
+    private long Begin((KeyName Name, Item? Item, HeldItems.Held? Held) next)
     {
+        var (name, item, held) = next;
         _copiedBytes -= CopiedBytesOf(item);
-        _sent.Remove(name, out var old);
+        _sent.Remove(name, out var sent);
+        if (sent.Held is not null) _read!.Items.Remove(sent.Held);
+        if (_encoding is not null) _read!.Items.Remove(_encoding);
         if (item is null)
         {
             _records.Write(name.Database, Delete, new OwnedRequest("del", name.Key).Arguments);
@@ -152,8 +167,9 @@ internal sealed class SlotCopy
         }
 
         var wholeBytes = ItemDiff.BytesOf(item);
-        if (wholeBytes >= _patchedBytesMin) _sent.Add(name, item);
-        if (old is not null && ItemDiff.Between(old, item) is { } patch)
+        if (wholeBytes >= _patchedBytesMin) _sent.Add(name, (item, held));
+        else _encoding = held;
+        if (sent.Item is { } old && ItemDiff.Between(old, item) is { } patch)
         {
             _records.BeginPatch(name.Database, item, patch.Edits);
             return patch.Bytes;

@@ -121,7 +121,12 @@ internal sealed class Databases
     public Keyspace? Find(int number) => Volatile.Read(ref _keyspaces[number]);
 
     /// <summary>Returns true if a table holds the current contents of one of these databases.</summary>
-    public bool Contains(KeyTable table) => Array.Exists(_keyspaces, keyspace => keyspace?.Table == table);
+    public bool Contains(KeyTable table)
+    {
+        foreach (var keyspace in _created)
+            if (keyspace.Table == table) return true;
+        return false;
+    }
 
     /// <summary>Returns the number of keys that all selectable databases have in a hash slot.</summary>
     public long CountIn(int slot)

@@ -10,9 +10,6 @@ internal sealed class OpenViews
 
     public bool Any => Newest is not null;
 
-    /// <summary>The open views, and some that have been closed.</summary>
-    public IReadOnlyList<PointInTimeView> All => _views;
-
     private PointInTimeView? Newest
     {
         get

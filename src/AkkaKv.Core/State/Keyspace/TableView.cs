@@ -13,6 +13,9 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     /// <summary>The most preserved items in one batch.</summary>
     private const int BatchMax = 256;
 
+    /// <summary>The bytes of copies that end a batch. They are not counted once the reader has taken them.</summary>
+    private const int BatchBytesMax = 256 * 1024;
+
     /// <summary>By how much a preserved object and its place in the queue exceed its estimate.</summary>
     private const int CopyOverheadBytes = 128;
 
@@ -20,7 +23,11 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     private readonly RecordQueue _preservedRecords = new();
 
     /// <summary>The other preserved items: objects, long records, and the keys of a view without values.</summary>
-    private readonly Queue<(Item Item, long Bytes)> _preserved = new();
+    private readonly Queue<(Item Item, long Bytes, HeldItems.Held? Held)> _preserved = new();
+
+    /// <summary>The objects among the preserved items, and among those that the reader has taken last and is still reading.</summary>
+    private readonly HeldItems _held = new();
+    private readonly List<HeldItems.Held> _heldByReader = [];
 
     private readonly RecordItem _view = new();
 
@@ -33,16 +40,25 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     private KeyTable? _table = table;
     private int _nextPartition;
     private long _preservedBytes;
+    private long _flushedBytes;
 
     public bool IsClosed => Volatile.Read(ref _table) is null;
 
-    /// <summary>
-    /// Returns the memory that only this view keeps alive, without the old pages of large collections that have changed. For the writer.
-    /// </summary>
-    /// <param name="isInUse">Tells whether the table is still part of the state, which it is not after a flush.</param>
-    public long RetainedBytes(Predicate<KeyTable> isInUse)
+    /// <inheritdoc cref="OldVersionReader.RetainedBytes"/>
+    public long RetainedBytes
     {
-        lock (_gate) return _table is null ? 0 : _preservedRecords.Bytes + _preservedBytes + (isInUse(_table) ? 0 : _table.Memory.Bytes);
+        get
+        {
+            lock (_gate) return _table is null ? 0 : _preservedRecords.Bytes + _preservedBytes + _held.Bytes + _flushedBytes;
+        }
+    }
+
+    /// <inheritdoc cref="OldVersionReader.Measure"/>
+    public void Measure(KeyValueState state)
+    {
+        if (Volatile.Read(ref _table) is not { } table) return;
+        if (state.Contains(table)) _held.Measure(state, table);
+        else Volatile.Write(ref _flushedBytes, table.Memory.Bytes);
     }
 
     /// <summary>Appends at least one item to an empty list. At the end, returns false and closes the view.</summary>
@@ -52,13 +68,9 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
         {
             lock (_gate)
             {
-                while (items.Count < BatchMax && _preservedRecords.TryDequeue(_view)) items.Add(_view.Pin());
-                while (items.Count < BatchMax && _preserved.TryDequeue(out var next))
-                {
-                    items.Add(next.Item);
-                    _preservedBytes -= next.Bytes;
-                }
-
+                foreach (var held in _heldByReader) _held.Remove(held);
+                _heldByReader.Clear();
+                TakePreserved(items);
                 if (items.Count > 0) break;
             }
 
@@ -100,8 +112,27 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
             _preserved.Clear();
             _preservedBytes = 0;
             _preserved.TrimExcess();
+            _held.Clear();
+            _heldByReader.Clear();
             _view.Clear();
             Array.Clear(_excluded);
+        }
+    }
+
+    private void TakePreserved(List<Item> items)
+    {
+        var end = _preservedRecords.Bytes + _preservedBytes - BatchBytesMax;
+        bool HasRoom() => items.Count < BatchMax && _preservedRecords.Bytes + _preservedBytes > end;
+        while (HasRoom() && _preservedRecords.TryDequeue(_view)) items.Add(_view.Pin());
+        while (HasRoom() && _preserved.TryDequeue(out var next))
+        {
+            items.Add(next.Item);
+            _preservedBytes -= next.Bytes;
+            if (next.Held is not { } held) continue;
+
+            // An object ends the batch, so that it is released as soon as it has been read.
+            _heldByReader.Add(held);
+            return;
         }
     }
 
@@ -120,7 +151,9 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
             var count = 0;
             for (var i = 0; i < items.Count && _table is not null; i++)
             {
-                if (!IsExcluded(_addresses[i])) items[count++] = items[i];
+                if (IsExcluded(_addresses[i])) continue;
+                if (access == ItemAccess.Copy && _addresses[i].IsObject) _heldByReader.Add(_held.Add(database: 0, items[i]));
+                items[count++] = items[i];
             }
 
             items.RemoveRange(count, items.Count - count);
@@ -131,9 +164,11 @@ internal sealed class TableView(KeyTable table, ItemAccess access) : IDisposable
     private void Enqueue(Item item, BlockAddress replacement)
     {
         if (access == ItemAccess.Copy && item is RecordItem whole && _preservedRecords.TryEnqueue(whole)) return;
+        var kept = item is RecordItem record ? record.As(access) : item;
         var sharesPages = item is CollectionItem && replacement.IsObject;
-        var bytes = CopyOverheadBytes + (sharesPages ? 0 : item.Memory.Bytes);
-        _preserved.Enqueue((item is RecordItem record ? record.As(access) : item, bytes));
+        var held = item is RecordItem ? null : _held.Add(database: 0, item, sharesPages ? 0 : item.Memory.Bytes);
+        var bytes = CopyOverheadBytes + (held is not null ? 0 : access == ItemAccess.Copy ? item.Memory.Bytes : item.Key.Length);
+        _preserved.Enqueue((kept, bytes, held));
         _preservedBytes += bytes;
     }
 

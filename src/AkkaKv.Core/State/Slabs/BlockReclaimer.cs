@@ -10,6 +10,9 @@ internal sealed class BlockReclaimer(ReuseRules rules)
 {
     private const int RetainedCapacity = 1024;
 
+    /// <summary>The place of a held block in its list, which doubles as it grows.</summary>
+    private const int ListedBytes = 32;
+
     private readonly Lock _gate = new();
 
     /// <summary>The holds from the oldest open one on. Each has the blocks that were retired while it was the newest.</summary>
@@ -20,6 +23,9 @@ internal sealed class BlockReclaimer(ReuseRules rules)
 
     /// <summary>The highest version that any hold has seen.</summary>
     private long _heldUpTo;
+
+    /// <summary>The memory of the blocks of all holds.</summary>
+    private long _heldBytes;
 
     public ReuseRules Rules => rules;
 
@@ -71,16 +77,29 @@ internal sealed class BlockReclaimer(ReuseRules rules)
         blocks.Clear();
     }
 
+    private static long BytesOfHeld(List<RetiredBlock> blocks)
+    {
+        var bytes = 0L;
+        foreach (var (_, address, isHeld) in blocks) bytes += isHeld ? SizeClass.BytesOf(address.Class) + ListedBytes : 0;
+        return bytes;
+    }
+
     private void PassHolds()
     {
         lock (_gate)
         {
             // Very many short reads may have ended behind a long one, so they are removed together.
             var closed = 0;
-            while (closed < _holds.Count && _holds[closed].Hold.IsClosed) Free(_holds[closed++].Blocks);
+            for (; closed < _holds.Count && _holds[closed].Hold.IsClosed; closed++)
+            {
+                _heldBytes -= BytesOfHeld(_holds[closed].Blocks);
+                Free(_holds[closed].Blocks);
+            }
+
             _holds.RemoveRange(0, closed);
             _hasHolds = _holds.Count > 0;
             if (_holds.Count == 0) return;
+            _holds[0].Hold.RetainedBytes = _heldBytes += BytesOfHeld(_retired);
             _holds[^1].Blocks.AddRange(_retired.Where(static block => block.IsHeld));
             _retired.RemoveAll(static block => block.IsHeld);
         }
@@ -95,6 +114,9 @@ internal sealed class BlockHold : IDisposable
     private volatile bool _isClosed;
 
     public bool IsClosed => _isClosed;
+
+    /// <summary>The memory of all held blocks if this is the oldest open hold, which keeps them; otherwise 0.</summary>
+    public long RetainedBytes { get; set; }
 
     public void Dispose() => _isClosed = true;
 }

@@ -10,13 +10,12 @@ namespace AkkaKv.Core.State;
 /// not read to the end, or it retains the old item of every key that is written.
 /// </para>
 /// </summary>
-internal sealed class PointInTimeView : IDisposable
+internal sealed class PointInTimeView : OldVersionReader
 {
     private readonly List<(int Database, TableView View)> _tables = [];
     private readonly List<Item> _batch = [];
     private int _current;
-    private volatile bool _isClosed;
-    private volatile string? _abandonedBecause;
+    private long _stateSessionBytes = long.MaxValue;
 
     public required ClusterId Cluster { get; init; }
 
@@ -43,11 +42,11 @@ internal sealed class PointInTimeView : IDisposable
     public IReadOnlyList<CapturedPart> Parts { get; init; } = [];
 
     /// <summary>The pieces of an incomplete record in the staging area.</summary>
-    public IReadOnlyList<byte[]> StagedBytes { get; init; } = [];
+    public IReadOnlyList<byte[]> StagedBytes { get; set; } = [];
 
-    public IReadOnlyList<Upload> Uploads { get; init; } = [];
+    public IReadOnlyList<Upload> Uploads { get; set; } = [];
 
-    public IReadOnlyList<SessionImage> Sessions { get; init; } = [];
+    public IReadOnlyList<SessionImage> Sessions { get; set; } = [];
 
     public OutcomesImage? Outcomes { get; init; }
 
@@ -56,15 +55,18 @@ internal sealed class PointInTimeView : IDisposable
     /// <summary>The number of items in the view.</summary>
     public long Count { get; private set; }
 
-    /// <summary>True for the view of a snapshot or a backup, which has the values of all databases.</summary>
-    public bool IsWhole { get; init; }
+    /// <summary>The memory of <see cref="Uploads"/> and <see cref="Sessions"/>.</summary>
+    public long SessionBytes { get; set; }
 
-    public bool IsClosed => _isClosed;
-
-    /// <summary>The memory of the old items that the writer has handed over, and that have not been read.</summary>
-    public long UnreadCopyBytes => RetainedBytes(isInUse: static _ => true);
-
-    public bool IsAbandoned => _abandonedBecause is not null;
+    public override long RetainedBytes
+    {
+        get
+        {
+            var bytes = Math.Max(0, SessionBytes - Volatile.Read(ref _stateSessionBytes));
+            foreach (var (_, view) in _tables) bytes += view.RetainedBytes;
+            return bytes;
+        }
+    }
 
     /// <summary>The database of the items that <see cref="TryNext"/> returned last.</summary>
     internal int Database { get; private set; }
@@ -83,44 +85,33 @@ internal sealed class PointInTimeView : IDisposable
         }
 
         ThrowIfAbandoned();
-        (items, _isClosed) = (default, true);
+        Dispose();
+        items = default;
         return false;
     }
 
-    /// <inheritdoc cref="TableView.RetainedBytes"/>
-    public long RetainedBytes(Predicate<KeyTable> isInUse) => _tables.Sum(table => table.View.RetainedBytes(isInUse));
-
-    /// <summary>
-    /// Releases the unread items, and makes the reader fail. The view stays open until the reader disposes it, so that the items which it
-    /// has already taken do not change. Thread-safe.
-    /// </summary>
-    /// <param name="reason">The message of the reader's exception.</param>
-    public void Abandon(string reason)
+    public override void Measure(KeyValueState state)
     {
-        _abandonedBecause = reason;
-        foreach (var (_, view) in _tables) view.Dispose();
+        foreach (var (_, view) in _tables) view.Measure(state);
+        Volatile.Write(ref _stateSessionBytes, state.SessionBytes);
     }
 
-    /// <exception cref="InsufficientMemoryException">The view has been abandoned.</exception>
-    public void ThrowIfAbandoned()
-    {
-        if (_abandonedBecause is { } reason) throw new InsufficientMemoryException(reason);
-    }
+    /// <summary>Lets go of the uploads and results once they have been read, because the state soon drops them.</summary>
+    public void ReleaseSessions() => (StagedBytes, Uploads, Sessions, SessionBytes) = ([], [], [], 0);
 
     /// <summary>Returns false for an item that has expired, or whose slot has moved to another shard.</summary>
     public bool IsVisible(Item item) => !item.IsExpired(ExpiryTime) && Shard?.IsLeftover(item.Key) != true;
-
-    /// <summary>Closes the view and releases the unread items. Thread-safe and idempotent.</summary>
-    public void Dispose()
-    {
-        foreach (var (_, view) in _tables) view.Dispose();
-        _isClosed = true;
-    }
 
     /// <summary>Adds a database to the view. Must be called before reading starts.</summary>
     internal void Add(int database, KeyTable table, ItemAccess access)
     {
         _tables.Add((database, table.OpenView(access)));
         Count += table.Count;
+    }
+
+    /// <summary>An abandoned view stays open, so that the items which its reader has already taken do not change.</summary>
+    private protected override void Release()
+    {
+        foreach (var (_, view) in _tables) view.Dispose();
     }
 }

@@ -117,6 +117,7 @@ internal sealed class SnapshotWriter(PointInTimeView view, StateDigest? digest =
                 return true;
             case SnapshotSection.Sessions:
                 _section = SnapshotSection.Items;
+                view.ReleaseSessions();
                 return WriteNext(output);
             case SnapshotSection.Items when HasItems() && view.Database != _database:
                 _database = view.Database;
