@@ -34,7 +34,7 @@ internal static class ModuleMutants
             var target = x.LookupForWrite(x[1]);
             if (target.Item is not CollectionItem { ElementCount: > 2 } item) return;
             var rest = item.Elements.Remove(item.Elements.At(item.ElementCount - 1).Key.ToArray(), writer: null);
-            x.WriteCharged(target, item.Type, rest, item.Index);
+            x.WriteCharged(target, item.Type, rest, item.Index, copiedBytes: 0);
         }
     }
 }
