@@ -187,7 +187,9 @@ public sealed class DivergenceTests
         Assert.Contains("the wrong state is replaced", Assert.IsType<SafetyViolationException>(failure).Message, StringComparison.Ordinal);
     }
 
-    private static Plan WithCorruption(Plan plan) => plan with { IsCurrentLevel = true, CorruptedAt = 5 + (plan.Steps % 20) };
+    /// <summary>Clients must not notice the corruption. It changes the size of the data, so there is no memory limit.</summary>
+    private static Plan WithCorruption(Plan plan) =>
+        plan with { IsCurrentLevel = true, EvictionPolicy = default, CorruptedAt = 5 + (plan.Steps % 20) };
 
     private static Plan ScenarioPlan(int servers = 3) => Plan.ForScenario(servers) with { IsCurrentLevel = true };
 

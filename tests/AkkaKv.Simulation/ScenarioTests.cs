@@ -57,8 +57,11 @@ public sealed class ScenarioTests
         ["a stalled transfer never ends"] =
             (static driver => DiskScenarios.TransferIsCutOff(driver, receiverDies: true), Plan.ForScenario(3), "R19: server 1"),
         ["writes do not wait for eviction"] = (CacheScenarios.WritersOutpaceEviction, CacheScenarios.Plan, "R23: the data"),
-        ["short requests pass every large write"] = (
-            CacheScenarios.WritersOutpaceEvictionBesideAnIndex, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: the data"),
+        ["only origins enforce the memory limit"] = (
+            CacheScenarios.ShortCommandsCreateLongValues, CacheScenarios.Plan with { IsCurrentLevel = true, EntriesPerSnapshot = 20 },
+            "R23: the data"),
+        ["servers do not take turns at eviction's room"] =
+            (CacheScenarios.LeadersClientUsesAllRoom, CacheScenarios.Plan with { IsCurrentLevel = true }, "R23: a write of server"),
         ["servers do not share their reads"] = (CacheScenarios.SessionsAreReadAtAFollower, CacheScenarios.Plan, "R23: session"),
         ["snapshots do not store the time of scripts"] = (
             ClockScenarios.RestartAfterAScriptReadTheTime, Plan.ForScenario(3) with { IsCurrentLevel = true, EntriesPerSnapshot = 3 },
@@ -204,7 +207,8 @@ public sealed class ScenarioTests
 
     [Theory]
     [InlineData("writes do not wait for eviction")]
-    [InlineData("short requests pass every large write")]
+    [InlineData("only origins enforce the memory limit")]
+    [InlineData("servers do not take turns at eviction's room")]
     [InlineData("servers do not share their reads")]
     public void Broken_eviction_rule_is_caught(string mutant) => AssertCaught(mutant);
 

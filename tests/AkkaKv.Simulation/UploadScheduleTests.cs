@@ -9,7 +9,7 @@ public sealed class UploadScheduleTests
     public void Uploaded_commands_are_linearizable_and_abandoned_uploads_expire_in_every_schedule()
     {
         var (executed, snapshots) = (0, 0);
-        for (var seed = 910_001UL; seed <= 910_000 + (ulong)LongRun.Count(28, 96); seed++)
+        for (var seed = 910_001UL; seed <= 910_000 + (ulong)LongRun.Count(32, 96); seed++)
         {
             var cluster = new SimulatedCluster(seed, change: plan => (seed % 4) switch
             {

@@ -213,8 +213,8 @@ internal static class PeerMessageCodec
         Message.Replicate m => WriteEntries(writer.Position(m.Previous).Index(m.Commit), m.Entries),
         Message.Advance m => writer.Index(m.Commit),
         Message.Heartbeat m => HeartbeatCodec.Write(writer, m),
-        Message.LimitMemory m => WriteMemory(writer, m.Memory),
-        Message.MemoryMeasured m => WriteMemory(writer, m.Memory),
+        Message.LimitMemory m => MemoryCodec.Write(writer, m.Memory, m.Limits).Bool(m.CoversAll),
+        Message.MemoryMeasured m => MemoryCodec.Write(writer, m.Memory, m.Limits),
         Message.KeysRead m => writer.Block(m.Hints),
         Message.Revoke m => writer.Int64(m.Revocation),
         Message.StandDown => writer,
@@ -238,8 +238,8 @@ internal static class PeerMessageCodec
         MessageKind.Replicate => ReadReplicate(ref reader, epoch),
         MessageKind.Advance => new Message.Advance(epoch, reader.Index()),
         MessageKind.Heartbeat => HeartbeatCodec.ReadHeartbeat(ref reader, epoch),
-        MessageKind.LimitMemory => new Message.LimitMemory(epoch, ReadMemory(ref reader)),
-        MessageKind.MemoryMeasured => new Message.MemoryMeasured(epoch, ReadMemory(ref reader)),
+        MessageKind.LimitMemory => MemoryCodec.ReadLimit(ref reader, epoch),
+        MessageKind.MemoryMeasured => MemoryCodec.ReadMeasured(ref reader, epoch),
         MessageKind.KeysRead => new Message.KeysRead(epoch, reader.Block().ToArray()),
         MessageKind.Revoke => new Message.Revoke(epoch, reader.Int64()),
         MessageKind.StandDown => new Message.StandDown(epoch),
@@ -293,11 +293,6 @@ internal static class PeerMessageCodec
         var (previous, commit) = (reader.Position(), reader.Index());
         return new Message.Replicate(epoch, previous, reader.Entries(), commit);
     }
-
-    private static WireWriter WriteMemory(WireWriter writer, MemoryFigures memory) =>
-        writer.Int64(memory.Bytes).Int64(memory.Max).Bool(memory.Evicts);
-
-    private static MemoryFigures ReadMemory(ref WireReader reader) => new(reader.Int64(), reader.Int64(), reader.Bool());
 
     private static StoreMode ReadMode(ref WireReader reader) => (StoreMode)reader.Byte() switch
     {

@@ -16,12 +16,12 @@ public sealed class UserList
     public const int TextBytesMax = 1024 * 1024;
 
     private readonly ImmutableSortedDictionary<string, User> _users;
-    private readonly int _length;
+    private readonly Size _size;
 
-    private UserList(ImmutableSortedDictionary<string, User> users, int length) => (_users, _length) = (users, length);
+    private UserList(ImmutableSortedDictionary<string, User> users, Size size) => (_users, _size) = (users, size);
 
     /// <summary>The list with only an unrestricted default user without a password.</summary>
-    public static UserList Open { get; } = new UserList(ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal), 0)
+    public static UserList Open { get; } = new UserList(ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal), default)
         .With(CreateUser(User.DefaultName, "on", "nopass", "~*", "&*", "+@all"));
 
     /// <summary>Returns the list with only an unrestricted default user that requires a password.</summary>
@@ -57,14 +57,14 @@ public sealed class UserList
     internal static UserList? Restore(ImmutableArray<User> users)
     {
         var byName = ImmutableSortedDictionary.CreateBuilder<string, User>(StringComparer.Ordinal);
-        var length = 0;
+        var size = default(Size);
         foreach (var user in users)
         {
             if (!byName.TryAdd(user.Name, user)) return null;
-            length += user.ToString().Length + 1;
+            size = size.Plus(user, 1);
         }
 
-        return byName.ContainsKey(User.DefaultName) ? new UserList(byName.ToImmutable(), length) : null;
+        return byName.ContainsKey(User.DefaultName) ? new UserList(byName.ToImmutable(), size) : null;
     }
 
     /// <summary>Returns true if both lists have the same users, with the same rules in the same order.</summary>
@@ -117,14 +117,17 @@ public sealed class UserList
     }
 
     /// <summary>Returns the list with a user added or replaced.</summary>
-    public UserList With(User user) => new(_users.SetItem(user.Name, user), Without(user.Name)._length + user.ToString().Length + 1);
+    public UserList With(User user) => new(_users.SetItem(user.Name, user), Without(user.Name)._size.Plus(user, 1));
 
     /// <summary>Returns the list without a user. An unknown name is ignored.</summary>
     public UserList Without(string name) =>
-        Find(name) is { } user ? new(_users.Remove(name), _length - user.ToString().Length - 1) : this;
+        Find(name) is { } user ? new(_users.Remove(name), _size.Plus(user, -1)) : this;
+
+    /// <summary>The heap bytes of the list by a formula, so that all replicas agree on them.</summary>
+    internal long MemoryBytes => _size.MemoryBytes;
 
     /// <summary>True if the list exceeds <see cref="TextBytesMax"/>.</summary>
-    public bool IsTooLong => _length > TextBytesMax;
+    public bool IsTooLong => _size.TextBytes > TextBytesMax;
 
     /// <summary>Returns the lines of ACL LIST, see <see cref="User.ToString"/>.</summary>
     public override string ToString() => string.Concat(Users.Select(static user => user + "\n"));
@@ -133,5 +136,18 @@ public sealed class UserList
     {
         Invariant.Holds(new User(name).Change(rules, out var user) is null);
         return user;
+    }
+
+    private readonly record struct Size(int TextBytes, long MemoryBytes)
+    {
+        /// <summary>Adds a user, or subtracts one if the sign is -1.</summary>
+        public Size Plus(User user, int sign)
+        {
+            const long UserBytes = 256, SelectorBytes = 128, RuleBytes = 160, BytesPerCharacter = 4;
+            var (text, selectors) = (user.ToString().Length + 1, user.Selectors);
+            var rules = user.Passwords.Length + selectors.Sum(static one => one.Commands.Length + one.Keys.Length + one.Channels.Length);
+            var memory = UserBytes + (SelectorBytes * selectors.Length) + (RuleBytes * rules) + (BytesPerCharacter * text);
+            return new Size(TextBytes + (sign * text), MemoryBytes + (sign * memory));
+        }
     }
 }

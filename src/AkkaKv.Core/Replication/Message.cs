@@ -100,7 +100,9 @@ internal abstract record Message(Epoch Epoch)
     /// <summary>Announces the memory limit (rule R23). It follows every heartbeat while there is a limit.</summary>
     /// <param name="Epoch">The sender's epoch.</param>
     /// <param name="Memory">The size of the data at the leader's server, and the smallest limit of all servers.</param>
-    public sealed record LimitMemory(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
+    /// <param name="Limits">The smallest limits of the responding servers.</param>
+    /// <param name="CoversAll">True if all members respond.</param>
+    public sealed record LimitMemory(Epoch Epoch, MemoryFigures Memory, State.ServerLimits Limits, bool CoversAll) : Message(Epoch);
 
     /// <summary>Orders the replica to drop its lease and its anchors, and to reply with <see cref="Revoked"/> (rule R10).</summary>
     public sealed record Revoke(Epoch Epoch, long Revocation) : Message(Epoch);
@@ -228,7 +230,7 @@ internal abstract record Message(Epoch Epoch)
     public sealed record DeclineLease(Epoch Epoch) : Message(Epoch);
 
     /// <summary>Reports the replica's memory use and limit (rule R23).</summary>
-    public sealed record MemoryMeasured(Epoch Epoch, MemoryFigures Memory) : Message(Epoch);
+    public sealed record MemoryMeasured(Epoch Epoch, MemoryFigures Memory, State.ServerLimits Limits) : Message(Epoch);
 
     /// <summary>Confirms that the replica holds no lease (rule R10).</summary>
     public sealed record Revoked(Epoch Epoch, long Revocation) : Message(Epoch);

@@ -88,11 +88,16 @@ internal class ProtocolRules
     /// <summary>R19: a stalled snapshot transfer ends. Otherwise a server that never returns would keep disk space in use.</summary>
     public virtual bool EndsTransfer(bool isStalledOrSuperseded) => isStalledOrSuperseded;
 
-    /// <summary>R23: a write waits while eviction is behind. Otherwise fast writers would exceed the limit without a bound.</summary>
-    public virtual bool WaitsForEviction(bool isBehind) => isBehind;
+    /// <summary>R23: applying enforces the memory limits. Otherwise a burst of short commands would exceed them without a bound.</summary>
+    public virtual bool LogsMemoryLimits => true;
 
-    /// <summary>R23: short requests pass only a few large writes. Otherwise those that create large values would never wait.</summary>
-    public virtual bool ExemptsWrite(bool isDue) => isDue;
+    /// <summary>
+    /// R23: servers take turns at the room that eviction makes. Otherwise the leader's clients would keep the others out.
+    /// </summary>
+    public virtual bool WaitsForTurn => true;
+
+    /// <summary>R23: a server holds writes back while eviction is behind. Below feature level 7 nothing else bounds the data.</summary>
+    public virtual bool WaitsForEviction(bool isBehind) => isBehind;
 
     /// <summary>R29: a recent promise counts as being led. Otherwise a new leader is deposed before its first heartbeat.</summary>
     public virtual bool PromiseCountsAsLeader => true;

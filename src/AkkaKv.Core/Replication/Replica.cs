@@ -79,7 +79,7 @@ internal sealed class Replica : IReplicaView
         _localReads = new LocalReads(_leases, clock, recovered.State);
         var tracer = new EntryTracer(settings.Times, clock);
         _forwarder = new RequestForwarder(settings, rules, nonce, tracer);
-        _memory = new MemoryGuard(settings, nonce);
+        _memory = new MemoryGuard(settings, clock.Now);
         _divergence = new DivergenceMonitor(settings, Ready);
         _disk = new PersistQueue(settings, rules, clock, Ready);
         _contacts = new PeerContacts(settings, clock);
@@ -99,7 +99,7 @@ internal sealed class Replica : IReplicaView
         _follower = new FollowerLog(rules, _log, _applier, _disk, tracer, Ready);
         _fetches = new FetchResponder(settings, Ready, _acceptor, _log);
         _snapshots = new SnapshotExchange(settings, _rules, clock, Ready, _acceptor, _follower, _applier, _divergence.Repair);
-        _removals = new RemovalProposer(_time, _memory, _forwarder, Ready);
+        _removals = new RemovalProposer(rules, _time, _memory, _forwarder, Ready, nonce);
         _shutdown = new CleanShutdown(settings, Ready, _acceptor, _leader, _incarnation);
         _status = new StatusPublisher(
             settings, clock, _time, _acceptor, _leader, _log, _disk, _applier, _leases, _snapshots, _divergence, _rosters, _guard, _proven,
@@ -330,7 +330,8 @@ internal sealed class Replica : IReplicaView
         UpdateRosters();
         if (!IsExecutingLargeWork) _settings.Heap.Report(HeapShare.Data, DataBytes);
         _clients.Advance(_follower.Received, Refusal, isReady: _status.Last.Ready && !_shutdown.HasBegun, now);
-        if (!IsExecutingLargeWork) State.Indexes.SetLimits(State, _settings.Heap, _memory.LimitAt(State, now), _settings.Heap.Limit);
+        if (!IsExecutingLargeWork && _memory.UseAt(State, now) is var use)
+            State.Indexes.SetLimits(State, _settings.Heap, new MemoryLimit(use.Max, use.Policy), use.Heap);
         if (_leader.IsActive && ProposesRemovals) _removals.Propose(_acceptor.Promised, State, _log, now);
         if (_leader.IsActive) _replay.Request(_acceptor.Promised, now);
         _clients.Send(now);
@@ -619,14 +620,13 @@ internal sealed class Replica : IReplicaView
             heartbeat.Epoch, heartbeat.Sequence, _follower.Verified, _follower.Received, _incarnation, isDiskFull, _time.Wall, Levels)
         {
             Checksum = _divergence.Report(heartbeat.Checksums),
-            CommandMemoryBytesMax = _settings.HeapRoom.Limit(_settings.CommandMemoryBytesMax, State.MemoryBytes),
+            CommandMemoryBytesMax = _memory.CommandBytesMax(State),
             Health = new ReplicaHealth(_disk.Wait, _contacts.Recent),
             Primary = _leader.LastPrimary,
             IsDraining = IsDraining,
         });
         if ((_applier.IsFarBehind || IsDiverged) && !_leases.IsValid(now)) ToLeader(new Message.DeclineLease(_acceptor.Promised));
-        if (_memory.ConfiguredAt(State, now).Max > 0)
-            ToLeader(new Message.MemoryMeasured(_acceptor.Promised, _memory.Measure(State, now)));
+        if (_memory.Report(_acceptor.Promised, State, now) is { } memory) ToLeader(memory);
         ShareReads(now);
         if (_status.IsDue(now)) _status.Publish(now);
     }
@@ -645,7 +645,7 @@ internal sealed class Replica : IReplicaView
 
     private void OnLimitMemory(Message.LimitMemory limit)
     {
-        if (_acceptor.Accepts(limit)) _memory.OnLimit(limit.Memory, _clock.Now);
+        if (_acceptor.Accepts(limit)) _memory.OnLimit(limit, _clock.Now);
     }
 
     /// <summary>R23: every voter gets the hints, so that the next leader too knows which keys are in use.</summary>

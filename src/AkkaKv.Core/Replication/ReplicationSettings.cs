@@ -114,9 +114,6 @@ internal sealed record ReplicationSettings
     /// <summary>The shares of this server's heap. The gateway has the same table.</summary>
     public HeapTable Heap { get; init; } = new();
 
-    /// <summary>Lowers the <see cref="CommandMemoryBytesMax"/> that this server reports to the leader.</summary>
-    public HeapRoom HeapRoom { get; init; }
-
     /// <summary>The bytes of long requests that may be queued. It covers what the gateway buffers.</summary>
     public long LongRequestBytesMax => CommandMemoryBytesMax + Limits.PendingRequestBytesMax;
 

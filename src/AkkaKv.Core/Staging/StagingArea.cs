@@ -46,16 +46,17 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
     public long SnapshotBytes => databases.SnapshotBytes + Pending.MemoryBytes;
 
     /// <summary>
-    /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command; <see cref="Offset"/> tells
-    /// the owner where to continue. From level 6 it also stops before a command that is too large for that budget. If no byte precedes the
-    /// command, it refuses the chunk, which then returns as a large command.
+    /// Applies the next bytes of the stream. It stops after the record that uses up the budget of one command, or reaches the hard memory
+    /// limit; <see cref="Offset"/> tells the owner where to continue. From level 6 it also stops before a command that is too large for
+    /// that budget. If no byte precedes the command, it refuses the chunk, which then returns as a large command.
     /// </summary>
     /// <returns>The reason why a record is invalid, after which the area must be dropped; otherwise null.</returns>
     public string? Append(ref Execution x, scoped ReadOnlySpan<byte> chunk)
     {
         var rest = chunk;
         var end = x.Budget.Work + x.Budget.AtomicWorkMax;
-        while (!rest.IsEmpty && x.Budget.Work < end)
+        var (growthMax, before) = (x.Log.GrowthMax, Memory.Bytes);
+        while (!rest.IsEmpty && x.Budget.Work < end && x.Log.GrowthMax > 0)
         {
             var untaken = rest;
             var held = Pending.IsEmpty ? [] : Pending.ToArray();
@@ -68,6 +69,8 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
                 x.Budget.IsRefused = rest.Length == chunk.Length;
                 break;
             }
+
+            x.Log.GrowthMax = growthMax - Math.Max(0, Memory.Bytes - before);
         }
 
         Offset += chunk.Length - rest.Length;

@@ -15,6 +15,7 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     private readonly Databases _databases = context.Databases;
     private readonly ReplyWriter _replies = RecordedReplies.NewWriter();
     private readonly Prefetcher _prefetcher = new();
+    private readonly MemoryGate _memory = new(state, context);
 
     /// <summary>The number of commands of the current entry that have been prefetched but not yet executed.</summary>
     private int _lookedAhead;
@@ -22,8 +23,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
     /// <summary>True until the first command of the current entry has been executed.</summary>
     private bool _isFirst;
 
-    /// <summary>True if the current request has stopped at a command whose slot is paused.</summary>
-    private bool _isPaused;
+    /// <summary>Why the current request has stopped at a command that must be submitted again later; null if it has not.</summary>
+    private RequestOutcome? _postponed;
 
     /// <summary>The work charged by the completed requests of the current entry.</summary>
     private long _work;
@@ -57,11 +58,13 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             if (_databases.Notifier.HasListeners || context.Shard is not null)
                 _databases.Notifier.Origin = sink.OriginOf(request.SessionId, request.Sequence);
             var (before, published) = (WorkDone, _databases.Notifier.PublishedCount);
-            _isPaused = false;
+            (_postponed, _memory.HasUsedRoom) = (null, false);
             var outcome = ExecuteOnce(request, payload, out var results);
             if (outcome != RequestOutcome.Executed) Skip(request.Commands);
             if (context.Rules.HasChecksum) Checksum = Checksum.WithResult(outcome, results.Span, WorkDone - before);
-            if (_isPaused && results.IsEmpty) outcome = RequestOutcome.SlotPaused;
+            if (results.IsEmpty) outcome = _postponed ?? outcome;
+            if (_memory.HasUsedRoom || _postponed == RequestOutcome.WaitsForEviction)
+                sink.OnEvictionRoom(request.SessionId, _memory.HasUsedRoom, wasTurnedAway: _postponed == RequestOutcome.WaitsForEviction);
             if (_databases.Notifier.PublishedCount != published)
                 sink.OriginOf(request.SessionId, request.Sequence)?.OnPublished(entry.Index);
             sink.OnResult(request.SessionId, request.Sequence, outcome, results, WorkDone - before);
@@ -113,7 +116,8 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
             }
 
             var nested = command.Operation.InnerNumbersOf(command.Arguments);
-            if (command.Operation is UploadCommit && UploadCommit.ManifestOf(command.Arguments) is var upload
+            var isUploaded = command.Operation is UploadCommit;
+            if (isUploaded && UploadCommit.ManifestOf(command.Arguments) is var upload
                 && TryTakeUpload(session!, upload, out var uploaded))
             {
                 command = uploaded;
@@ -121,18 +125,14 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
                 x.EnterNext(command);
             }
 
-            // Staging cannot be rolled back, and limits its own work.
             var replyStart = _replies.Length;
-            context.LargeLimits = large;
             Running = command.Operation;
             var access = context.Shard?.Admit(command.Operation, command.Arguments, _replies) ?? SlotAccess.Served;
-            if (access == SlotAccess.Served && large is { } limits && !command.Operation.Is(CommandFlags.Staging))
-                LargeCommand.RunWithin(limits, command.Operation, ref x);
-            else if (access == SlotAccess.Served)
-                command.Operation.Apply(ref x);
+            if (access == SlotAccess.Paused) _postponed = RequestOutcome.SlotPaused;
+            if (access == SlotAccess.Served && !_memory.TryApply(command, large, mayWait: !isUploaded, ref x))
+                _postponed = RequestOutcome.WaitsForEviction;
             if (nested > 0) _databases.Outcomes.SkipTo(number + 1 + nested);
-            _isPaused = access == SlotAccess.Paused;
-            if (_isPaused) break; // The client submits the rest of the request again once the move has ended.
+            if (_postponed is not null) break;
             (_isFirst, large) = (false, null);
             if (!x.IsDeferred && !x.Budget.IsRefused) continue;
             _replies.Truncate(replyStart);
@@ -191,6 +191,6 @@ internal sealed class EntryExecutor(KeyValueState state, ApplyContext context)
         if (!_isFirst && _work + work >= _budget.WorkBytes) return false;
         if (session is null) return true;
         var recorded = session.ResultBytes + _replies.Length;
-        return recorded == 0 || recorded < _budget.SessionResultBytes;
+        return recorded == 0 || recorded < Math.Min(_budget.SessionResultBytes, _memory.SessionResultBytesMax);
     }
 }

@@ -102,6 +102,9 @@ public sealed partial class KeyValueState
 
     internal UploadTable Uploads => _sessions.Uploads;
 
+    /// <summary>Returns the bytes of the results that a session has recorded for retries.</summary>
+    internal long ResultBytesOf(long session) => _sessions.Find(session)?.ResultBytes ?? 0;
+
     /// <summary>The earliest log time at which a staging area or an upload is dropped as abandoned.</summary>
     internal long StagingDeadline => Math.Min(Staging.Deadline, Uploads.Deadline);
 
@@ -294,9 +297,6 @@ public sealed partial class KeyValueState
     /// <summary>About the most bytes that the applied entries have written: their work, and the values that they carried.</summary>
     internal long WrittenBytes => WorkDone + _appliedBytes;
 
-    /// <summary>The memory of the results and uploads of all sessions.</summary>
-    internal long SessionBytes => _sessions.MemoryBytes;
-
     /// <summary>Returns true if a table is part of this state, which it is not after a flush.</summary>
     internal bool Contains(KeyTable table) => _databases.Contains(table) || Staging.Area?.Databases.Contains(table) == true;
 
@@ -326,7 +326,8 @@ public sealed partial class KeyValueState
 
     /// <summary>
     /// Opens a view with which a new cluster begins. It omits what only the old cluster's servers and connections could continue: sessions,
-    /// uploads, staging, outcomes and the removal history. Snapshots store no key hashes, so the items load under any cluster id.
+    /// uploads, staging, outcomes, the removal history and the memory limits. Snapshots store no key hashes, so the items load under any
+    /// cluster id.
     /// </summary>
     /// <param name="cluster">The new cluster's id.</param>
     /// <param name="position">A position after <see cref="Applied"/>.</param>
@@ -344,7 +345,8 @@ public sealed partial class KeyValueState
             Registry = registry,
             Rules = rules,
             Shard = Shard,
-            Parts = Parts.Capture().FindAll(part => part.Block != Removals.Block && (part.Block != Staging.Block || import is not null)),
+            Parts = Parts.Capture().FindAll(part => part.Block is not (SnapshotBlock.Removals or SnapshotBlock.MemoryLimits)
+                && (part.Block != Staging.Block || import is not null)),
             StagedBytes = import?.Pending.ToArray() ?? [],
             LastSessionId = _sessions.LastId,
         };

@@ -150,9 +150,6 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The number of keys evicted since this state was created or loaded.</summary>
     public long EvictedCount => _databases.Evicted;
 
-    /// <inheritdoc cref="Databases.FreedBytes"/>
-    internal (long Evicted, long Expired) FreedBytes => _databases.FreedBytes;
-
     /// <summary>The number of keys removed by expiry since this state was created or loaded.</summary>
     public long ExpiredCount => _databases.Expired;
 
@@ -186,7 +183,19 @@ public sealed partial class KeyValueState : IWholeState
     /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
     /// one that has loaded a snapshot, once they have built their search indexes.
     /// </summary>
-    public long MemoryBytes => DataBytes + _sessions.MemoryBytes + StagedBytes;
+    public long MemoryBytes => StoredBytes + Indexes.MemoryBytes;
+
+    /// <summary><see cref="MemoryBytes"/> without the search indexes. It is the same on all replicas.</summary>
+    internal long StoredBytes => _databases.Memory.At(Rules) + SessionBytes + StagedBytes + UserBytes;
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that uploads and recorded results occupy.</summary>
+    internal long SessionBytes => _sessions.MemoryBytes;
+
+    /// <summary>The part of <see cref="MemoryBytes"/> that users occupy.</summary>
+    internal long UserBytes => Users is { } users && Rules.HasMemoryLimits ? users.MemoryBytes : 0;
+
+    /// <summary>The logged memory limits as of the last applied request; null until the leader's server has logged any.</summary>
+    internal MemoryLimits? MemoryLimits => Parts.MemoryLimits.Published?.Value;
 
     /// <summary>
     /// The most bytes that the data takes in a snapshot. That leaves out the framing of blocks, and the small parts of the state.
@@ -196,9 +205,8 @@ public sealed partial class KeyValueState : IWholeState
     /// <summary>The part of <see cref="MemoryBytes"/> that keys, indexes, scripts and functions occupy.</summary>
     internal long DataBytes => _databases.Memory.At(Rules) + Indexes.MemoryBytes;
 
-    /// <summary>The memory of the collections that are no records, including staged ones and search indexes.</summary>
-    internal long LargeCollectionBytes =>
-        _databases.LargeCollectionBytes + Indexes.MemoryBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
+    /// <summary>The memory of the collections that are no records, including staged ones.</summary>
+    internal long LargeCollectionBytes => _databases.LargeCollectionBytes + (Staging.Area?.Databases.LargeCollectionBytes ?? 0);
 
     /// <summary>The part of <see cref="DataBytes"/> that locks occupy (rule R32).</summary>
     internal long LockBytes => _databases.LockMemory.At(Rules);

@@ -341,7 +341,6 @@ public sealed record KeyValueStoreOptions
         RequestTimeout = RequestTimeout,
         CommandTimeMax = MaxCommandTime,
         CommandMemoryBytesMax = CommandMemoryBytesMax,
-        HeapRoom = HeapRoom,
         MemoryBytesMax = MaxMemory,
         LowestMemoryBytesMax = LowestMaxMemory,
         EvictionPolicy = MaxMemoryPolicy,

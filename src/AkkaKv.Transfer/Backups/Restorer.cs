@@ -109,7 +109,7 @@ internal sealed class Restorer(ImmutableArray<ServerAddress> servers, bool repla
         using var connection = new FailoverConnection(shard.Servers);
         var (used, max, _) = StoreMemory.Parse(connection.Execute("INFO", "memory"));
         var needed = _scriptBytes + shard.Slots.Sum(slot => _slotBytes[slot]);
-        if (max == 0 || used + needed <= MemoryGuard.MaxForRestore(max, used))
+        if (max == 0 || used + needed <= StagingRoom.MaxForRestore(max, used))
             return;
         throw new StoreUnchangedException(needed > max
             ? $"The backup needs {TextFormat.Bytes(needed)}{where}, but max-memory is {TextFormat.Bytes(max)}. "

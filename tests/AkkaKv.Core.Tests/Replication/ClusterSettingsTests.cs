@@ -43,7 +43,7 @@ public sealed class ClusterSettingsTests
         Assert.True(server.Replica!.State.RestoredIndex > LogIndex.Zero);
         Assert.Equal((Max, EvictionPolicy.VolatileTtl), (server.Replica.Status.Memory.Max, server.Replica.Status.EvictionPolicy));
         cluster.Servers[2].Kill();
-        cluster.Run(3_000);
+        cluster.Run(63_000);
         Assert.Equal(1 << 30, server.Replica.Status.Memory.Max);
     }
 

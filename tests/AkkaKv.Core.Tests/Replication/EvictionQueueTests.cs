@@ -22,7 +22,7 @@ public sealed class EvictionQueueTests
 
     public EvictionQueueTests() => _cluster.Latency = TimeSpan.FromMilliseconds(1);
 
-    private long Used => _cluster.Servers[0].Replica!.State.MemoryBytes;
+    private long Used => _cluster.Servers[0].Replica!.State.DataBytes;
 
     [Theory]
     [InlineData(0)]
@@ -40,7 +40,7 @@ public sealed class EvictionQueueTests
         }
 
         Assert.All(replies, static reply => Assert.Equal(ReplyStatus.Committed, reply.Status));
-        Assert.InRange(peak, Max, Max + Lag + (6 * 301_000));
+        Assert.InRange(peak, Max, Max + Lag + 301_000);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class EvictionQueueTests
 
         if (expires) ProposeExpiryAlone("temporary");
 
-        Assert.Equal(expires, _cluster.Servers[0].Replica!.State.FreedBytes.Expired > 100_000);
+        Assert.Equal(expires ? 1 : 0, _cluster.Servers[0].Replica!.State.ExpiredCount);
         RunUntilAnswered([Set(0, "next", 10)]);
     }
 
@@ -110,7 +110,7 @@ public sealed class EvictionQueueTests
         Fill(15_000);
         _cluster.Submit(0, static writer => writer.Add("CONFIG", "SET", "maxmemory", "600000"));
 
-        for (var i = 0; i < 10; i++) RunUntilAnswered([Set(i % 3, $"big{i}", 200_000)]);
+        for (var i = 0; i < 12; i++) RunUntilAnswered([Set(i % 3, $"big{i}", 200_000)]);
 
         Assert.InRange(Used, 0, 600_000 + Lag + 201_000);
     }
@@ -152,8 +152,8 @@ public sealed class EvictionQueueTests
         }
 
         _cluster.Run(500);
-        Assert.Equal([ReplyStatus.Committed, ReplyStatus.OutOfMemory], replies.Select(static reply => reply.Status).Distinct().Order());
-        Assert.InRange(Used, Max, Max + 300_000 + (4 * valueBytes));
+        Assert.Equal([ReplyStatus.Committed, ReplyStatus.OutOfMemory], replies.Select(static reply => reply.Outcome).Distinct().Order());
+        Assert.InRange(Used, Max - 10_000, Max + 300_000 + valueBytes);
     }
 
     [Fact]
@@ -219,36 +219,68 @@ public sealed class EvictionQueueTests
         Assert.Null(waiting.Status);
     }
 
+    /// <summary>The leader's own clients learn of room first, and each of their commands uses up all of it.</summary>
     [Theory]
-    [InlineData(1_100_000, true)]
-    [InlineData(1_500_000, false)]
-    public void Beside_an_index_a_long_request_needs_the_room_that_an_upload_leaves(int fillerBytes, bool leavesRoom)
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Server_whose_clients_use_up_all_room_does_not_keep_the_others_out(int greedy)
     {
-        var cluster = WithIndexAndSlowUploads(fillerBytes);
-        var upload = cluster.Submit(1, static writer => writer.Set("upload"u8, new byte[300_000]));
-        cluster.Run(300);
-        Assert.Null(upload.Status);
+        Fill(15_000);
+        var (written, last) = (0, Set(greedy, "first", 10));
+        foreach (var ordinal in (int[])[0, 1, 2, 2, 1, 0])
+        {
+            var (before, reply) = (written, Set(ordinal, "short", 10));
+            while (reply.Status is null || written < before + 4)
+            {
+                Assert.True(reply.Status is not null || written <= before + 3, $"Server {ordinal} has missed its turn.");
+                if (last.Status is not null)
+                    last = _cluster.Submit(greedy, writer => writer.Add("SETRANGE", $"b{written++}", "400000", "x"));
+                _cluster.Run(1);
+            }
 
-        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
-        cluster.Run(5_000);
-
-        Assert.Equal(ReplyStatus.Committed, upload.Status);
-        Assert.Equal(leavesRoom ? ReplyStatus.Committed : ReplyStatus.EvictionStalled, next.Status);
+            Assert.Equal(ReplyStatus.Committed, reply.Outcome);
+        }
     }
 
-    /// <summary>Such uploads do not queue here, so a series of them could overtake a waiting request for ever.</summary>
-    [Fact]
-    public void Beside_an_index_uploads_that_need_no_memory_do_not_extend_a_wait()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Large_commands_and_uploads_wait_for_room_instead_of_failing_at_the_hard_limit(bool areUploads)
     {
-        var cluster = WithIndexAndSlowUploads(fillerBytes: 1_500_000);
-        var uploads = Enumerable.Range(0, 3)
-            .Select(_ => cluster.Submit(1, static writer => writer.Add("SREM", "set", new string('x', 300_000)))).ToList();
+        var cluster = TestCluster.Running(configure: static settings => settings with
+        {
+            MemoryBytesMax = Max,
+            Heap = new HeapTable(heapBytes: 3 * Max, Max),
+            EvictionPolicy = EvictionPolicy.AllKeysLru,
+            UploadChunkBytes = 64 * 1024,
+            Budget = Core.State.EntryBudget.Default with { AtomicWorkBytes = 100_000 },
+        });
+        cluster.Latency = TimeSpan.FromMilliseconds(1);
+        var replies = Enumerable.Range(0, 30).Select(i => areUploads
+            ? cluster.Put(1, $"big{i}", new string('x', 400_000))
+            : cluster.Submit(i % 3, writer => writer.Transaction([], $"SETRANGE big{i} 400000 x"))).ToList();
 
-        var next = cluster.Submit(1, static writer => writer.Set("next"u8, new byte[300_000]));
-        cluster.Run(500);
+        cluster.Run(3_000);
 
-        Assert.Null(uploads[^1].Status);
-        Assert.NotNull(next.Status);
+        Assert.All(replies, reply => Assert.StartsWith(areUploads ? "+OK" : "*1\r\n:400001", Text(reply), StringComparison.Ordinal));
+        Assert.InRange(cluster.Servers[0].Replica!.State.MemoryBytes, Max / 2, Max);
+
+        static string Text(TestReply reply) => System.Text.Encoding.ASCII.GetString(reply.Reply!.Value.Results.Span);
+    }
+
+    [Fact]
+    public void Upload_that_takes_several_timeouts_does_not_hold_up_other_writes()
+    {
+        var cluster = WithSlowUploads();
+        var upload = cluster.Submit(1, static writer => writer.Set("upload"u8, new byte[600_000]));
+        cluster.Run(300);
+
+        var next = cluster.Put(1, "next", "short");
+        cluster.Run(100);
+        Assert.Equal((null, ReplyStatus.Committed), (upload.Outcome, next.Outcome));
+        cluster.Run(5_000);
+
+        Assert.Equal(ReplyStatus.Committed, upload.Outcome);
     }
 
     /// <summary>Each request that times out leaves room for the next, which is no progress.</summary>
@@ -257,7 +289,7 @@ public sealed class EvictionQueueTests
     [InlineData(false, 200_000)]
     public void Without_a_majority_the_waiting_requests_fail_together(bool areUploads, int bytes)
     {
-        var cluster = areUploads ? WithIndexAndSlowUploads(fillerBytes: 1_500_000) : _cluster;
+        var cluster = areUploads ? WithSlowUploads() : _cluster;
         if (!areUploads) Set(1, "filler", 1_500_000);
         cluster.Run(1_000);
         cluster.Isolate(1);
@@ -270,8 +302,9 @@ public sealed class EvictionQueueTests
     }
 
     /// <summary>An upload of 300 kB takes several request timeouts, and nothing is evicted.</summary>
-    private static TestCluster WithIndexAndSlowUploads(int fillerBytes)
+    private static TestCluster WithSlowUploads()
     {
+        const int fillerBytes = 1_500_000;
         var cluster = TestCluster.Running(configure: static settings => settings with
         {
             MemoryBytesMax = Max,
@@ -281,7 +314,7 @@ public sealed class EvictionQueueTests
             RequestTimeout = TimeSpan.FromMilliseconds(200),
         });
         cluster.Submit(1, static writer => writer.Add("FT.CREATE", "i", "PREFIX", "1", "p:", "SCHEMA", "t", "TEXT"));
-        cluster.Submit(1, writer => writer.Set("filler"u8, new byte[fillerBytes]));
+        cluster.Submit(1, static writer => writer.Set("filler"u8, new byte[fillerBytes]));
         cluster.Run(1_000);
         Assert.InRange(cluster.Servers[1].Replica!.State.MemoryBytes - fillerBytes, 350_000, 450_000);
         cluster.Drops = static (_, outgoing) => outgoing.Message is Message.Forward { SkipDeduplication: true };

@@ -89,7 +89,7 @@ public sealed class EvictionTests
         });
         cluster.Run(200);
 
-        Assert.Equal(policy.IsVolatile() ? ["filter", .. keys, "text"] : keys, KeysOf(cluster, 2));
+        Assert.Equal(policy.IsVolatile() ? ["filter", .. keys] : keys, KeysOf(cluster, 2));
         Assert.Equal(policy.IsVolatile() ? ReplyStatus.OutOfMemory : ReplyStatus.Committed, Write(cluster, 0, "next"));
     }
 

@@ -53,6 +53,9 @@ internal sealed class TestCluster
         return cluster;
     }
 
+    /// <summary>Returns the commands of a release that supports a feature level.</summary>
+    public static OperationSet SoftwareAt(int level) => new([.. OperationTable.All.Where(operation => operation.Level <= level)], level);
+
     public long NextNumber() => ++_numbers;
 
     public Guid NextGuid() => new((int)++_numbers, 1, 2, [3, 4, 5, 6, 7, 8, 9, 10]);
@@ -187,6 +190,9 @@ internal sealed class TestReply : IClientReplySink
     public ClientReply? Reply { get; private set; }
 
     public ReplyStatus? Status => Reply?.Status;
+
+    /// <summary>The status, or <see cref="ReplyStatus.OutOfMemory"/> if the log has refused the command instead of its origin.</summary>
+    public ReplyStatus? Outcome => Reply?.Results.Span.StartsWith("-OOM "u8) == true ? ReplyStatus.OutOfMemory : Status;
 
     public long Integer
     {

@@ -184,7 +184,7 @@ public sealed class UploadTests
     {
         var cluster = TestCluster.Running(configure: static settings => settings with
         {
-            HeapRoom = new HeapRoom(settings.Self.Ordinal == 2 ? 96 * MiB : 0),
+            Heap = settings.Self.Ordinal == 2 ? new HeapTable(110 * MiB, maxMemory: 0) : new HeapTable(),
         });
         var value = new string('v', 20 * MiB);
         string Put(string key)

@@ -2,6 +2,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Sharding;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
+using AkkaKv.Core.State;
 using AkkaKv.Core.Staging;
 using AkkaKv.Core.Tests.State;
 using AkkaKv.Resp;
@@ -104,13 +105,10 @@ public sealed class SlotMoveTests : IDisposable
         var target = _shards[1].State;
         _shards.RunUntil(() => target.Staging.Area?.Databases.Count > 50);
 
-        var settings = new Replication.TestCluster(1).Settings(default) with
-        {
-            MemoryBytesMax = maxMemory,
-            HeapRoom = new HeapRoom((long)(heapPerData * target.MemoryBytes)),
-        };
+        var heap = new HeapLimit((long)(heapPerData * target.MemoryBytes), CommandBytes: 1);
+        var limits = default(MemoryLimits) with { Servers = new ServerLimits(maxMemory == 0 ? 0 : heap.DataBytes, 0, 0, heap) };
 
-        Assert.Equal(isFull, new MemoryGuard(settings, seed: 1).IsFullForStaging(target, default));
+        Assert.Equal(isFull, StagingRoom.IsFull(target, new MemoryUse(target, limits)));
     }
 
     [Fact]

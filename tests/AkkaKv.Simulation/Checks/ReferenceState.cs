@@ -64,7 +64,8 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
     {
         RequestApplied?.Invoke(_timestamp);
         if (outcome == RequestOutcome.SlotPaused) RequestPaused?.Invoke();
-        if (sessionId == 0 || outcome is not (RequestOutcome.Executed or RequestOutcome.SlotPaused)) return;
+        if (sessionId == 0 || outcome is not (RequestOutcome.Executed or RequestOutcome.SlotPaused or RequestOutcome.WaitsForEviction))
+            return;
         if (!_executed.Add((sessionId, sequence)))
             throw new SafetyViolationException($"R9: request {sequence} of session {sessionId} was executed twice");
     }
@@ -76,15 +77,15 @@ internal sealed class ReferenceState(EntryBudget budget, OperationSet operations
         if (one.Timestamp != other.Timestamp) return $"timestamps {one.Timestamp} and {other.Timestamp}";
         if (!one.Stores.Encode().SequenceEqual(other.Stores.Encode())) return "the store registries differ";
         if (one.Settings.ToString() != other.Settings.ToString()) return $"settings '{one.Settings}' and '{other.Settings}'";
-        var countsIndexes = HasCurrentIndexes(one) && HasCurrentIndexes(other);
-        var (bytes, otherBytes) = (MemoryOf(one, countsIndexes), MemoryOf(other, countsIndexes));
-        if (bytes != otherBytes) return $"one uses {bytes} bytes, the other {otherBytes}";
         var left = Describe(one);
         var right = Describe(other);
         for (var i = 0; i < Math.Min(left.Count, right.Count); i++)
             if (left[i] != right[i]) return $"{left[i]} and {right[i]}";
         if (left.Count != right.Count) return $"{left.Count} and {right.Count} items and sessions";
-        return StateDigest.Of(one).FindDifference(StateDigest.Of(other)) is { } part ? $"they differ in their {part}" : null;
+        if (StateDigest.Of(one).FindDifference(StateDigest.Of(other)) is { } part) return $"they differ in their {part}";
+        var countsIndexes = HasCurrentIndexes(one) && HasCurrentIndexes(other);
+        var (bytes, otherBytes) = (MemoryOf(one, countsIndexes), MemoryOf(other, countsIndexes));
+        return bytes == otherBytes ? null : $"one uses {bytes} bytes, the other {otherBytes}";
     }
 
     /// <summary>

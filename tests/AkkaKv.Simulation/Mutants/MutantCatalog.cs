@@ -173,7 +173,8 @@ internal static class MutantCatalog
         },
         new("a stalled transfer never ends") { Rules = static (_, _) => new MutantRules { KeepsStalledTransfers = true } },
         new("writes do not wait for eviction") { Rules = static (_, _) => new MutantRules { OutrunsEviction = true } },
-        new("short requests pass every large write") { Rules = static (_, _) => new MutantRules { ExemptsEveryWrite = true } },
+        new("only origins enforce the memory limit") { Rules = static (_, _) => new MutantRules { OmitsMemoryLimits = true } },
+        new("servers do not take turns at eviction's room") { Rules = static (_, _) => new MutantRules { IgnoresTurns = true } },
         new("servers do not share their reads") { Tamper = static () => static sent => sent.Message is Message.KeysRead ? null : sent },
         new("one replica modifies shared collections in place", ChangedView)
         {

@@ -52,7 +52,9 @@ internal sealed class MutantRules : ProtocolRules
 
     public bool OutrunsEviction { get; init; }
 
-    public bool ExemptsEveryWrite { get; init; }
+    public bool OmitsMemoryLimits { get; init; }
+
+    public bool IgnoresTurns { get; init; }
 
     public bool KeepsStalledTransfers { get; init; }
 
@@ -141,7 +143,9 @@ internal sealed class MutantRules : ProtocolRules
 
     public override bool WaitsForEviction(bool isBehind) => isBehind && !OutrunsEviction;
 
-    public override bool ExemptsWrite(bool isDue) => isDue || ExemptsEveryWrite;
+    public override bool LogsMemoryLimits => !OmitsMemoryLimits;
+
+    public override bool WaitsForTurn => !IgnoresTurns;
 
     public override LogIndex ReadIndexOf(LogIndex pending) => ReadsIgnorePending ? LogIndex.Zero : base.ReadIndexOf(pending);
 

@@ -24,16 +24,70 @@ internal static class CacheScenarios
     public static void WritersOutpaceEviction(ScenarioDriver driver)
     {
         driver.Begin(0);
-        OutpaceEviction(driver);
+        driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
+        var writers = Enumerable.Range(0, 3).Select(ordinal => new Writer(driver.Servers[ordinal], $"page{ordinal}", 70, 4_000)).ToList();
+        for (var turn = 0; writers.Exists(static writer => !writer.IsDone); turn++)
+        {
+            driver.Run(20);
+            driver.Release(static _ => true);
+            if (turn > 1_000) throw new ScenarioFailedException("the writers make no progress");
+            RequireExcessAtMost(driver, 100_000);
+        }
+
+        driver.Finish();
     }
 
-    /// <summary>The same with a search index, so that short requests may pass large writes.</summary>
-    public static void WritersOutpaceEvictionBesideAnIndex(ScenarioDriver driver)
+    /// <summary>
+    /// Many clients of all servers send short commands that each create a long value, also after a restart from a snapshot.
+    /// </summary>
+    public static void ShortCommandsCreateLongValues(ScenarioDriver driver)
     {
+        const int valueBytes = 40_000;
         driver.Begin(0);
-        if (driver.Execute(0, "FT.CREATE", "pages", "SCHEMA", "title", "TEXT") != ReplyStatus.Committed)
-            throw new ScenarioFailedException("the index is not created");
-        OutpaceEviction(driver);
+        driver.Execute(0, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+        Burst("before");
+        driver.RestartFromSnapshot(2, leader: 0);
+        Burst("after");
+        driver.Finish();
+
+        void Burst(string prefix)
+        {
+            var writers = Enumerable.Range(0, 30)
+                .Select(i => new Writer(driver.Servers[i % 3], keys: 2, key => ["SETRANGE", $"{prefix}:{i}:{key}", $"{valueBytes}", "x"]))
+                .ToList();
+            driver.RunUntil(
+                () =>
+                {
+                    RequireExcessAtMost(driver, Plan.EvictionLagBytes + (2 * valueBytes));
+                    return writers.TrueForAll(static writer => writer.IsDone);
+                },
+                "all values are written");
+        }
+    }
+
+    /// <summary>
+    /// Each write of a client at the leader's server takes all room that eviction has made, while a follower has one write.
+    /// </summary>
+    public static void LeadersClientUsesAllRoom(ScenarioDriver driver)
+    {
+        const int keys = 100, overtakenMax = 4;
+        driver.Begin(0);
+        driver.Execute(0, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
+        driver.Execute(1, "DEL", "none");
+        var greedy = Enumerable.Range(0, 2)
+            .Select(i => new Writer(driver.Servers[0], keys, key => ["SETRANGE", $"long:{i}:{key}", "100000", "x"])).ToList();
+        for (var left = 2 * (keys - 10); left > 20; left -= 20)
+        {
+            driver.RunUntil(() => Left() <= left, "the leader's clients write");
+            var (before, writer) = (Left(), new Writer(driver.Servers[1], keys: 1, static _ => ["SET", "short", "1"]));
+            driver.RunUntil(() => writer.IsDone || before - Left() > overtakenMax, "the follower's client writes");
+            if (!writer.IsDone) throw new SafetyViolationException($"R23: a write of server 1 was overtaken {before - Left()} times");
+        }
+
+        driver.RunUntil(() => Left() == 0, "the leader's clients are done");
+        driver.Finish();
+
+        int Left() => greedy.Sum(static writer => writer.Left);
     }
 
     /// <summary>Sessions are read only at a follower while pages pass through the cache. Then the third server leads.</summary>
@@ -71,48 +125,45 @@ internal static class CacheScenarios
         }
     }
 
-    private static void OutpaceEviction(ScenarioDriver driver)
+    private static void RequireExcessAtMost(ScenarioDriver driver, long excess)
     {
-        driver.Filter = static sent => sent.Message is Message.Forward { SkipDeduplication: true } ? Delivery.Held : Delivery.Normal;
-        var writers = Enumerable.Range(0, 3).Select(ordinal => new Writer(driver.Servers[ordinal], $"page{ordinal}", 70, 4_000)).ToList();
-        for (var turn = 0; writers.Exists(static writer => !writer.IsDone); turn++)
-        {
-            driver.Run(20);
-            driver.Release(static _ => true);
-            if (turn > 1_000) throw new ScenarioFailedException("the writers make no progress");
-            if (driver.Servers[0].Replica!.State.MemoryBytes is > Max + 100_000 and var bytes)
-                throw new SafetyViolationException($"R23: the data has {bytes} bytes, and the limit is {Max}");
-        }
-
-        driver.Finish();
+        if (driver.Servers[0].Replica!.State.MemoryBytes is var bytes && bytes > Max + excess)
+            throw new SafetyViolationException($"R23: the data has {bytes} bytes, and the limit is {Max}");
     }
 
-    /// <summary>A client that writes keys with an expiry, one at a time. Every write must succeed.</summary>
+    /// <summary>A client that writes keys, one at a time. Every write must succeed.</summary>
     private sealed class Writer : IClientReplySink
     {
         private readonly SimulatedServer _server;
-        private readonly string _prefix;
-        private readonly string _value;
-        private int _left;
+        private readonly Func<int, string[]> _commandFor;
 
+        /// <summary>Creates a client whose keys have an expiry.</summary>
         public Writer(SimulatedServer server, string prefix, int keys, int valueBytes)
+            : this(server, keys, key => ["SET", $"{prefix}:{key}", new string('x', valueBytes), "EX", "3600"])
         {
-            (_server, _prefix, _left, _value) = (server, prefix, keys, new string('x', valueBytes));
+        }
+
+        public Writer(SimulatedServer server, int keys, Func<int, string[]> commandFor)
+        {
+            (_server, Left, _commandFor) = (server, keys, commandFor);
             Send();
         }
 
-        public bool IsDone => _left == 0;
+        public int Left { get; private set; }
+
+        public bool IsDone => Left == 0;
 
         public void OnReply(ClientReply reply)
         {
-            if (reply.Status != ReplyStatus.Committed) throw new SafetyViolationException($"R23: a write to a cache gets {reply.Status}");
-            if (--_left > 0) Send();
+            if (reply.Status != ReplyStatus.Committed || reply.Results.Span is [] or [(byte)'-', ..])
+                throw new SafetyViolationException($"R23: a write to a cache fails, with the status {reply.Status}");
+            if (--Left > 0) Send();
         }
 
         private void Send()
         {
             var command = new OperationWriter();
-            command.Add("SET", $"{_prefix}:{_left - 1}", _value, "EX", "3600");
+            command.Add(_commandFor(Left - 1));
             var (replica, request) = (_server.Replica!, new ClientRequest(command.Take(), 1, this));
             _server.PostToReplica(() => replica.Submit(request));
         }

@@ -44,6 +44,12 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
             return;
         }
 
+        if (results.StartsWith("-OOM "u8) && Cluster.Plan is { MemoryBytesMax: > 0 } or { SmallHeapBytes: > 0 })
+        {
+            End(false);
+            return;
+        }
+
         if (reply.Status == ReplyStatus.Committed && _check is not null)
         {
             using var resp2 = new ReplyWriter();

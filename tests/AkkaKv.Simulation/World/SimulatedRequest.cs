@@ -161,9 +161,12 @@ internal sealed class SimulatedRequest(SimulatedCluster cluster, int client, Act
             if (results.IsEmpty || results.SequenceEqual(ScriptOnAnyKeys.Mark)) return executed;
             writer.Clear();
             ReplyTranscoder.Copy(ref results, writer);
+            executed++;
+
+            // R23: the history leaves a refused write out, so the checker notices if it has had an effect.
+            if (writer.Written.Span.StartsWith("-OOM "u8) && (cluster.Plan.ChangesSettings || cluster.Plan.MemoryBytesMax > 0)) continue;
             if (reader.Read(writer.Written.Span, out var reply, out _) != OperationStatus.Done || reply!.IsError)
                 throw new SafetyViolationException($"{reply} for {operation}");
-            executed++;
             var output = Register.Of(operation.Key).OutputOf(operation.Kind, reply);
             cluster.Record(operation with { Output = output, Returned = cluster.NextLogicalTime() });
             if (operation.Kind is OperationKind.Set) cluster.Keys.RecordSeen(operation.Key, operation.Input);

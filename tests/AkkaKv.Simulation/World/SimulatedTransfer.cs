@@ -64,7 +64,7 @@ internal sealed class SimulatedTransfer(SimulatedCluster cluster, int home, Prng
         {
             Invariant.Holds(new ReplyReader().Read(reply.Results.Span, out var result, out _) == OperationStatus.Done);
             if (result!.IsNull) Aborted++;
-            else Committed++;
+            else if (!result.IsError) Committed++;
         }
 
         ScheduleNext();

@@ -41,8 +41,6 @@ internal sealed class EvictIfUnchanged() : RemovalIfUnchanged(125, "EVICTIFUNCHA
         x.Events?.Raise(item.Key, KeyEvent.Evicted, null);
         return true;
     }
-
-    protected override void CountFreed(Keyspace keyspace, long bytes) => keyspace.EvictedBytes += bytes;
 }
 
 /// <summary>A removal that the leader's server proposes. It replies 1 if the key was removed, otherwise 0.</summary>
@@ -68,18 +66,12 @@ internal abstract class RemovalIfUnchanged(int code, string line, string summary
         // The shard to which a key has moved raises its events.
         var hasMoved = item is not null && x.Shard?.IsLeftover(x[1]) == true;
         if (hasMoved) x.Keyspace.Drop(item!);
-
-        // In a sparse table, a key's partition is larger than a small key, and goes with it.
-        var before = x.Keyspace.Table.Memory;
         x.Log.Databases.Indexes.IsRemoving = true;
         var isRemoved = !hasMoved && item?.Version.Value == x.Integer(2) && TryRemove(ref x, item);
         x.Log.Databases.Indexes.IsRemoving = false;
-        if (isRemoved) CountFreed(x.Keyspace, (before - x.Keyspace.Table.Memory).At(x.Rules));
         x.Reply.Integer(isRemoved ? 1 : 0);
     }
 
     /// <summary>Removes an item that has the proposed version. Returns false if it stays unchanged.</summary>
     protected abstract bool TryRemove(ref Execution x, Item item);
-
-    protected virtual void CountFreed(Keyspace keyspace, long bytes) => keyspace.ExpiredBytes += bytes;
 }

@@ -62,6 +62,12 @@ internal sealed class StageAppend() : StageOperation(
         }
 
         staging.Renew(id, x.Now);
+        if (x.Log.GrowthMax == 0)
+        {
+            x.Reply.Error(MemoryErrors.HardLimit);
+            return;
+        }
+
         if (x.Integer(3) == area.Offset && area.Append(ref x, x[4]) is { } problem)
         {
             staging.End(id);

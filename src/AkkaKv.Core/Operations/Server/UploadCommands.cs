@@ -28,6 +28,10 @@ internal sealed class UploadChunk() : Operation(
     /// </summary>
     public static void WriteDrop(OperationWriter writer, long id) => Write(writer, id, length: 2, memoryBytesMax: 1, offset: 0, []);
 
+    /// <summary>Returns true if a valid chunk allocates the buffer of an upload.</summary>
+    public static bool OpensUpload(RequestArguments arguments) =>
+        NumberAt(arguments, 4) == 0 && NumberAt(arguments, 2) <= NumberAt(arguments, 3);
+
     /// <summary>Copies the bytes of a valid chunk to their offset in a buffer, if the chunk belongs to the given upload.</summary>
     public static void CopyTo(RequestArguments arguments, long id, Span<byte> upload)
     {
@@ -50,9 +54,9 @@ internal sealed class UploadChunk() : Operation(
     {
         var (uploads, session) = (x.Log.Sessions.Uploads, x.Log.Session!);
         var (id, length, offset) = (x.Integer(1), (int)x.Integer(2), (int)x.Integer(4));
-        if (offset == 0 && !uploads.TryOpen(session, id, length, memoryBytesMax: x.Integer(3), x.Now))
+        if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.CommandMemoryMax), x.Now))
         {
-            x.Reply.Error(MemoryError);
+            x.Reply.Error(length > x.Log.CommandMemoryMax ? LargeCommandBudget.MemoryError : MemoryError);
             return;
         }
 

@@ -27,6 +27,21 @@ internal sealed class KeyEvictor(long seed)
     private readonly RecordItem _view = new();
     private DeterministicRandom _random = new(seed);
 
+    /// <summary>Appends the keys to evict so that the data fits again, or some of them.</summary>
+    /// <param name="loggedBytes">The bytes of entries that are not applied yet.</param>
+    public void Choose(KeyValueState state, in MemoryUse use, long loggedBytes, List<(Item Item, int Database)> into)
+    {
+        if (use.Max == 0 || use.Policy == EvictionPolicy.NoEviction) return;
+
+        // While an area is open, most of the unapplied log is its chunks.
+        var excess = use.Excess + (state.Staging.Area is null ? loggedBytes : 0);
+        if (excess <= 0 || TryChooseOversized(state, new MemoryLimit(use.Max, use.Policy), into)) return;
+
+        // A little more than necessary is evicted, so that not every entry has to remove something. While large collections count twice,
+        // evicting them frees twice their size; the next round finds what is left.
+        Choose(state, use.Policy, (use.Max < use.UnweightedMax ? excess / 2 : excess) + (use.Max / 1024) + 1, into);
+    }
+
     /// <summary>Appends keys that together occupy <paramref name="bytes"/>, or fewer if one sample is not enough.</summary>
     public void Choose(KeyValueState state, EvictionPolicy policy, long bytes, List<(Item Item, int Database)> into)
     {
@@ -48,7 +63,7 @@ internal sealed class KeyEvictor(long seed)
             var (address, database) = _sample[i];
             var item = state.TableOf(database)!.Heap.KeyAt(address, _view);
             into.Add((item, database));
-            bytes -= item.Memory.At(state.Rules);
+            bytes -= BytesOf(state, item, database);
         }
 
         _sample.Clear();
@@ -84,33 +99,12 @@ internal sealed class KeyEvictor(long seed)
         return all;
     }
 
-    /// <summary>
-    /// Returns the part of the data that the policy cannot evict. A database's table counts only if it has no candidate, because it shrinks
-    /// with the keys.
-    /// </summary>
-    public static long UnevictableBytes(KeyValueState state, EvictionPolicy policy)
-    {
-        var bytes = 0L;
-        for (var database = 0; database <= Databases.ScriptDatabase; database++)
-        {
-            if (state.TableOf(database) is not { Count: > 0 } table) continue;
-            var expiries = table.Expiries;
-            var own = database == Databases.ScriptDatabase || CandidatesIn(state, policy, database) == 0
-                ? table.Memory.At(state.Rules)
-                : (expiries.LockMemory + (policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(state.Rules);
+    /// <summary>Returns the memory that evicting a key frees, including its part of the search indexes.</summary>
+    public static long BytesOf(KeyValueState state, Item item, int database) =>
+        item.Memory.At(state.Rules) + (database == 0 ? state.Indexes.BytesOf(item) : 0);
 
-            // The search indexes shrink with their documents.
-            bytes += own + (database == 0 ? (long)(state.Indexes.MemoryBytes * ((double)own / table.Memory.At(state.Rules))) : 0);
-        }
-
-        return bytes;
-    }
-
-    private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database)
-    {
-        var (keys, expiring) = state.CountOf(database);
-        return (policy.IsVolatile() ? expiring : keys) - (state.TableOf(database)?.Expiries.LockCount ?? 0);
-    }
+    private static long CandidatesIn(KeyValueState state, EvictionPolicy policy, int database) =>
+        state.TableOf(database)?.EvictableCount(policy) ?? 0;
 
     /// <summary>A lock is never evicted (rule R32). A hash in which only fields expire is not volatile.</summary>
     private static bool IsCandidate(Item item, EvictionPolicy policy) =>

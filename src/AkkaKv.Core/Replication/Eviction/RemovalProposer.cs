@@ -6,12 +6,15 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Proposes the removal of expired keys (R14), evicted keys (R23) and abandoned staging areas (R26). Only the leader's server does so, and
-/// the removals go through the log, so all replicas remove the same keys. The state of a search index takes the same way (R34).
+/// the removals go through the log, so all replicas remove the same keys. The memory limits and the state of search indexes (R34) take
+/// the same way.
 /// </summary>
-internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready)
+internal sealed class RemovalProposer(
+    ProtocolRules rules, ClusterClock time, MemoryGuard memory, RequestForwarder forwarder, Ready ready, long seed)
 {
     private const int AnnouncementsMax = 64;
 
+    private readonly KeyEvictor _evictor = new(seed);
     private readonly List<Item> _expired = [];
     private readonly List<(Item Item, int Database)> _evicted = [];
     private readonly RemovalPacer _pacer = new();
@@ -34,8 +37,11 @@ internal sealed class RemovalProposer(ClusterClock time, MemoryGuard memory, Req
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
 
         // A log that is being replayed contains the evictions for its own writes.
-        if (!state.IsReplaying) memory.ChooseEvictions(state, log.BytesAfter(state.AppliedIndex), now, _evicted);
+        var limits = LimitProposer.WithIndexBytes(memory.WantedAt(state, now), state);
+        if (!state.IsReplaying) _evictor.Choose(state, new MemoryUse(state, limits), log.BytesAfter(state.AppliedIndex), _evicted);
         _pacer.Trim(state, _expired, expiredIn, _evicted);
+        if (state.Applied.Epoch == epoch && rules.LogsMemoryLimits && LimitProposer.Next(limits, state, _evicted) is { } next)
+            forwarder.Announce(next);
         foreach (var item in _expired) forwarder.Remove<ExpireIfUnchanged>(item, expiredIn);
         foreach (var (item, database) in _evicted)
         {

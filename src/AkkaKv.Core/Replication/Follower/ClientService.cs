@@ -18,7 +18,7 @@ internal sealed class ClientService(
 
     /// <summary>The time at which a request or read must be sent again, or times out.</summary>
     public Instant NextWake => applier.ServiceClock.RealTimeOf(
-        Instant.Min(Instant.Min(forwarder.NextWake(leader.IsServing), reads.NextWake(leader.IsActive)), admission.Deadline));
+        Instant.Min(Instant.Min(forwarder.NextWake(leader.IsServing), reads.NextWake(leader.IsActive)), admission.NextWake));
 
     private KeyValueState State => applier.State;
 
@@ -48,9 +48,8 @@ internal sealed class ClientService(
         var serviceTime = applier.ServiceClock.At(now);
         if (leases.IsValid(now)) reads.OnLease(State, serviceTime);
         reads.OnLogReceived(received, State, serviceTime);
-        if (!applier.IsBusy) admission.Advance(refusal, RefusalWithoutLeader, now);
-        forwarder.StartLargeCommand(applier.Applied, serviceTime);
-        if (isReady && !applier.IsBusy) forwarder.DropAbandonedUpload(State.Uploads, serviceTime);
+        admission.Advance(refusal, RefusalWithoutLeader, now);
+        if (isReady && !applier.IsBusy) forwarder.ReleaseUnusedMemory(State, serviceTime);
     }
 
     /// <summary>Sends what is due to the leader, if there is one, and fails the requests and reads that have timed out.</summary>

@@ -28,6 +28,7 @@ internal sealed class LargeEntry : ILargeWork
 
     public void Complete(IResultSink sink)
     {
+        foreach (var (session, hasUsedRoom, wasTurnedAway) in _results.Room) sink.OnEvictionRoom(session, hasUsedRoom, wasTurnedAway);
         foreach (var held in _results.All) sink.OnResult(held.SessionId, held.Sequence, held.Outcome, held.Results, held.Work);
         _state.Publish(_entry);
         PooledBuffer.Release(_entry.Payload);
@@ -40,6 +41,11 @@ internal sealed class LargeEntry : ILargeWork
         public Dictionary<(long SessionId, long Sequence), IClientReplySink?> Origins { get; } = [];
 
         public List<Result> All { get; } = [];
+
+        public List<(long SessionId, bool HasUsedRoom, bool WasTurnedAway)> Room { get; } = [];
+
+        public void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway) =>
+            Room.Add((sessionId, hasUsedRoom, wasTurnedAway));
 
         public void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work) =>
             All.Add(new Result(sessionId, sequence, outcome, results, work));

@@ -9,6 +9,9 @@ namespace AkkaKv.Core.Replication;
 /// </summary>
 internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
 {
+    /// <summary>Below feature level 7, a search command may hold this many times the memory that it is charged for.</summary>
+    private const int UnchargedFactor = 8;
+
     private readonly WaitingRequests _waiting = new();
     private ClientRequest? _inFlight;
 
@@ -24,11 +27,13 @@ internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
     public void Add(ClientRequest request) => _waiting.Add(request);
 
     /// <summary>Returns the next request if it may start, with the prefix that carries its limits.</summary>
-    public bool TryBegin(LargeCommandLimits limits, Instant now, [NotNullWhen(true)] out ClientRequest? request)
+    public bool TryBegin(LargeCommandLimits limits, Rules rules, Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
         request = null;
         if (Count == 0 || _inFlight is not null || !throttle.MayStart(now)) return false;
         var (original, prefix) = (_waiting.Take(), new OperationWriter());
+        if (!rules.ChargesTemporaryMemory && BeginsWithSearch(original))
+            limits = limits with { MemoryBytes = limits.MemoryBytes / UnchargedFactor };
         LargeCommand.Write(prefix, limits);
         request = _inFlight = new ClientRequest((byte[])[.. prefix.Written, .. original.Commands.Span], original.Count + 1, original.Sink);
         return true;
@@ -46,4 +51,10 @@ internal sealed class LargeCommandQueue(LargeCommandThrottle throttle)
 
     /// <inheritdoc cref="WaitingRequests.Refuse"/>
     public int Refuse(Predicate<ClientRequest> match, ReplyStatus status) => _waiting.Refuse(match, status);
+
+    private static bool BeginsWithSearch(ClientRequest request)
+    {
+        var commands = request.Commands.Span;
+        return new OperationReader().TryRead(ref commands, out var first) && MemoryDemand.UsesSearchIndex(first);
+    }
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Core.Replication;
 
@@ -39,9 +40,6 @@ internal sealed class LargeCommandScheduler
     /// <summary>The bytes of the waiting requests.</summary>
     public long Bytes => _commands.Bytes + _uploads.Bytes;
 
-    /// <inheritdoc cref="UploadQueue.GrowingBytes"/>
-    public long GrowingUploadBytes => _uploads.GrowingBytes;
-
     /// <inheritdoc cref="UploadQueue.Committing"/>
     public ClientRequest? Committing => _uploads.Committing;
 
@@ -76,13 +74,12 @@ internal sealed class LargeCommandScheduler
         (wasUploaded ? _uploadThrottle : _commandThrottle).OnApplied(now, took);
 
     /// <summary>Returns the next request that may start: a resubmitted one, or a part of an upload.</summary>
-    /// <param name="applied">The last entry that this replica has applied.</param>
-    public bool TryBegin(LogIndex applied, Instant now, [NotNullWhen(true)] out ClientRequest? request)
+    public bool TryBegin(KeyValueState state, Instant now, [NotNullWhen(true)] out ClientRequest? request)
     {
         request = null;
         if (Count == 0) return false;
         var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(_settings.CommandTimeMax), MemoryBytesMax);
-        return _uploads.TryBegin(limits, applied, now, out request) || _commands.TryBegin(limits, now, out request);
+        return _uploads.TryBegin(limits, state.AppliedIndex, now, out request) || _commands.TryBegin(limits, state.Rules, now, out request);
     }
 
     /// <inheritdoc cref="UploadQueue.BeginDrop"/>
@@ -90,6 +87,9 @@ internal sealed class LargeCommandScheduler
 
     /// <summary>Returns true if a request came from <see cref="TryBegin"/> or <see cref="BeginDrop"/>, and has no reply yet.</summary>
     public bool IsInFlight(ClientRequest request) => _commands.IsInFlight(request) || _uploads.IsInFlight(request);
+
+    /// <summary>Returns true if a request in flight is a chunk, a commit or a drop.</summary>
+    public bool IsPartOfUpload(ClientRequest request) => _uploads.IsInFlight(request);
 
     /// <summary>Handles the reply to a request in flight, and replies to its client if that is due.</summary>
     public void OnReply(ClientRequest request, ClientReply reply)

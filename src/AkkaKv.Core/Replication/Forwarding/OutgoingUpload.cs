@@ -31,12 +31,7 @@ internal sealed class OutgoingUpload(
     /// <summary>True if a chunk has overtaken an earlier one and was rejected. The later chunks in flight will be rejected too.</summary>
     private bool _isOutOfOrder;
 
-    private bool? _mayGrow;
-
     public ClientRequest Request => request;
-
-    /// <summary>True if the command needs memory. That is decided once, because it takes a pass over all arguments.</summary>
-    public bool MayGrow => _mayGrow ??= EvictionQueue.MayGrow(request.Commands.Span);
 
     /// <summary>True once <see cref="Next"/> has returned the commit. Until then the command cannot take effect.</summary>
     public bool IsCommitting { get; private set; }

@@ -12,6 +12,9 @@ internal sealed class PendingRequest(ClientRequest request, Instant deadline)
     /// <summary>Whether the request goes through the <see cref="LowPriorityQueue"/>.</summary>
     public bool IsLowPriority { get; init; }
 
+    /// <summary>Whether the request comes from the <see cref="LargeCommandScheduler"/>.</summary>
+    public bool IsLarge { get; init; }
+
     public bool Sent { get; set; }
 
     public Instant SentAt { get; set; }

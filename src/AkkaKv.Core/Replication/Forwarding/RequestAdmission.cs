@@ -5,91 +5,180 @@ namespace AkkaKv.Core.Replication;
 
 /// <summary>
 /// Decides whether a client's request is forwarded, waits for eviction, or is refused because memory (rule R23) or the disks (rule R19) are
-/// full.
+/// full. If the state has memory limits, applying enforces them, and this only spares the log what it would turn away. Otherwise nothing
+/// else protects the heaps, so writes that are not applied yet count as data.
 /// </summary>
 internal sealed class RequestAdmission(
     ReplicationSettings settings, ProtocolRules rules, IClock clock, ReplicaLog log, LogApplier applier, LeaderView leader,
     MemoryGuard memory, RequestForwarder forwarder)
 {
-    private readonly EvictionQueue _evictionQueue = new(settings, rules, forwarder);
+    private readonly EvictionQueue _waiting = new(settings);
     private readonly OperationReader _commands = new();
 
-    /// <summary>The number of requests that wait for eviction or for their result.</summary>
-    public int Count => forwarder.Count + _evictionQueue.Count;
+    /// <summary>The number of servers, whose clients may all write at the same time.</summary>
+    private int _servers = 1;
 
-    /// <summary>The service time at which requests that wait for eviction fail.</summary>
-    public Instant Deadline => _evictionQueue.Deadline;
+    /// <summary>The <see cref="MemoryUse.RoomBeforeWaiting"/> after the last entries; null if no request waits for eviction.</summary>
+    private long? _room;
+
+    private delegate bool CommandTest(in OperationFrame command);
+
+    /// <summary>The number of requests that wait for eviction or for their result.</summary>
+    public int Count => forwarder.Count + _waiting.Count;
+
+    /// <summary>The service time at which <see cref="Advance"/> is due.</summary>
+    public Instant NextWake => _waiting.Count == 0 ? Instant.Never : Instant.Min(_waiting.Deadline, forwarder.Turns.TurnEnd);
 
     /// <inheritdoc cref="ReplicaStatus.WaitsForEviction"/>
-    public bool WaitsForEviction => _evictionQueue.IsDelaying(ServiceTime);
+    public bool WaitsForEviction => _waiting.IsDelaying(ServiceTime);
 
     public bool RefusesGrowth => leader.AreDisksFull == true && leader.IsActive;
 
-    /// <summary>Requests in flight and unapplied entries count as data.</summary>
-    public bool IsOutOfMemory => memory.IsExhausted(State, log.BytesAfter(State.AppliedIndex), forwarder.Bytes, clock.Now);
+    /// <summary>True if commands that create data are refused.</summary>
+    public bool IsOutOfMemory
+    {
+        get
+        {
+            var now = clock.Now;
+            var use = memory.UseAt(State, now);
+            if (use.Max > 0 && State.Staging.IsRestoring) return use.Bytes >= StagingRoom.MaxWhileRestoring(State, use);
+            if (use.Pressure == MemoryPressure.Full) return true;
+            if (IsEnforced || use.Max == 0 || use.Evicts) return false;
+
+            // A single request may always exceed what is left.
+            var left = use.Max - Math.Max(use.Bytes, memory.AnnouncedBytesAt(now)) - log.BytesAfter(State.AppliedIndex);
+            return left <= 0 || forwarder.Bytes * _servers > left;
+        }
+    }
 
     private KeyValueState State => applier.State;
 
+    private bool IsEnforced => State.MemoryLimits is not null;
+
     private Instant ServiceTime => applier.ServiceClock.At(clock.Now);
 
-    /// <summary>Sets the number of servers, which share the memory that is left.</summary>
-    public void OnRoster(Roster roster) =>
-        memory.Servers = _evictionQueue.Servers = forwarder.LargeCommands.Servers = roster.Members.Length;
+    /// <summary>
+    /// True if eviction has left room beside the requests in flight. The next request may exceed it, so that any size fits.
+    /// </summary>
+    private bool MaySend => _room is not { } room
+        || (forwarder.OrdinaryBytes * (IsEnforced ? 1 : _servers) <= room && (forwarder.HasTurn || !rules.WaitsForTurn));
+
+    public void OnRoster(Roster roster)
+    {
+        _servers = forwarder.LargeCommands.Servers = roster.Members.Length;
+        memory.IsAlone = _servers == 1;
+    }
 
     /// <param name="refusal">The reply to every request while the replica does not serve; otherwise null.</param>
     public void Submit(ClientRequest request, ReplyStatus? refusal)
     {
-        if (!TryRefuse(request, refusal) && !_evictionQueue.TryHold(request, ServiceTime)) Forward(request);
+        if (TryRefuse(request, refusal)) return;
+        if (!MustWait(request)) Forward(request);
+        else if (!_waiting.TryAdd(request, ServiceTime)) forwarder.Refuse(request, ReplyStatus.Busy);
     }
 
-    /// <summary>Forwards the requests for which eviction has made room, and fails the others if it has stalled.</summary>
+    /// <summary>
+    /// Starts large commands, submits again what the log has not executed, and forwards the requests for which eviction has made room. If
+    /// that has stalled, they fail.
+    /// </summary>
     /// <param name="refusal">As for <see cref="Submit"/>.</param>
     /// <param name="refusalWithoutLeader">The reply if eviction has stalled because no leader serves.</param>
     public void Advance(ReplyStatus? refusal, ReplyStatus refusalWithoutLeader, Instant now)
     {
         var serviceTime = applier.ServiceClock.At(now);
-        _evictionQueue.Observe(memory.BacklogAt(State, now), leader.IsServing, serviceTime);
-        while (_evictionQueue.TryRelease(serviceTime, out var request))
+        if (!applier.IsBusy) _room = RoomAt(now);
+        forwarder.Turns.Advance(hasRoom: _room is not < 0, serviceTime);
+        while (forwarder.LargeCommands.TryBegin(State, serviceTime, out var request)) Resubmit(request, wasTurnedAway: false, refusal);
+        while (forwarder.TryTakeUnexecuted(out var request, out var wasTurnedAway)) Resubmit(request, wasTurnedAway, refusal);
+        if (_waiting.Count == 0 || applier.IsBusy) return;
+
+        _waiting.OnRemoved(State.EvictedCount + State.ExpiredCount + State.ExpiredFieldsCount, serviceTime);
+        while (MaySend && _waiting.TryTake(leader.IsServing, serviceTime, out var request))
             if (!TryRefuse(request, refusal)) Forward(request);
-        if (serviceTime >= Deadline) RefuseWaiting(leader.IsServing ? ReplyStatus.EvictionStalled : refusalWithoutLeader);
+        if (serviceTime >= _waiting.Deadline) RefuseWaiting(leader.IsServing ? ReplyStatus.EvictionStalled : refusalWithoutLeader);
     }
 
     /// <summary>Refuses the requests that wait for eviction.</summary>
-    public void RefuseWaiting(ReplyStatus status) => _evictionQueue.RefuseAll(status);
+    public void RefuseWaiting(ReplyStatus status) => RefuseWaiting(static _ => true, status);
 
     /// <summary>Refuses the requests that need disk space and have not been sent to a leader.</summary>
-    public void OnDisksFull() => forwarder.RefuseUnsent(request => IsRefused(request, Shortage.Disk), ReplyStatus.DiskFull);
+    public void OnDisksFull() => forwarder.RefuseUnsent(NeedsDiskSpace, ReplyStatus.DiskFull);
 
     /// <summary>Cancels the scripts that have not been sent to a leader.</summary>
     public void Kill(KillScripts kill)
     {
-        var (killed, left) = forwarder.RefuseUnsent(
-            request => _commands.AnyIs(request.Commands.Span, CommandFlags.Script), ReplyStatus.Killed);
-        kill.Done(killed + _evictionQueue.Refuse(CommandFlags.Script, ReplyStatus.Killed), left);
+        var (killed, left) = forwarder.RefuseUnsent(HasScript, ReplyStatus.Killed);
+        kill.Done(killed + RefuseWaiting(HasScript, ReplyStatus.Killed), left);
+
+        bool HasScript(ClientRequest request) => _commands.AnyIs(request.Commands.Span, CommandFlags.Script);
     }
+
+    private long? RoomAt(Instant now)
+    {
+        if (memory.UseAt(State, now) is not { Max: > 0, Evicts: true } use) return null;
+
+        // What cannot be evicted may not lag, because it would exceed the limit for good.
+        return IsEnforced ? use.RoomBeforeWaiting : Math.Min(use.RoomBeforeWaiting, use.Max - use.UnevictableBytes);
+    }
+
+    /// <summary>Admits a request that has been admitted before, and goes ahead of new ones if it must wait.</summary>
+    private void Resubmit(ClientRequest request, bool wasTurnedAway, ReplyStatus? refusal)
+    {
+        if (TryRefuse(request, refusal)) return;
+        if (wasTurnedAway || MustWait(request)) _waiting.Return(request, ServiceTime);
+        else Forward(request);
+    }
+
+    private int RefuseWaiting(Predicate<ClientRequest> match, ReplyStatus status)
+    {
+        var refused = _waiting.RemoveWhere(match);
+        foreach (var request in refused) forwarder.Refuse(request, status);
+        return refused.Count;
+    }
+
+    private bool MustWait(ClientRequest request) =>
+        rules.WaitsForEviction(isBehind: _waiting.Count > 0 || !MaySend) && Any(request, MemoryDemand.WaitsForEviction);
 
     private bool TryRefuse(ClientRequest request, ReplyStatus? refusal)
     {
-        if (refusal is null && ShortageFor(request) is { } shortage && IsRefused(request, shortage)) refusal = shortage.Status;
-        if (refusal is { } status) request.Sink.OnReply(new ClientReply(status, default));
+        // An upload is admitted as a whole.
+        if (refusal is null && !forwarder.LargeCommands.IsPartOfUpload(request))
+        {
+            if (RefusesGrowth && NeedsDiskSpace(request)) refusal = ReplyStatus.DiskFull;
+            else if (LacksMemory(request)) refusal = ReplyStatus.OutOfMemory;
+        }
+
+        if (refusal is { } status) forwarder.Refuse(request, status);
         return refusal is not null;
     }
 
     /// <summary>An upload is part of the state, and so of snapshots, whatever its command does.</summary>
-    private bool IsRefused(ClientRequest request, Shortage shortage) =>
-        _commands.AnyIs(request.Commands.Span, shortage.RefusedFlags) || (shortage == Shortage.Disk && NeedsUpload(request));
+    private bool NeedsDiskSpace(ClientRequest request) =>
+        _commands.AnyIs(request.Commands.Span, Shortage.Disk.RefusedFlags) || NeedsUpload(request);
+
+    private bool LacksMemory(ClientRequest request)
+    {
+        var use = memory.UseAt(State, clock.Now);
+        if (!IsEnforced && use.IsAtHardLimit && Any(request, MemoryDemand.MayGrow)) return true;
+
+        // The log refuses the commands of a batch one by one, so that the deletions among them work.
+        var isRefused = (IsOutOfMemory && (!IsEnforced || request.Count == 1))
+            || (StagingRoom.IsFull(State, use) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging));
+        return isRefused && Any(request, MemoryDemand.CreatesData);
+    }
+
+    private bool Any(ClientRequest request, CommandTest test)
+    {
+        for (var commands = request.Commands.Span; _commands.TryRead(ref commands, out var command);)
+            if (test(command)) return true;
+        return false;
+    }
 
     private bool NeedsUpload(ClientRequest request) => State.Rules.HasLargeCommands && forwarder.LargeCommands.NeedsUpload(request);
 
-    private Shortage? ShortageFor(ClientRequest request) =>
-        RefusesGrowth ? Shortage.Disk : IsOutOfMemory || IsStagingOutOfMemory(request) ? Shortage.Memory : null;
-
-    private bool IsStagingOutOfMemory(ClientRequest request) =>
-        memory.IsFullForStaging(State, clock.Now) && _commands.AnyIs(request.Commands.Span, CommandFlags.Staging);
-
     private void Forward(ClientRequest request)
     {
-        if (NeedsUpload(request)) forwarder.AddUpload(request);
+        if (NeedsUpload(request) && !forwarder.LargeCommands.IsInFlight(request)) forwarder.AddUpload(request);
         else forwarder.Add(request, ServiceTime);
     }
 }

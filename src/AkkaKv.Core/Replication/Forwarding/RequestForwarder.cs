@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Search;
 using AkkaKv.Core.Operations.Server;
@@ -24,8 +25,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private readonly LowPriorityQueue _lowPriority = new();
     private readonly OperationWriter _commands = new();
 
-    /// <summary>Requests that were not executed because earlier requests in their entry exhausted its budget (rule R18).</summary>
-    private readonly List<long> _displaced = [];
+    /// <summary>
+    /// Requests that were not executed, because earlier requests in their entry exhausted its budget (rule R18), or because they were
+    /// turned away until eviction has made room (rule R23).
+    /// </summary>
+    private readonly Queue<(long Sequence, bool WasTurnedAway)> _unexecuted = [];
 
     private long _session;
     private Instant _opened = Instant.LongAgo;
@@ -49,8 +53,13 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     /// <summary>The bytes of all unanswered requests.</summary>
     public long Bytes => _bytes.Normal + _bytes.Low + LargeCommands.Bytes;
 
-    /// <summary>The part of <see cref="Bytes"/> that belongs to requests of at most <see cref="Limits.ShortRequestBytesMax"/>.</summary>
-    public long ShortBytes { get; private set; }
+    /// <summary>The part of <see cref="Bytes"/> that does not belong to large commands and uploads.</summary>
+    public long OrdinaryBytes { get; private set; }
+
+    public EvictionTurns Turns { get; } = new(settings.SlowHolder);
+
+    /// <summary>True unless this server must leave the room that eviction makes to another.</summary>
+    public bool HasTurn => Turns.MaySend(_session);
 
     /// <summary>Returns the time at which <see cref="Expire"/> or, if there is a leader, <see cref="Send"/> is due.</summary>
     public Instant NextWake(bool hasLeader)
@@ -75,11 +84,11 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         var fits = isLowPriority ? FitsBesideLongRequests(length) : _bytes.Normal + length <= Limits.PendingRequestBytesMax;
         if (_pending.IsFull || !(fits || isScheduled))
         {
-            Reply(request, new ClientReply(ReplyStatus.Busy, default));
+            Refuse(request, ReplyStatus.Busy);
             return;
         }
 
-        var pending = new PendingRequest(request, now + settings.RequestTimeout) { IsLowPriority = isLowPriority };
+        var pending = new PendingRequest(request, now + settings.RequestTimeout) { IsLowPriority = isLowPriority, IsLarge = isScheduled };
         CountBytes(pending, 1);
         if (isLowPriority) _lowPriority.Add(pending);
         else _pending.Add(pending);
@@ -97,19 +106,34 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             request.Sink.OnReply(new ClientReply(ReplyStatus.Busy, default));
     }
 
-    /// <summary>Submits the large commands and chunks that may start. Without a leader they time out like any request.</summary>
-    public void StartLargeCommand(LogIndex applied, Instant now)
+    /// <summary>Fails a request that is not pending, and has not been executed.</summary>
+    public void Refuse(ClientRequest request, ReplyStatus status) => Reply(request, new ClientReply(status, default));
+
+    /// <summary>
+    /// Removes the next request that the log has not executed, for the caller to submit again. That precedes the rest of the request that
+    /// exhausted the budget. If clients resubmitted them, that request's client would learn its result first and be ahead every time.
+    /// </summary>
+    public bool TryTakeUnexecuted([NotNullWhen(true)] out ClientRequest? request, out bool wasTurnedAway)
     {
-        while (LargeCommands.TryBegin(applied, now, out var request)) Add(request, now);
+        (request, wasTurnedAway) = (null, false);
+        while (request is null && _unexecuted.TryDequeue(out var next))
+        {
+            if (_pending.IsFull) Complete(next.Sequence, new ClientReply(ReplyStatus.Committed, default)); // The client resubmits it.
+            else (request, wasTurnedAway) = (Take(next.Sequence)?.Request, next.WasTurnedAway);
+        }
+
+        return request is not null;
     }
 
     /// <summary>
-    /// R28: frees the buffer of an upload of this server that has ended without a commit, perhaps in an earlier incarnation. It would count
-    /// as data, and could keep all clients from adding more.
+    /// Frees what the state holds for this server without need: the buffer of an upload that has ended without a commit (rule R28), perhaps
+    /// in an earlier incarnation, and long results that only the session's next request discards (rule R9). Both count as data, and could
+    /// keep all clients from adding more.
     /// </summary>
-    public void DropAbandonedUpload(UploadTable uploads, Instant now)
+    public void ReleaseUnusedMemory(KeyValueState state, Instant now)
     {
-        if (uploads.HasUploadOf(settings.Self) && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
+        var hasLongResults = _pending.Count == 0 && state.Rules.HasLargeCommands && state.ResultBytesOf(_session) > Limits.EntryBytesTarget;
+        if ((hasLongResults || state.Uploads.HasUploadOf(settings.Self)) && LargeCommands.BeginDrop(now) is { } drop) Add(drop, now);
     }
 
     /// <summary>Forwards new requests, or all requests if the epoch has changed, and retransmits those that have timed out.</summary>
@@ -124,7 +148,6 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             _proposing = false;
         }
 
-        ResubmitDisplaced(now);
         while (!_pending.IsFull && _lowPriority.TryBegin(now, out var next)) _pending.Add(next);
 
         if (_pending.Count == 0) return;
@@ -161,6 +184,9 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
 
     /// <summary>Adds to the next proposal that this server has built or lost an index.</summary>
     public void Announce(IndexAnnouncement index) => IndexState.Write(_commands, index);
+
+    /// <summary>Adds new memory limits to the next proposal.</summary>
+    public void Announce(in MemoryLimits limits) => SetMemoryLimits.Write(_commands, limits);
 
     /// <summary>Adds to the next proposal that this server has indexed the writes so far.</summary>
     public void Settle(IndexDebt debt) => IndexSettled.Write(_commands, debt);
@@ -205,7 +231,10 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
                 OnTooLarge(sequence, results[..^1]);
                 break;
             case RequestOutcome.Executed or RequestOutcome.Repeated when results.IsEmpty && _pending[sequence] is { Request.Count: > 0 }:
-                _displaced.Add(sequence);
+                _unexecuted.Enqueue((sequence, WasTurnedAway: false));
+                break;
+            case RequestOutcome.WaitsForEviction:
+                _unexecuted.Enqueue((sequence, WasTurnedAway: true));
                 break;
             case RequestOutcome.Executed or RequestOutcome.Repeated:
                 var tookLong = work >= Limits.EntryWorkBytesMax;
@@ -213,7 +242,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
                 break;
             case RequestOutcome.SlotPaused:
                 if (rules.ReturnsPausedRequests) Complete(sequence, new ClientReply(ReplyStatus.SlotPaused, default));
-                else _displaced.Add(sequence);
+                else _unexecuted.Enqueue((sequence, WasTurnedAway: false));
                 break;
             case RequestOutcome.UnknownSession:
                 LoseSession();
@@ -221,6 +250,12 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
             case RequestOutcome.Stale:
                 break; // The client already has its reply.
         }
+    }
+
+    public void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway)
+    {
+        if (hasUsedRoom) Turns.OnRoomUsed(sessionId);
+        if (wasTurnedAway) Turns.OnTurnedAway(sessionId);
     }
 
     public IClientReplySink? OriginOf(long sessionId, long sequence) =>
@@ -291,7 +326,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     {
         if (request.IsLowPriority) _bytes.Low += sign * request.Length;
         else _bytes.Normal += sign * request.Length;
-        if (request.Length <= Limits.ShortRequestBytesMax) ShortBytes += sign * request.Length;
+        if (!request.IsLarge) OrdinaryBytes += sign * request.Length;
     }
 
     private static ReplyStatus StatusOf(PendingRequest request, bool majorityReachable)
@@ -325,21 +360,6 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
         if (sequence != sessionNonce || _session != 0) return;
         if (!results.IsEmpty && RespNumber.TryParse(results.Span[1..^2], out var opened)) _session = opened; // Empty if deferred.
         ResendAll();
-    }
-
-    /// <summary>
-    /// Resubmits displaced requests before the rest of the request that exhausted the budget. If clients resubmitted them, that request's
-    /// client would learn its result first and be ahead every time.
-    /// </summary>
-    private void ResubmitDisplaced(Instant now)
-    {
-        foreach (var sequence in _displaced)
-        {
-            if (_pending.IsFull) Complete(sequence, new ClientReply(ReplyStatus.Committed, default)); // The client resubmits it.
-            else if (Take(sequence) is { } request) Add(request.Request, now);
-        }
-
-        _displaced.Clear();
     }
 
     /// <summary>Marks all pending requests to be sent again.</summary>
@@ -441,7 +461,7 @@ internal sealed class RequestForwarder(ReplicationSettings settings, ProtocolRul
     private void Refuse(PendingRequest request, ReplyStatus status)
     {
         CountBytes(request, -1);
-        Reply(request.Request, new ClientReply(status, default));
+        Refuse(request.Request, status);
     }
 
     private PendingRequest? Take(long sequence)

@@ -23,10 +23,6 @@ internal sealed class UploadQueue(ReplicationSettings settings, ProtocolRules ru
     /// <summary>The bytes of the requests whose upload has not begun.</summary>
     public long Bytes => _waiting.Bytes;
 
-    /// <summary>The bytes of the request that is being uploaded, if it needs memory.</summary>
-    /// <remarks>A request that has its reply must not be parsed, because its buffer may have been reused.</remarks>
-    public long GrowingBytes => _current is { IsAnswered: false } && _current.MayGrow ? _current.Request.Commands.Length : 0;
-
     /// <summary>The uploaded request whose commit is in flight; null if there is none.</summary>
     public ClientRequest? Committing => _current is { IsCommitting: true } ? _current.Request : null;
 

@@ -22,18 +22,26 @@ internal sealed class WaitingRequests
         return request;
     }
 
-    /// <summary>Refuses the requests that match and have not been sent, and returns their number.</summary>
-    public int Refuse(Predicate<ClientRequest> match, ReplyStatus status)
+    /// <summary>Removes and returns the requests that match.</summary>
+    public List<ClientRequest> RemoveWhere(Predicate<ClientRequest> match)
     {
-        var before = Count;
-        for (var left = before; left > 0; left--)
+        var removed = new List<ClientRequest>();
+        for (var left = Count; left > 0; left--)
         {
             var request = Take();
-            if (match(request)) request.Sink.OnReply(new ClientReply(status, default));
+            if (match(request)) removed.Add(request);
             else Add(request);
         }
 
-        return before - Count;
+        return removed;
+    }
+
+    /// <summary>Refuses the requests that match, and returns their number.</summary>
+    public int Refuse(Predicate<ClientRequest> match, ReplyStatus status)
+    {
+        var refused = RemoveWhere(match);
+        foreach (var request in refused) request.Sink.OnReply(new ClientReply(status, default));
+        return refused.Count;
     }
 
     /// <summary>Refuses all requests if the status of the one before them shows that the cluster is unavailable.</summary>

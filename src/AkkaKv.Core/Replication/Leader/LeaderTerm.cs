@@ -151,7 +151,7 @@ internal sealed class LeaderTerm
             case Message.ChangeRoster request: _planner.OnRequest(request.Change); break;
             case Message.Revoked revoked: _leases.OnRevoked(from, revoked); break;
             case Message.Leave leave: _leases.OnLeave(from, leave); break;
-            case Message.MemoryMeasured measured: _replicas[from].Memory = measured.Memory; break;
+            case Message.MemoryMeasured measured: _replicas[from].Memory = measured; break;
             case Message.ReadIndex request: _reads.Add(from, request.Id, _term.Commit, _term.Barrier, _sequence); break;
             case Message.RequestCommit: _ready.ToReplica(from, new Message.Advance(_term.Epoch, _term.Commit)); break;
             case Message.RequestHandOver request: OnRequestHandOver(from, request); break;
@@ -358,7 +358,7 @@ internal sealed class LeaderTerm
                 IsStandby = IsStandby,
                 Primary = primary,
             });
-            if (memory.Max > 0) _ready.ToReplica(progress.Id, new Message.LimitMemory(_term.Epoch, memory));
+            if (memory is not null) _ready.ToReplica(progress.Id, memory);
         }
     }
 

@@ -158,12 +158,21 @@ internal sealed class ProgressTracker
         Responding(now) is var responding && Roster.Quorum.IsMetBy(responding)
         && !Roster.Quorum.IsMetBy(responding - Where(static progress => progress.DiskFull));
 
-    /// <summary>R23: all servers hold the same data, so the smallest limit among the responding servers applies to all.</summary>
-    public MemoryFigures ClusterMemory(Instant now)
+    /// <summary>
+    /// R23: all servers hold the same data, so their smallest limits apply to all. Returns null if none has reported one.
+    /// </summary>
+    public Message.LimitMemory? ClusterMemory(Instant now)
     {
-        long max = 0;
-        foreach (var member in Responding(now)) max = MemoryFigures.SmallerMax(max, this[member].Memory.Max);
-        return Own.Memory with { Max = max };
+        var (limits, reported) = (State.ServerLimits.None, 0);
+        foreach (var member in Responding(now))
+        {
+            if (this[member].Memory is not { } report) continue;
+            limits = State.ServerLimits.Smaller(limits, report.Limits);
+            reported++;
+        }
+
+        var memory = (Own.Memory?.Memory ?? default) with { Max = Math.Min(limits.Max, limits.Heap.DataBytes) };
+        return reported == 0 ? null : new Message.LimitMemory(_term.Epoch, memory, limits, CoversAll: reported == All.Length);
     }
 
     private ReplicaSet Responding(Instant now) => Where(progress => progress.HasPromised && IsAlive(progress, now));

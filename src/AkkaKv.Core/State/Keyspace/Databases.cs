@@ -96,10 +96,6 @@ internal sealed class Databases
     /// <summary>The number of evicted keys.</summary>
     public long Evicted => Sum(static keyspace => keyspace.Evicted);
 
-    /// <summary>The sums of <see cref="Keyspace.EvictedBytes"/> and <see cref="Keyspace.ExpiredBytes"/>.</summary>
-    public (long Evicted, long Expired) FreedBytes =>
-        (Sum(static keyspace => keyspace.EvictedBytes), Sum(static keyspace => keyspace.ExpiredBytes));
-
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired => Sum(static keyspace => keyspace.Expired);
 

@@ -1,3 +1,4 @@
+using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Resp;
 
@@ -83,6 +84,9 @@ internal sealed class KeyTable
 
     /// <summary>The part of <see cref="ItemMemory"/> that is in collections which are no records, and so in many small objects.</summary>
     public long LargeCollectionBytes { get; private set; }
+
+    /// <summary>Returns the number of keys that a policy may evict. It never evicts a lock (rule R32).</summary>
+    public long EvictableCount(EvictionPolicy policy) => (policy.IsVolatile() ? Expiries.Count : Count) - Expiries.LockCount;
 
     /// <summary>The most bytes that the items take in a snapshot.</summary>
     public long SnapshotBytes { get; private set; }

@@ -29,12 +29,6 @@ internal sealed class Keyspace(int number, Databases owner)
     /// <summary>The number of evicted keys.</summary>
     public long Evicted { get; set; }
 
-    /// <summary>The memory that the leader's rounds of eviction have freed.</summary>
-    public long EvictedBytes { get; set; }
-
-    /// <summary>The memory that the leader's rounds of expiry have freed.</summary>
-    public long ExpiredBytes { get; set; }
-
     /// <summary>The number of keys removed by expiry.</summary>
     public long Expired { get; private set; }
 

@@ -14,7 +14,7 @@ internal sealed class StateParts
         Settings = new SettingsPart(databases.UndoLog);
         Staging = new StagingState(databases);
         Shard = new ShardPart(Staging);
-        _all = [databases.Removals, Users, Settings, ScriptClock, BackupTime, Staging, Shard];
+        _all = [databases.Removals, Users, Settings, ScriptClock, BackupTime, MemoryLimits, Staging, Shard];
     }
 
     public UsersPart Users { get; }
@@ -24,6 +24,8 @@ internal sealed class StateParts
     public ScriptClock ScriptClock { get; } = new();
 
     public BackupTime BackupTime { get; } = new();
+
+    public MemoryLimitsPart MemoryLimits { get; } = new();
 
     public StagingState Staging { get; }
 
@@ -46,6 +48,7 @@ internal sealed class StateParts
     {
         Users.Publish();
         Settings.Publish();
+        MemoryLimits.Publish();
         Shard.Publish();
     }
 }

@@ -17,6 +17,13 @@ internal interface IResultSink
     /// <param name="work">The work charged to the <see cref="EntryBudget"/>; 0 if the request was not executed now.</param>
     void OnResult(long sessionId, long sequence, RequestOutcome outcome, ReadOnlyMemory<byte> results, long work);
 
+    /// <summary>Reports what a session's request has found in a store that evicts keys, before the request's outcome (rule R23).</summary>
+    /// <param name="hasUsedRoom">True if it has executed a command that would wait if eviction were behind.</param>
+    /// <param name="wasTurnedAway">True if it has stopped at a command that must wait.</param>
+    void OnEvictionRoom(long sessionId, bool hasUsedRoom, bool wasTurnedAway)
+    {
+    }
+
     /// <summary>Returns the reply sink of a request that originated on this server, or null.</summary>
     IClientReplySink? OriginOf(long sessionId, long sequence) => null;
 }

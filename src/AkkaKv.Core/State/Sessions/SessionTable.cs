@@ -20,6 +20,11 @@ internal enum RequestOutcome : byte
     /// outcome; the session and the checksum record <see cref="Executed"/> without results.
     /// </summary>
     SlotPaused,
+
+    /// <summary>
+    /// No command was executed, because the first must wait for eviction (rule R23). Like <see cref="SlotPaused"/> otherwise.
+    /// </summary>
+    WaitsForEviction,
 }
 
 /// <summary>

@@ -97,4 +97,5 @@ internal enum SnapshotBlock : byte
     Shard = 18,
     ScriptTime = 19,
     BackupTime = 20,
+    MemoryLimits = 21,
 }

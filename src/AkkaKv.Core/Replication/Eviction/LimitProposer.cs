@@ -1,0 +1,45 @@
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Core.Replication;
+
+/// <summary>Decides which <see cref="MemoryLimits"/> the leader's server logs (rule R23).</summary>
+internal static class LimitProposer
+{
+    /// <summary>The size of the search indexes is logged again when it has changed by the limit divided by this number.</summary>
+    private const int IndexToleranceDivisor = 256;
+
+    /// <summary>Returns the wanted limits, with the logged size of the search indexes unless that must change.</summary>
+    public static MemoryLimits WithIndexBytes(MemoryLimits wanted, KeyValueState state)
+    {
+        if (state.MemoryLimits is not { IndexBytes: var logged }) return wanted;
+        var (bytes, use) = (wanted.IndexBytes, new MemoryUse(state, wanted));
+        var tolerance = (use.Max > 0 ? use.Max : use.Heap.DataBytes) / IndexToleranceDivisor;
+
+        // An index that this server is still building keeps its room, which the data would otherwise take.
+        var changes = bytes > logged
+            ? bytes - logged > tolerance
+            : bytes == 0 || (logged - bytes > tolerance && state.Indexes.Catalog.All.All(static listed => listed.Index.IsBuilt));
+        return changes ? wanted : wanted with { IndexBytes = logged };
+    }
+
+    /// <summary>Returns the limits to log with a round of eviction; null if the state has them, or needs none.</summary>
+    /// <param name="evicted">The keys that the round evicts.</param>
+    public static MemoryLimits? Next(MemoryLimits wanted, KeyValueState state, List<(Item Item, int Database)> evicted)
+    {
+        var (logged, use) = (state.MemoryLimits, new MemoryUse(state, wanted));
+        if (!state.Rules.HasMemoryLimits || (logged is null && use.Max == 0 && wanted.Servers == ServerLimits.None)) return null;
+
+        var evictedBytes = 0L;
+        foreach (var (item, database) in evicted) evictedBytes += KeyEvictor.BytesOf(state, item, database);
+
+        // Writes may use half of what eviction frees until a lowered limit is reached.
+        var former = logged?.FormerMax ?? use.Heap.DataBytes;
+        var next = wanted with
+        {
+            FormerMax = use.Max == 0 || use.Policy == EvictionPolicy.NoEviction
+                ? use.Heap.DataBytes
+                : use.UnweightedMax + Math.Max(0, Math.Min(former - use.UnweightedMax - ((evictedBytes + 1) / 2), use.Excess)),
+        };
+        return next == logged ? null : next;
+    }
+}

@@ -1,0 +1,119 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// Applies a command under the logged memory limits (rule R23). It decides from the size of the data before the command, and gives the
+/// command the memory that the smallest heap has left. Used by the thread that applies the current entry.
+/// </summary>
+internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
+{
+    /// <summary>Users may grow to this size at the hard limit, so that a full store can still be secured.</summary>
+    private const long ReservedUserBytes = 1024 * 1024;
+
+    /// <summary>Set when a store that evicts keys executes a command that would wait if eviction were behind.</summary>
+    public bool HasUsedRoom { get; set; }
+
+    /// <summary>The bytes of results that a session may record. They count as data, and must leave memory to the next command.</summary>
+    public long SessionResultBytesMax => state.Parts.MemoryLimits.Published?.Value.Servers.Heap.CommandBytes / 4 ?? long.MaxValue;
+
+    /// <summary>Executes a command, or refuses it.</summary>
+    /// <param name="large">The logged limits of a large command; null for an ordinary one.</param>
+    /// <param name="mayWait">False for an uploaded command, whose first chunk has waited in its place.</param>
+    /// <returns>False if the command must wait for eviction. It then has no effect and no reply.</returns>
+    public bool TryApply(in OperationFrame command, LargeCommandLimits? large, bool mayWait, ref Execution x)
+    {
+        if (state.Parts.MemoryLimits.Published is not { } limits || command.Operation.IsInternal)
+        {
+            Apply(command.Operation, large, ref x);
+            return true;
+        }
+
+        var isApplied = TryApply(command, new MemoryUse(state, limits.Value), large, mayWait, ref x);
+
+        // A replica that has just loaded a snapshot does not have the figures of the previous command.
+        (context.CommandMemoryMax, context.GrowthMax, context.IsFull) = (long.MaxValue, long.MaxValue, false);
+        return isApplied;
+    }
+
+    private bool TryApply(in OperationFrame command, in MemoryUse use, LargeCommandLimits? large, bool mayWait, ref Execution x)
+    {
+        var operation = command.Operation;
+        var pressure = use.Pressure;
+        var waits = mayWait && pressure == MemoryPressure.Evicting;
+        if (waits && WaitsForEviction(command)) return false;
+        HasUsedRoom = HasUsedRoom || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
+
+        // The buffers of uploads are what a command holds beside its own memory, and bound each other.
+        context.CommandMemoryMax = use.Heap.CommandBytesBeside(use.Bytes - (operation is UploadChunk ? state.Uploads.MemoryBytes : 0));
+        context.GrowthMax = Math.Max(0, use.Heap.HardBytes - use.Bytes);
+        context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
+        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandMemoryMax) };
+
+        // Staging and the steps of a slot move cannot be rolled back. They keep to GrowthMax, or to the size of what is staged.
+        var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
+        if (isClientWrite && context.IsFull && MemoryDemand.CreatesData(command))
+        {
+            x.Reply.Error(Shortage.Memory.ScriptError);
+        }
+        else if (!isClientWrite || !use.IsAtHardLimit || MemoryDemand.OnlyRemoves(operation))
+        {
+            Apply(operation, large, ref x);
+        }
+        else if (!TryApplyWithoutGrowth(operation, large, ref x))
+        {
+            if (waits) return false;
+            x.Reply.Error(MemoryErrors.HardLimit);
+        }
+
+        return true;
+    }
+
+    private static bool WaitsForEviction(in OperationFrame command) => command.Operation is UploadChunk
+        ? UploadChunk.OpensUpload(command.Arguments)
+        : !command.Operation.Is(CommandFlags.Staging) && MemoryDemand.WaitsForEviction(command);
+
+    private void Apply(Operation operation, LargeCommandLimits? large, ref Execution x)
+    {
+        context.LargeLimits = large;
+        x.Budget.BeginCommand(operation);
+
+        // Staging cannot be rolled back, and limits its own work.
+        if (large is { } limits && !operation.Is(CommandFlags.Staging)) LargeCommand.RunWithin(limits, operation, ref x);
+        else operation.Apply(ref x);
+    }
+
+    /// <summary>Returns false if the command has grown the data. It is then rolled back, and has no reply.</summary>
+    private bool TryApplyWithoutGrowth(Operation operation, LargeCommandLimits? large, ref Execution x)
+    {
+        var (before, replyStart, savepoint) = (UnboundedBytes(), x.Reply.Length, context.Databases.BeginScope(x.Rules));
+        Apply(operation, large, ref x);
+
+        // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
+        if (large is null && x.Budget.IsExceeded) x.Budget.RefuseAsTooLarge();
+        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() > before;
+        context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
+        if (hasGrown) x.Reply.Truncate(replyStart);
+        x.Budget.BeginCommand(operation);
+        return !hasGrown;
+    }
+
+    /// <summary>
+    /// Returns the size of what commands can grow. The cache of EVAL has its own bound, and a script must be able to delete.
+    /// </summary>
+    private long UnboundedBytes() =>
+        context.Databases.Memory.At(context.Rules) - (context.FindScriptTable(ScriptTables.Recent)?.Memory.At(context.Rules) ?? 0)
+        + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
+
+    /// <summary>R32: a full store still grants locks, up to their reserve.</summary>
+    private bool AcquiresLock(in OperationFrame command)
+    {
+        if (command.Operation is not ScriptEnvelope) return LockReserve.FitsReserve(command.Operation, command.Arguments, state);
+        foreach (var script in command.Operation.InnerCommandsOf(command.Arguments))
+            if (AcquiresLock(script)) return true;
+        return false;
+    }
+}

@@ -1,0 +1,54 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using AkkaKv.Core.Replication;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>
+/// All that decides, beside the data and CONFIG SET, whether a command may use memory (rule R23). The leader's server logs it, so that no
+/// replica consults its own configuration, heap or search indexes while it applies an entry.
+/// </summary>
+/// <param name="Servers">The smallest limits of all servers.</param>
+/// <param name="Policy">The eviction policy of the leader's server.</param>
+/// <param name="LagBytes">How far the data of a cache may exceed its limit before writes wait for eviction.</param>
+/// <param name="FormerMax">
+/// While it is above the limit, writes wait only beyond this size. It follows a lowered limit as keys are evicted, so writes continue.
+/// </param>
+/// <param name="IndexBytes">The memory of the search indexes at the leader's server.</param>
+internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long IndexBytes)
+{
+    /// <summary>Returns the form in which the log and snapshots store the limits: nine decimal numbers, separated by commas.</summary>
+    public byte[] Encode()
+    {
+        var (max, weightedMax, weightedMin, (data, command)) = Servers;
+        return Encoding.ASCII.GetBytes(
+            string.Join(',', max, weightedMax, weightedMin, data, command, (int)Policy, LagBytes, FormerMax, IndexBytes));
+    }
+
+    /// <summary>Returns null if the bytes are malformed.</summary>
+    public static MemoryLimits? Decode(ReadOnlySpan<byte> bytes)
+    {
+        var figures = new List<long>();
+        foreach (var range in bytes.Split((byte)','))
+        {
+            if (!RespNumber.TryParse(bytes[range], out var figure) || figure is < 0 or > ServerLimits.FigureMax) return null;
+            figures.Add(figure);
+        }
+
+        return figures is [var max, var weightedMax, var weightedMin, var data, var command, var policy, var lag, var former, var index]
+            && new ServerLimits(max, weightedMax, weightedMin, new HeapLimit(data, command)) is { IsValid: true } servers
+            && policy < EvictionPolicies.Names.Length
+            ? new MemoryLimits(servers, (EvictionPolicy)policy, lag, former, index)
+            : null;
+    }
+}
+
+/// <summary>Holds the logged limits. They need no rollback, because only a server's own command changes them.</summary>
+internal sealed class MemoryLimitsPart() : ValuePart<StrongBox<MemoryLimits>>(SnapshotBlock.MemoryLimits, "memory limits", undoLog: null)
+{
+    protected override byte[] Encode(StrongBox<MemoryLimits> value, Rules rules) => value.Value.Encode();
+
+    protected override StrongBox<MemoryLimits>? Decode(ReadOnlySpan<byte> bytes, Rules rules) =>
+        rules.HasMemoryLimits && MemoryLimits.Decode(bytes) is { } limits ? new(limits) : null;
+}

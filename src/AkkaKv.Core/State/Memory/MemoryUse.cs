@@ -1,0 +1,112 @@
+using AkkaKv.Core.Replication;
+
+namespace AkkaKv.Core.State;
+
+/// <summary>What happens to a command that creates data (rule R23).</summary>
+internal enum MemoryPressure
+{
+    /// <summary>It runs.</summary>
+    None,
+
+    /// <summary>It waits until eviction has made room.</summary>
+    Evicting,
+
+    /// <summary>It gets an OOM error.</summary>
+    Full,
+}
+
+/// <summary>
+/// The size of the data, compared with its limits (rule R23). All replicas get the same figures from the same state and limits, so these
+/// formulas are part of the replicated state machine. An instance is valid until the state changes.
+/// </summary>
+internal readonly struct MemoryUse
+{
+    /// <summary>A slot move may evict keys for at most the limit divided by this number, so one that never fits empties no cache.</summary>
+    public const int MoveEvictionDivisor = 4;
+
+    /// <summary>Eviction may lag by at most <see cref="HeapLimit.CommandBytes"/> divided by this number beyond the data's share.</summary>
+    private const int HeapLagDivisor = 4;
+
+    private readonly KeyValueState _state;
+    private readonly MemoryLimits _limits;
+
+    public MemoryUse(KeyValueState state, in MemoryLimits limits)
+    {
+        (_state, _limits, Bytes) = (state, limits, state.StoredBytes + limits.IndexBytes);
+        var servers = limits.Servers;
+        var (max, policy) = state.Settings.Override(new MemoryLimit(servers.Max, limits.Policy));
+        (UnweightedMax, Policy) = (Math.Min(max, servers.Heap.DataBytes), policy);
+        var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.IndexBytes;
+        Max = MemoryFigures.SmallerMax(UnweightedMax, servers.MaxBeside(collectionBytes));
+    }
+
+    /// <summary>The size of the data, with search indexes, staged data, uploads and recorded results.</summary>
+    public long Bytes { get; }
+
+    /// <summary>The smallest of <c>max-memory</c>, the value from CONFIG SET, and the data's share of the heap; 0 for no limit.</summary>
+    public long UnweightedMax { get; }
+
+    /// <summary>The size at which data with this many large collections reaches its limit; 0 for no limit.</summary>
+    public long Max { get; }
+
+    public EvictionPolicy Policy { get; }
+
+    public HeapLimit Heap => _limits.Servers.Heap;
+
+    public bool IsAtHardLimit => Bytes >= Heap.HardBytes;
+
+    /// <summary>True if evicting keys can bring the data below its limit. An empty cache has no key to evict, but soon will.</summary>
+    public bool Evicts => Policy != EvictionPolicy.NoEviction && (Max == 0 || UnevictableBytes < Max);
+
+    /// <summary>The bytes that eviction must free. Nothing is evicted for what a restore has staged (rule R26).</summary>
+    public long Excess => Bytes - _state.StagedBytes + MovedBytes - Max;
+
+    /// <summary>The bytes that a cache may still add before its writes wait for eviction; negative if they wait.</summary>
+    public long RoomBeforeWaiting
+    {
+        get
+        {
+            // Uploads and recorded results end without eviction, so they hold up writes only when the heap requires it.
+            var inCache = _limits.LagBytes + Math.Max(0, _limits.FormerMax - UnweightedMax) - (Excess - _state.SessionBytes);
+            var inHeap = Heap.DataBytes + (Heap.CommandBytes / HeapLagDivisor) - (Max + Excess);
+            return Math.Min(inCache, inHeap);
+        }
+    }
+
+    public MemoryPressure Pressure
+    {
+        get
+        {
+            var isOverLimit = Max > 0 && Bytes >= Max;
+            if (isOverLimit && !Evicts) return MemoryPressure.Full;
+            if (isOverLimit && RoomBeforeWaiting < 0) return MemoryPressure.Evicting;
+            return IsAtHardLimit ? MemoryPressure.Full : MemoryPressure.None;
+        }
+    }
+
+    /// <summary>
+    /// The part of the data that the policy cannot evict. A database's table counts only if it has no key to evict, because it shrinks with
+    /// the keys. So do the search indexes.
+    /// </summary>
+    public long UnevictableBytes
+    {
+        get
+        {
+            var (bytes, rules) = (_state.UserBytes, _state.Rules);
+            for (var database = 0; database <= Databases.ScriptDatabase; database++)
+            {
+                if (_state.TableOf(database) is not { Count: > 0 } table) continue;
+                var (all, expiries) = (table.Memory.At(rules), table.Expiries);
+                var own = database == Databases.ScriptDatabase || table.EvictableCount(Policy) == 0
+                    ? all
+                    : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(rules);
+                bytes += own + (database == 0 && _limits.IndexBytes > 0 ? (long)((Int128)_limits.IndexBytes * own / all) : 0);
+            }
+
+            return bytes;
+        }
+    }
+
+    /// <summary>The staged bytes of a slot move that cause eviction.</summary>
+    private long MovedBytes => _state.Shard?.Incoming is null ? 0 : Math.Min(_state.StagedBytes, Max / MoveEvictionDivisor);
+}

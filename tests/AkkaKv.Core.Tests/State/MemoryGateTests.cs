@@ -1,0 +1,191 @@
+using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
+using AkkaKv.Resp;
+
+namespace AkkaKv.Core.Tests.State;
+
+/// <summary>Tests how the logged memory limits decide what an entry does (rule R23).</summary>
+public sealed class MemoryGateTests
+{
+    private const long Plenty = 1L << 40;
+    private const string Refused = "OOM command not allowed", Hard = "OOM the command would grow", Waits = "(waits)";
+
+    private static readonly string[] Acquire =
+        ["EVAL", LockScripts.Acquire, "2", "lock", LockScripts.TokenKeyOf("lock"u8), LockValue.ClaimOf(default, owner: null), "1000"];
+
+    private readonly TestLog _log = TestLog.AtLevel(FeatureLevel.Current);
+    private long _sequence = 1_000_000;
+
+    public MemoryGateTests()
+    {
+        _log.Do("SET", "filler", new string('x', 2_000_000));
+        _log.Do("HSET", "hash", "a", "1", "b", "2");
+        _log.Do("XADD", "stream", "1-1", "job", "1");
+        _log.Do("XGROUP", "CREATE", "stream", "group", "0");
+        _log.Do("EVAL", "return 1", "0");
+    }
+
+    public enum Level
+    {
+        Full,
+        Evicting,
+        HardLimit,
+        EvictingAtHardLimit,
+    }
+
+    /// <summary>The replies are those of a full store, of a cache whose eviction is behind, and of each at the hard limit.</summary>
+    [Theory]
+    [InlineData("SET new 1", Refused, Waits, Refused, Waits)]
+    [InlineData("SETBIT filler 0 1", Refused, Waits, Refused, Waits)]
+    [InlineData("EXEC|DEL hash|SET new 1", Refused, Waits, Refused, Waits)]
+    [InlineData("LUA|return redis.call('set', 'new', 1)", Refused, Waits, Refused, Waits)]
+    [InlineData("LUA|return redis.call('del', 'hash')", "1", Waits, "1", Waits)]
+    [InlineData("LUA|return redis.call('hgetex', 'hash', 'ex', 9, 'fields', 1, 'a')", "[1]", Waits, Hard, Waits)]
+    [InlineData("HGETEX hash EX 9 FIELDS 1 a", "[1]", "[1]", Hard, Waits)]
+    [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a", "[[1]]", "[[1]]", Hard, Waits)]
+    [InlineData("EXEC|HGETEX hash EX 9 FIELDS 1 a|DEL filler", "[[1], 1]", "[[1], 1]", "[[1], 1]", "[[1], 1]")]
+    [InlineData("EXPIRE hash 9", "1", "1", Hard, Waits)]
+    [InlineData("XREADGROUP GROUP group worker STREAMS stream >", "job", "job", Hard, Waits)]
+    [InlineData("LOCK", "1000000000", "1000000000", Hard, Waits)]
+    [InlineData("HDEL hash a", "1", "1", "1", "1")]
+    [InlineData("XDEL stream 1-1", "1", "1", "1", "1")]
+    [InlineData("FLUSHALL", "OK", "OK", "OK", "OK")]
+    [InlineData("CONFIG SET maxmemory 1gb", "OK", "OK", "OK", "OK")]
+    [InlineData("ACL SETUSER # name off", "OK", "OK", "OK", "OK")]
+    public void Size_of_the_data_decides_whether_a_command_runs(string command, params string[] replies)
+    {
+        foreach (var level in Enum.GetValues<Level>())
+        {
+            var log = _log.Copy();
+            Limit(log, level);
+            log.Reload();
+            var before = SnapshotTests.Describe(log.State.Find("hash"u8)!) + log.State.Count;
+
+            var (outcome, reply) = log.Request(log.Session, ++_sequence, _sequence, writer => Write(writer, command));
+
+            Assert.Contains(replies[(int)level], outcome == RequestOutcome.WaitsForEviction ? Waits : reply, StringComparison.Ordinal);
+            if (replies[(int)level] is Refused or Hard or Waits)
+                Assert.Equal(before, SnapshotTests.Describe(log.State.Find("hash"u8)!) + log.State.Count);
+        }
+    }
+
+    [Fact]
+    public void Each_command_of_a_request_finds_the_size_that_the_previous_one_has_left()
+    {
+        Limit(_log, Level.Full);
+
+        var replies = _log.Run(static writer =>
+        {
+            foreach (var line in (string[])["SET a 1", "DEL filler", "SET b 1", "SETRANGE c 3000000 x", "SET d 1"])
+                writer.Add(line.Split(' '));
+        });
+
+        Assert.Matches($"^[^ ]* ?{Refused}.* 1 OK 3000001 .*{Refused}", replies);
+        Assert.Equal((null, "1", null), (_log.Get("a"), _log.Get("b"), _log.Get("d")));
+    }
+
+    /// <summary>A twin without limits shows what each command would do. It starts over from the other after a refusal.</summary>
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void At_the_hard_limit_no_command_grows_the_data_and_every_other_has_its_usual_effect(int seed)
+    {
+        var commands = new RandomCommands(new Random(seed));
+        var (free, grown, removed) = (TestLog.AtLevel(FeatureLevel.Current), 0, 0);
+        var limited = free.Copy();
+        for (var step = 0; step < 3_000; step++)
+        {
+            var command = commands.Next();
+            var operation = RandomCommands.Find(command)!;
+            var (before, isFull) = (KeyBytes(free), step % 2 == 0);
+            Set(free, Limits(0, Plenty, Plenty));
+            Set(limited, Limits(0, Plenty, Plenty) with { IndexBytes = isFull ? 2 * Plenty : 0 });
+
+            var reply = limited.RunEvenIfLarge(writer => RandomCommands.Write(writer, command, database: 0));
+            var isRefused = reply.Contains("OOM ", StringComparison.Ordinal);
+            Assert.True(!isFull || KeyBytes(limited) <= before, $"'{string.Join(' ', command)}' has grown the data");
+            if (isRefused || operation.Is(CommandFlags.Script))
+            {
+                Assert.True(isFull || !isRefused, reply);
+                Assert.False(isRefused && MemoryDemand.OnlyRemoves(operation), reply);
+                if (isRefused && !operation.Is(CommandFlags.Script)) Assert.Equal(before, KeyBytes(limited));
+                free = limited.Copy();
+                grown += reply.Contains(Hard, StringComparison.Ordinal) ? 1 : 0;
+                continue;
+            }
+
+            Assert.Equal(free.RunEvenIfLarge(writer => RandomCommands.Write(writer, command, database: 0)), reply);
+            Assert.Equal(KeyBytes(free), KeyBytes(limited));
+            removed += isFull && KeyBytes(limited) < before ? 1 : 0;
+        }
+
+        Assert.True(grown > 0 && removed > 0, $"Too little coverage: {grown} commands were rolled back, and {removed} removed data");
+    }
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, LongRun.Count(2, 100))];
+
+    [Fact]
+    public void Large_command_gets_only_the_memory_that_the_heap_has_left()
+    {
+        Set(_log, Limits(0, dataBytes: 3_000_000, commandBytes: 1_000_000));
+
+        string Large(int bytes) => _log.Run(writer =>
+        {
+            LargeCommand.Write(writer, TestLog.LargeLimits);
+            writer.Add("SETRANGE", "new", $"{bytes}", "x");
+        });
+
+        Assert.Contains("max-command-memory", Large(1_500_000), StringComparison.Ordinal);
+        Assert.Equal("1000001", Large(1_000_000));
+    }
+
+    [Fact]
+    public void Restore_stops_at_the_hard_limit()
+    {
+        var restore = TestRestore.Of(_log.State);
+        var target = TestLog.AtLevel(FeatureLevel.Current);
+        Set(target, Limits(0, dataBytes: 500_000, commandBytes: 100_000));
+
+        Assert.Contains(Hard, restore.RunOn(target), StringComparison.Ordinal);
+        Assert.Equal(0, target.State.Count);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("0,0,0,1,1,0,0,0")]
+    [InlineData("0,0,0,1,1,0,0,0,0,0")]
+    [InlineData("0,0,0,0,1,0,0,0,0")]
+    [InlineData("-1,0,0,1,1,0,0,0,0")]
+    [InlineData("0,0,0,1,1,8,0,0,0")]
+    [InlineData("0,0,0,1,1,0,0,0,9223372036854775807")]
+    public void Malformed_limits_cannot_enter_the_log(string limits) =>
+        Assert.NotNull(TestCommands.ValidateAt(FeatureLevel.Current, "MEMORYLIMITS", limits));
+
+    private static long KeyBytes(TestLog log) =>
+        Enumerable.Range(0, Core.Limits.DatabasesMax).Sum(i => log.State.TableOf(i) is { Count: > 0 } table ? table.Memory.Bytes : 0);
+
+    private static MemoryLimits Limits(long max, long dataBytes, long commandBytes) =>
+        new(new ServerLimits(max, 0, 0, new HeapLimit(dataBytes, commandBytes)), EvictionPolicy.NoEviction, 0, 0, 0);
+
+    private static void Limit(TestLog log, Level level)
+    {
+        var isHard = level >= Level.HardLimit;
+        var policy = level is Level.Evicting or Level.EvictingAtHardLimit ? EvictionPolicy.AllKeysLru : EvictionPolicy.NoEviction;
+        Set(log, Limits(max: 1_000_000, dataBytes: 1_000_000, commandBytes: isHard ? 1_000_000 : Plenty) with { Policy = policy });
+    }
+
+    private static void Set(TestLog log, MemoryLimits limits) =>
+        Assert.Equal("OK", log.RunInternal(writer => SetMemoryLimits.Write(writer, limits)));
+
+    private static void Write(OperationWriter writer, string command)
+    {
+        switch (command.Split('|'))
+        {
+            case ["EXEC", .. var queued]: writer.Transaction([], queued); break;
+            case ["LUA", var script]: writer.Add("EVAL", script, "2", "new", "hash"); break;
+            case ["LOCK"]: writer.Add(Acquire); break;
+            default: writer.Add(command.Split(' ')); break;
+        }
+    }
+}
