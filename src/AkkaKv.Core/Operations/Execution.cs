@@ -168,7 +168,6 @@ internal ref struct Execution
         ValueBytesMax = frame.ValueBytesMax;
         _operation = frame.Operation;
         Event = null;
-        if (IsInLog) Budget.BeginCommand(frame.Operation);
         SelectDatabase(frame.Database);
     }
 

@@ -242,6 +242,7 @@ internal abstract class Operation : CommandSpec
     /// <summary>Runs a request that has passed <see cref="CheckAt"/> for the same level, by the rules of that level.</summary>
     internal void RunAt(Rules rules, ref Execution x)
     {
+        if (x.IsInLog) x.Budget.BeginCommand(this);
         if (_legacy is not null && !rules.HasCorrectedCommands) _legacy.Run(this, ref x);
         else if (x.Count > Limits.DeliveriesMax && rules.HasLargeCommands && HasTooManyArguments(x)) x.Budget.RefuseAsTooLarge();
         else Run(ref x);

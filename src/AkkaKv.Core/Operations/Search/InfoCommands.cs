@@ -24,7 +24,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
     protected override string? Read(ref Execution x, IndexReader reader)
     {
         if (Find(reader, x[2], out var tags) is { } error) return error;
-        Write(x.Reply, tags);
+        if (!reader.Budget.IsExhausted && x.Budget.TryHold(reader.Budget.HeapBytes)) Write(x.Reply, tags);
         return null;
     }
 
@@ -73,7 +73,7 @@ internal sealed class FtTagVals() : IndexQuery(648, "FT.TAGVALS index field", "L
     private static void Write(ReplyWriter reply, List<byte[]> tags)
     {
         reply.Set(tags.Count);
-        foreach (var tag in tags) reply.Bulk(Terms.TextOf(tag).AsSpan());
+        for (var i = 0; i < tags.Count && !reply.IsTooLong; i++) reply.Bulk(Terms.TextOf(tags[i]).AsSpan());
     }
 }
 

@@ -16,6 +16,9 @@ internal sealed class TDigest(TDigestHeader empty)
     /// <summary>The memory for one centroid: in a list that doubles, in its encoding, and in a tree.</summary>
     public const int CentroidMemoryBytes = 6 * TDigestHeader.CentroidBytes;
 
+    /// <summary>The memory for one centroid that is only read: in a list that doubles, and in its encoding or a distribution.</summary>
+    public const int LoadedCentroidBytes = 3 * TDigestHeader.CentroidBytes;
+
     private readonly List<Centroid> _centroids = [];
 
     public TDigestHeader Header { get; private set; } = empty;
@@ -27,6 +30,7 @@ internal sealed class TDigest(TDigestHeader empty)
     {
         var stored = TDigestHeader.Of(value);
         var digest = new TDigest(new TDigestHeader(stored.Compression, stored.Min, stored.Max, Compressions: stored.Compressions));
+        digest._centroids.Capacity = (int)stored.Count;
         var bytes = new byte[stored.Count * TDigestHeader.CentroidBytes];
         value.CopyTo(stored.Centroids, offset: 0, bytes);
         ReadOnlySpan<byte> rest = bytes;

@@ -15,10 +15,12 @@ internal abstract class TDigestOperation(int code, string line, string summary, 
     protected override string? MissingError => NoSuchKey;
 
     /// <summary>Copies a t-digest into memory. Returns null if the command is over its budget.</summary>
-    protected static TDigest? Load(SparseDraft draft, SparseValue value)
+    /// <param name="added">The centroids that the command holds beside those of the value.</param>
+    protected static TDigest? Load(SparseDraft draft, SparseValue value, long added = 0)
     {
         var count = TDigestHeader.Of(value).Count;
-        return draft.Charge(SparseDraft.LookupWork + (count * TDigest.CentroidWork)) ? TDigest.Load(value) : null;
+        var isAffordable = draft.Charge(SparseDraft.LookupWork + (count * TDigest.CentroidWork));
+        return isAffordable && draft.Hold((count + added) * TDigest.LoadedCentroidBytes) ? TDigest.Load(value) : null;
     }
 
     /// <summary>Returns the distribution of the command's key; null if it has no observations, or the command is over its budget.</summary>

@@ -59,7 +59,7 @@ internal sealed class TDigestAdd() : TDigestOperation(
             Append(draft, header, values);
             x.Reply.Ok();
         }
-        else if (ChargeAdding(draft, values.Count) && Load(draft, draft.Stored) is { } digest)
+        else if (ChargeAdding(draft, values.Count) && Load(draft, draft.Stored, Math.Min(values.Count, header.Room)) is { } digest)
         {
             var added = 0;
             while (added < values.Count && digest.TryAdd(CentroidOf(values[added]))) added++;
@@ -107,7 +107,8 @@ internal sealed class TDigestMerge() : TDigestOperation(
         var merged = new TDigest(new TDigestHeader(compression));
         foreach (var source in keepsOwn ? sources.Prepend(draft.Stored) : sources)
         {
-            if (Load(draft, source) is not { } digest || !ChargeAdding(draft, merged.Header.Count + digest.Header.Count)) return;
+            var count = merged.Header.Count + TDigestHeader.Of(source).Count;
+            if (Load(draft, source, count) is not { } digest || !ChargeAdding(draft, merged.Header.Count + digest.Header.Count)) return;
             if (merged.TryAdd(digest)) continue;
             x.Reply.Error(Overflow);
             return;

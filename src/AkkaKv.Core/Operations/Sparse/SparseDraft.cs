@@ -9,7 +9,8 @@ namespace AkkaKv.Core.Operations.Sparse;
 /// <param name="stored">The key's value; empty if the key is absent.</param>
 /// <param name="workMax">The work that the command may do, in elements.</param>
 /// <param name="memoryMax">The bytes that the command may allocate.</param>
-internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryMax)
+/// <param name="heapMax">The bytes that the heap has for those and for temporaries.</param>
+internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryMax, long heapMax = long.MaxValue)
 {
     /// <summary>The work of looking up a chunk, which often misses the processor's caches.</summary>
     public const int LookupWork = 8;
@@ -30,6 +31,7 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
     private Tree _replacement;
     private long _work;
     private long _memory;
+    private long _temporaryBytes;
 
     /// <summary>The value without the changes.</summary>
     public SparseValue Stored => stored;
@@ -45,13 +47,22 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
     public long CopiedBytes => _memory;
 
     /// <summary>True if the command is over its budget. Loops must then end; their results and the reply are discarded.</summary>
-    public bool IsExhausted => _work > workMax || _memory > memoryMax;
+    public bool IsExhausted => _work > workMax || IsOutOfMemory;
+
+    private bool IsOutOfMemory => _memory > memoryMax || (_temporaryBytes > 0 && _memory + _temporaryBytes > heapMax);
 
     /// <summary>Counts work in elements, and memory in bytes. Returns false if the command is over its budget.</summary>
     public bool Charge(long work, long memoryBytes = 0)
     {
         _work += work;
         _memory += memoryBytes;
+        return !IsExhausted;
+    }
+
+    /// <summary>Counts temporary memory, which replaces any earlier. Returns false if the command is over its budget.</summary>
+    public bool Hold(long bytes)
+    {
+        _temporaryBytes = Math.Max(_temporaryBytes, bytes);
         return !IsExhausted;
     }
 
@@ -120,7 +131,7 @@ internal sealed class SparseDraft(SparseValue stored, long workMax, long memoryM
         }
 
         if (!IsExhausted) return budget.TryChargeElements(_work);
-        if (_memory > memoryMax) budget.RefuseForMemory();
+        if (IsOutOfMemory) budget.RefuseForMemory();
         else budget.RefuseAsTooLarge();
         return false;
     }

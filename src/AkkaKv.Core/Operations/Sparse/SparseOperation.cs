@@ -113,10 +113,15 @@ internal abstract class SparseOperation(int code, string group, string line, str
             return null;
         }
 
-        var draft = new SparseDraft(new SparseValue(own?.Elements ?? default), x.Budget.ElementsLeft, x.Budget.MemoryLeft);
+        var stored = new SparseValue(own?.Elements ?? default);
+        var draft = new SparseDraft(stored, x.Budget.ElementsLeft, x.Budget.MemoryLeft, x.Budget.HeapLeft);
         var replyStart = x.Reply.Length;
         Run(ref x, draft);
         if (draft.TrySettle(ref x.Budget)) return draft;
+
+        // Without its reply, the command may be within its budget again.
+        if (x.Rules.ChargesTemporaryMemory && (x.Budget.IsOutOfMemory || x.Reply.IsTooLong)) x.Budget.RefuseForMemory();
+        else if (x.Rules.ChargesTemporaryMemory) x.Budget.RefuseAsTooLarge();
         x.Reply.Truncate(replyStart);
         return null;
     }

@@ -22,8 +22,10 @@ internal sealed class ConstantList
     public ConstantList(List<FilterValue> items, WorkBudget budget)
     {
         (_budget, _depth) = (budget, int.Log2(items.Count) + 1);
-        _texts = [.. items.Where(static item => item.Kind == FilterValueKind.Text)];
-        _numbers = [.. items.Where(static item => item.Kind == FilterValueKind.Number).Select(static item => item.Number)];
+
+        // Where would leave the buffers of a long list in the shared pool.
+        _texts = [.. items.FindAll(static item => item.Kind == FilterValueKind.Text)];
+        _numbers = [.. items.FindAll(static item => item.Kind == FilterValueKind.Number).Select(static item => item.Number)];
         _numbersOfTexts = Array.ConvertAll(_texts, text => text.NumberIn(default, budget));
         if (!budget.Visit(items.Count * _depth) || !budget.Compare(_texts.Sum(static text => text.Length) * _depth)) return;
         Array.Sort(_texts, TextOrder);
