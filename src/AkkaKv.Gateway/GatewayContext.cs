@@ -14,6 +14,7 @@ using AkkaKv.Gateway.Backups;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Cursors;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Scripting;
 using AkkaKv.Gateway.Sentinel;
@@ -44,16 +45,17 @@ internal sealed class GatewayContext
         Clients = new ClientRegistry(Time);
         _settingsByLevel = [.. Enumerable.Range(0, FeatureLevel.Current + 1).Select(level => settings.Under(Rules.At(level)))];
         CatchUp = new CatchUpProgress(view, settings.RequestTimeout);
-        RequestBudget = new RequestBudget(() => settings.HeapRoom.Limit(settings.RequestBufferBytesMax, View.State.MemoryBytes), Time);
-        ClientMemory = new ClientMemory(Clients, settings.OutputBytesMax, () => OutputBytesMax, Time);
+        ClientMemory = new ClientMemory(settings, Clients);
         Runtime = new RuntimeSettings(settings);
         Topology = new ServerTopology(settings, view);
         Backups = new BackupService(keyValue, Time);
-        Cursors = new CursorTable(() => LargeReadBytesMax / 4);
+        Cursors = new CursorTable(new TableCharge(ClientMemory, settings.LargeReadLimits.MemoryBytes / 4));
+        Denials = new DenialLog(new TableCharge(ClientMemory));
+        SlowLog = new SlowLog(new TableCharge(ClientMemory));
         Graphs = new GraphCache(GraphRules.Default, graphFiles, settings.Heap);
         Channels = new Channels(ClientMemory);
         Monitors = new Monitors(view, Channels);
-        Publications = new Publications(keyValue);
+        Publications = new Publications(keyValue, ClientMemory);
         Receipts = new Receipts(view, Publications, settings.PeerMessageWait, settings.Heap);
         CrossShardMessages = new CrossShardMessages(settings, view, Channels, Receipts);
         ShardChannels = new ShardChannelMonitor(view, Channels);
@@ -86,25 +88,16 @@ internal sealed class GatewayContext
 
     public GraphCache Graphs { get; }
 
-    /// <summary>The current memory limit of one large read. A full heap lowers it, but not below that of an ordinary read.</summary>
-    public long LargeReadBytesMax
-    {
-        get
-        {
-            var configured = Settings.LargeReadLimits.MemoryBytes;
-            var lowered = Math.Max(Settings.HeapRoom.Limit(configured, View.State.MemoryBytes), Limits.OrdinaryMemoryBytesMax);
-            return Math.Min(configured, lowered);
-        }
-    }
+    /// <summary>The limit of the parts that queries have received from shards. Merging them needs as much again.</summary>
+    public long PartBytesMax => Math.Min(Settings.LargeReadLimits.MemoryBytes, ClientMemory.ReservableBytes / 2);
 
-    /// <summary>The current limit of <see cref="ClientMemory"/>. It includes the reply of one large read, and falls with it.</summary>
-    public long OutputBytesMax => Settings.OutputBytesMax - Settings.LargeReadLimits.MemoryBytes + LargeReadBytesMax;
+    /// <summary>The most memory that the replica gives one command, beside the current data.</summary>
+    public long CommandBytesMax =>
+        Math.Min(Settings.LargeReadLimits.MemoryBytes, Settings.Heap.Limit.CommandBytesBeside(Settings.Heap.UsedOf(HeapShare.Data)));
 
     public ClientRegistry Clients { get; }
 
     public CatchUpProgress CatchUp { get; }
-
-    public RequestBudget RequestBudget { get; }
 
     public ClientMemory ClientMemory { get; }
 
@@ -125,7 +118,7 @@ internal sealed class GatewayContext
     public User? ImplicitUser => Users.Find(User.DefaultName) is { IsOpen: true } user ? user : null;
 
     /// <summary>The entries of ACL LOG.</summary>
-    public DenialLog Denials { get; } = new();
+    public DenialLog Denials { get; }
 
     /// <summary>The subscriptions of this server's clients.</summary>
     public Channels Channels { get; }
@@ -158,7 +151,7 @@ internal sealed class GatewayContext
     /// <summary>The counters that INFO reports.</summary>
     public ServerStatistics Statistics { get; } = new();
 
-    public SlowLog SlowLog { get; } = new();
+    public SlowLog SlowLog { get; }
 
     public LatencyLog Latency { get; } = new();
 
@@ -168,10 +161,7 @@ internal sealed class GatewayContext
     /// <summary>Limits reads that may take 100 ms or more to half of the CPUs, which leaves the rest for other clients.</summary>
     public ConcurrencyLimiter ExpensiveReads { get; } = new(Math.Max(1, Environment.ProcessorCount / 2));
 
-    /// <summary>
-    /// Admits reads that exceed the ordinary budget. Each may use <c>max-command-memory</c> and hold a pool thread for seconds, so they run
-    /// one at a time, as in Redis.
-    /// </summary>
+    /// <summary>Admits reads that exceed the ordinary budget. Each may take seconds, so they run one at a time, as in Redis.</summary>
     public ConcurrencyLimiter LargeReads { get; } = new(1);
 
     /// <summary>Admits the queries whose parts have found no room. A permit lasts for one round and the merge.</summary>
@@ -199,7 +189,11 @@ internal sealed class GatewayContext
         operation.Validate(arguments, Settings.KeyBytesMax, Settings.ValueBytesMax, View.State.Rules);
 
     /// <summary>Counts the memory of the parts that queries have received from shards, and returns the sum.</summary>
-    public long AddPartBytes(long change) => Interlocked.Add(ref _partBytes, change);
+    public long AddPartBytes(long change)
+    {
+        ClientMemory.Keep(change);
+        return Interlocked.Add(ref _partBytes, change);
+    }
 
     /// <summary>Sends this server's notify-keyspace-events value to all other servers.</summary>
     public void BroadcastNotifiedEvents() =>

@@ -22,8 +22,14 @@ public sealed class GatewayFigures
     /// <summary>The number of connections rejected by a connection limit.</summary>
     public long Rejections => _gateway?.Statistics.ConnectionsRejected ?? 0;
 
-    /// <summary>The bytes held for clients: replies, messages and queued transaction commands.</summary>
+    /// <summary>The bytes held for clients: connections, requests, replies, messages, subscriptions and tables.</summary>
     public long HeldBytes => _gateway?.ClientMemory.Bytes ?? 0;
+
+    internal int ClientsWaitingForMemory => _gateway?.ClientMemory.Reservations.Count ?? 0;
+
+    internal long EvictedClients => _gateway?.Statistics.EvictedClients ?? 0;
+
+    internal long HeapBytes => _gateway?.Settings.Heap.HeapBytes ?? 0;
 
     /// <summary>The longest current step of the client loops.</summary>
     internal Stall Stall => new(WatchedThread.ClientLoop, _gateway?.Statistics.LoopBusyFor ?? TimeSpan.Zero);

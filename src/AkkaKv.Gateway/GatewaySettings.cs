@@ -6,6 +6,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Replication;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Members;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
@@ -72,17 +73,8 @@ internal sealed record GatewaySettings
     /// <summary>The maximum size of a transaction in bytes, unless the limit for one request is lower.</summary>
     public int TransactionBytesMax { get; init; } = Limits.UploadedValueBytesMax;
 
-    /// <summary>The bytes of the <see cref="RequestBudget"/>.</summary>
-    public long RequestBufferBytesMax { get; init; } = 256 * 1024 * 1024;
-
     /// <summary>The shares of this server's heap. The replica has the same table, and reports the size of the data to it.</summary>
     public HeapTable Heap { get; init; } = new();
-
-    /// <summary>
-    /// Lowers three limits as the data grows: <see cref="RequestBufferBytesMax"/>, the memory of <see cref="LargeReadLimits"/>, and with it
-    /// <see cref="OutputBytesMax"/>.
-    /// </summary>
-    public HeapRoom HeapRoom { get; init; }
 
     /// <summary>
     /// The maximum size of one reply in bytes; a larger one (MGET, KEYS) is replaced by an error. The default fits the largest storable
@@ -90,8 +82,8 @@ internal sealed record GatewaySettings
     /// </summary>
     public int ReplyBytesMax { get; init; } = Limits.ValueBytesMax + 1024;
 
-    /// <summary>The size of a reply that any number of clients may build at the same time, with its framing.</summary>
-    public int OrdinaryReplyBytesMax => ReplyBytesMaxFor(Limits.OrdinaryMemoryBytesMax);
+    /// <summary>The size of the reply of an ordinary read, with its framing.</summary>
+    public int OrdinaryReplyBytesMax => Math.Min(ReplyBytesMax, Limits.OrdinaryMemoryBytesMax + 1024);
 
     /// <summary>The size of the reply of a connection or server command. Those need no permit, so several may be built at once.</summary>
     public int LocalReplyBytesMax => Math.Max(OrdinaryReplyBytesMax, ReplyBytesMax / 8);
@@ -103,11 +95,11 @@ internal sealed record GatewaySettings
     public LargeCommandLimits LargeReadLimits { get; init; } =
         new(LargeCommandLimits.WorkOf(TimeSpan.FromSeconds(5)), Limits.CommandMemoryBytesMax);
 
-    /// <summary>The memory for the output of all clients beside that of one large command, unless the process has too little.</summary>
-    public const long OutputBytesDefault = 256 * 1024 * 1024;
+    /// <summary>The limit of the <see cref="ClientMemory"/> in a heap whose share for clients is larger.</summary>
+    public long ClientBytesMax { get; init; } = 512 * 1024 * 1024;
 
-    /// <summary>The limit of the <see cref="ClientMemory"/> in bytes, above which clients are evicted.</summary>
-    public long OutputBytesMax { get; init; } = OutputBytesDefault;
+    /// <summary>How long a command waits for a <see cref="MemoryReservation"/> before it fails.</summary>
+    public TimeSpan MemoryWait { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The initial value of client-output-buffer-limit. CONFIG SET overrides it.</summary>
     public OutputBufferLimits OutputLimits { get; init; } = OutputBufferLimits.Default;
@@ -196,10 +188,6 @@ internal sealed record GatewaySettings
         ArgumentsSetting = "max-command-memory",
     };
 
-    /// <summary>Returns the maximum size of the reply of a read with this memory limit, with its framing.</summary>
-    public int ReplyBytesMaxFor(long memoryBytes) =>
-        (int)Math.Min(ReplyBytesMax, Math.Max(memoryBytes, Limits.OrdinaryMemoryBytesMax) + 1024);
-
     /// <summary>Returns these settings with the limits of a feature level. Below level 3 a command must fit into one entry.</summary>
     public GatewaySettings Under(Rules rules) => rules.HasConfigurableLimits ? this : this with
     {
@@ -212,8 +200,7 @@ internal sealed record GatewaySettings
     public GatewaySettings WithCommandMemory(long bytes) => this with
     {
         ArgumentsMax = Math.Max(ArgumentsMax, (int)(bytes / Limits.MemoryPerToken)),
-        RequestBufferBytesMax = Math.Max(RequestBufferBytesMax, bytes + Limits.EntryBytesTarget),
         ReplyBytesMax = Math.Max(ReplyBytesMax, (int)bytes + 1024),
-        OutputBytesMax = OutputBytesMax + bytes,
+        ClientBytesMax = ClientBytesMax + (2 * bytes),
     };
 }

@@ -9,6 +9,7 @@ using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Connections;
 using AkkaKv.Gateway.Graphs;
 using AkkaKv.Gateway.InProcess;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sentinel;
 using AkkaKv.Gateway.Sessions;
@@ -45,6 +46,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
     private readonly InProcessClients _inProcess;
     private readonly PrimaryAnnouncer _primaries;
     private readonly GraphBuilder _graphBuilder;
+    private readonly TableCharge _compiledScripts;
     private ClientLoopGroup? _loops;
     private UserList? _users;
     private bool _hasCaughtUp;
@@ -61,12 +63,14 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
         var graphFiles = settings.GraphDirectory is { } path ? new GraphDirectory(path, problem => _log.Warning("{0}", problem)) : null;
         _gateway = new GatewayContext(settings, view, keyValue, graphFiles);
         _graphBuilder = new GraphBuilder(_gateway, graphFiles, _log);
-        _admission = new AdmissionControl(_gateway.Clients, _gateway.Runtime, settings.MaxClientsPerAddress);
+        _compiledScripts = new TableCharge(_gateway.ClientMemory);
+        _admission = new AdmissionControl(_gateway.Clients, _gateway.ClientMemory, _gateway.Runtime, settings.MaxClientsPerAddress);
         _primaries = new PrimaryAnnouncer(view, _gateway.Topology, _gateway.Channels);
         var self = Self;
         _onConnectionEnded = (connection, failure) => self.Tell(new ConnectionEnded(connection.Client, failure), ActorRefs.NoSender);
         _handshakes = new PendingHandshakes(
-            settings, (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
+            settings, _gateway.ClientMemory,
+            (handshake, client) => self.Tell(new HandshakeCompleted(handshake, client), ActorRefs.NoSender));
         _inProcess = new InProcessClients(_gateway, _onConnectionEnded);
         Receive<Accepted>(OnAccepted);
         Receive<GatewayMessage.Connect>(OnConnect);
@@ -336,7 +340,7 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             summary = summary.With(connection.Client);
         }
 
-        _gateway.ClientMemory.EvictIfShort(); // An evicted client may have freed less than expected, because it shared a message.
+        SweepMemory();
         _gateway.Statistics.Clients = summary;
         _gateway.Statistics.TakeSample(now);
         _gateway.Backups.Expire(now);
@@ -353,6 +357,17 @@ internal sealed class TcpGatewayActor : ReceiveActor, IWithTimers
             CheckCatchUp(now);
         _primaries.Check();
         OnRefreshSentinel();
+    }
+
+    /// <summary>Shrinks the caches that no longer fit, before clients are evicted for them.</summary>
+    private void SweepMemory()
+    {
+        var engines = _gateway.View.State.ReadingEngines;
+        if (!_compiledScripts.HasRoomFor(engines.CachedBytes - _compiledScripts.Bytes))
+            engines.Clear();
+        _compiledScripts.Set(engines.CachedBytes);
+        _gateway.TrackedKeys!.Sweep();
+        _gateway.ClientMemory.Sweep();
     }
 
     /// <summary>

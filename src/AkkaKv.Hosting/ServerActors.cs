@@ -119,8 +119,6 @@ internal sealed class ServerActors
             ValueBytesMax = options.MaxValueSize,
             LargeReadLimits = new LargeCommandLimits(LargeCommandLimits.WorkOf(options.MaxCommandTime), options.CommandMemoryBytesMax),
             Heap = store.Heap,
-            HeapRoom = options.HeapRoom,
-            OutputBytesMax = options.OutputBytes,
             RequestTimeout = options.RequestTimeout,
             IdleTimeout = options.ClientIdleTimeout,
             Users = store.Users,

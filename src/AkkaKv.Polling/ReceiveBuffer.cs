@@ -9,6 +9,9 @@ namespace AkkaKv.Polling;
 internal sealed class ReceiveBuffer : IDisposable
 {
     private const int InitialBytes = 4 * 1024;
+
+    /// <summary>The size to which <see cref="Release"/> shrinks a buffer that holds only a few bytes.</summary>
+    private const int ShrunkBytesMin = 128;
     private const int RetainedBytesMax = 64 * 1024;
 
     /// <summary>The maximum size of one read. Page faults on fresh memory are slow and would stall the loop's other connections.</summary>
@@ -56,20 +59,32 @@ internal sealed class ReceiveBuffer : IDisposable
         _isReserved = true;
     }
 
-    /// <summary>Returns free space for the next read. May move the unread bytes, which invalidates earlier spans.</summary>
-    public Span<byte> GetSpan()
+    /// <summary>Like <see cref="Consume"/> after <see cref="Reserve"/>, and returns the array, which begins with those bytes.</summary>
+    public byte[] TakeReserved(int bytes)
     {
-        if (IsEmpty)
+        var reserved = _buffer;
+        Consume(bytes);
+        return reserved;
+    }
+
+    /// <summary>Returns free space for the next read. May move the unread bytes, which invalidates earlier spans.</summary>
+    /// <param name="isFrugal">True to grow the buffer only for a long request, and not for a pipeline.</param>
+    public Span<byte> GetSpan(bool isFrugal = false)
+    {
+        var growsForPipeline = _wasFilled && !isFrugal && _buffer.Length < RetainedBytesMax;
+        if (_buffer.Length < InitialBytes)
+        {
+            Replace(isFrugal ? InitialBytes : _nextRentBytes);
+        }
+        else if (IsEmpty)
         {
             _start = _end = 0;
-            if (_buffer.Length == 0)
-                _buffer = ArrayPool<byte>.Shared.Rent(_nextRentBytes);
-            else if (_buffer.Length > RetainedBytesMax)
+            if (_buffer.Length > RetainedBytesMax)
                 Replace(RetainedBytesMax);
-            else if (_wasFilled && _buffer.Length < RetainedBytesMax)
+            else if (growsForPipeline)
                 Replace(_buffer.Length * 2); // A pipelining client: fewer, larger reads.
         }
-        else if (_wasFilled && _buffer.Length < RetainedBytesMax)
+        else if (growsForPipeline)
         {
             Replace(_buffer.Length * 2); // A pipelining client's reads rarely end on a request boundary.
         }
@@ -98,16 +113,17 @@ internal sealed class ReceiveBuffer : IDisposable
     {
         if (_buffer.Length == 0)
             return;
-        if (!IsEmpty)
+        if (_buffer.Length >= InitialBytes)
+            _nextRentBytes = (int)Math.Min(_wasFilled ? 2L * _buffer.Length : _buffer.Length, RetainedBytesMax); // Grow for pipelines.
+        if (IsEmpty)
         {
-            if (!_isReserved && _buffer.Length > InitialBytes && UnreadBytes < _buffer.Length / 4)
-                Replace(Math.Max(InitialBytes, UnreadBytes * 2));
-            return;
+            _wasFilled = false;
+            Dispose();
         }
-
-        _nextRentBytes = Math.Min(_wasFilled ? _buffer.Length * 2 : _buffer.Length, RetainedBytesMax); // Grow for pipelining clients.
-        _wasFilled = false;
-        Dispose();
+        else if (!_isReserved && _buffer.Length > ShrunkBytesMin && UnreadBytes < _buffer.Length / 4)
+        {
+            Replace(Math.Max(ShrunkBytesMin, UnreadBytes * 2));
+        }
     }
 
     public void Dispose()
@@ -121,7 +137,7 @@ internal sealed class ReceiveBuffer : IDisposable
     private void MoveTo(byte[] replacement)
     {
         Unread.CopyTo(replacement);
-        if (!_isReserved)
+        if (!_isReserved && _buffer.Length > 0)
             ArrayPool<byte>.Shared.Return(_buffer);
         (_buffer, _isReserved) = (replacement, false);
         _end -= _start;

@@ -7,7 +7,9 @@ namespace AkkaKv.Resp;
 internal sealed class ReplyChunks
 {
     private readonly List<Chunk> _chunks = [];
-    private readonly List<byte[]> _buffers = [];
+
+    /// <summary>The filled buffers, each with the offset in the output at which its use ends.</summary>
+    private readonly List<(byte[] Array, int End)> _buffers = [];
 
     /// <summary>The index of the last chunk read. Chunks are sent in order, so the next search starts here.</summary>
     private int _cursor;
@@ -27,7 +29,7 @@ internal sealed class ReplyChunks
     public ReadOnlyMemory<byte>[] Detach() => [.. _chunks.Select(static chunk => chunk.IsBorrowed ? chunk.Bytes : chunk.Bytes.ToArray())];
 
     /// <summary>Takes ownership of a filled buffer. <see cref="Clear"/> returns it to the pool.</summary>
-    public void TakeOwnership(byte[] buffer) => _buffers.Add(buffer);
+    public void TakeOwnership(byte[] buffer) => _buffers.Add((buffer, Length));
 
     /// <summary>Returns the bytes from <paramref name="offset"/> to the end of the chunk that contains it.</summary>
     public ReadOnlyMemory<byte> From(int offset)
@@ -39,18 +41,26 @@ internal sealed class ReplyChunks
         return _chunks[_cursor].Bytes[(offset - _chunks[_cursor].Start)..];
     }
 
-    /// <summary>Discards everything after the first <paramref name="length"/> bytes.</summary>
+    /// <summary>Discards everything after the first <paramref name="length"/> bytes, and returns their buffers to the pool.</summary>
     public void Truncate(int length)
     {
         while (_chunks.Count > 0 && _chunks[^1].Start >= length)
             _chunks.RemoveAt(_chunks.Count - 1);
         if (Length > length)
             _chunks[^1] = _chunks[^1] with { End = length, Bytes = _chunks[^1].Bytes[..(length - _chunks[^1].Start)] };
+        while (_buffers.Count > 0 && (_buffers.Count > 1 ? _buffers[^2].End : 0) >= length)
+        {
+            ScratchPool.Return(_buffers[^1].Array);
+            _buffers.RemoveAt(_buffers.Count - 1);
+        }
+
+        if (_buffers.Count > 0 && _buffers[^1].End > length)
+            _buffers[^1] = (_buffers[^1].Array, length);
     }
 
     public void Clear()
     {
-        foreach (var buffer in _buffers)
+        foreach (var (buffer, _) in _buffers)
             ScratchPool.Return(buffer);
         _buffers.Clear();
         _chunks.Clear();

@@ -55,6 +55,9 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     /// <summary>Bytes written since <see cref="Clear"/>.</summary>
     public int Length => _chunkedBytes + _end - _start;
 
+    /// <summary>The memory that the writer keeps alive, including values that it has borrowed.</summary>
+    public long MemoryBytes => (long)_chunkedBytes + _buffer.Length;
+
     /// <summary>The output since <see cref="Clear"/>, or its first chunk if there are several. Valid until the next write.</summary>
     public ReadOnlyMemory<byte> Written => From(0);
 
@@ -123,7 +126,9 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     {
         if (value.Length > ChunkBytes)
         {
-            Blob((byte)'$', default, value);
+            Header((byte)'$', value.Length);
+            Raw(value);
+            Raw("\r\n"u8);
             return;
         }
 
@@ -287,13 +292,17 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
     }
 
     /// <summary>Writes human-readable text: a verbatim string in RESP3, a bulk string in RESP2.</summary>
-    public void Verbatim(string text)
+    public void Verbatim(string text) => Verbatim([Encoding.UTF8.GetBytes(text)]);
+
+    /// <summary>Writes one human-readable text that is given in parts, in UTF-8.</summary>
+    public void Verbatim(IReadOnlyCollection<byte[]> parts)
     {
-        var bytes = Encoding.UTF8.GetBytes(text);
-        if (IsResp3)
-            Blob((byte)'=', "txt:"u8, bytes);
-        else
-            Bulk(bytes);
+        var prefix = IsResp3 ? "txt:"u8 : default;
+        Header(IsResp3 ? (byte)'=' : (byte)'$', prefix.Length + parts.Sum(static part => (long)part.Length));
+        Raw(prefix);
+        foreach (var part in parts)
+            Raw(part);
+        Raw("\r\n"u8);
     }
 
     /// <summary>Copies bytes that are already encoded as RESP.</summary>
@@ -357,14 +366,6 @@ internal sealed class ReplyWriter(int initialBytes = 4096) : IDisposable
         text.CopyTo(span[1..]);
         "\r\n"u8.CopyTo(span[(text.Length + 1)..]);
         _end += text.Length + 3;
-    }
-
-    private void Blob(byte type, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> value)
-    {
-        Header(type, prefix.Length + value.Length);
-        Raw(prefix);
-        Raw(value);
-        Raw("\r\n"u8);
     }
 
     private void Grow(int bytes)

@@ -71,6 +71,8 @@ internal sealed class OwnedArguments
     /// <summary>A view of the arguments, valid until the next <see cref="Add"/>.</summary>
     public RequestArguments Arguments => new(_data.WrittenSpan, CollectionsMarshal.AsSpan(_ranges));
 
+    public long MemoryBytes => _data.Capacity + (2L * sizeof(int) * _ranges.Capacity);
+
     public void Add(ReadOnlySpan<byte> argument)
     {
         _ranges.Add(new ArgumentRange(_data.WrittenCount, argument.Length));

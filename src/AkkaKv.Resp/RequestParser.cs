@@ -27,12 +27,13 @@ internal enum RequestStatus
 /// </remarks>
 internal sealed class RequestParser(RespLimits limits)
 {
+    private const int InitialRanges = 16;
     private const int RetainedRangesMax = 256;
     private const int RetainedInlineBytesMax = 4096;
     private const int ArgumentBytesMin = 6; // The empty argument: "$0", CRLF, CRLF.
 
     private RespLimits _limits = limits;
-    private ArgumentRange[] _ranges = new ArgumentRange[16];
+    private ArgumentRange[] _ranges = new ArgumentRange[InitialRanges];
     private byte[] _inline = [];
     private bool _isInline;
     private bool _started;
@@ -50,8 +51,17 @@ internal sealed class RequestParser(RespLimits limits)
     /// <summary>True while a request has been partly received.</summary>
     public bool HasPartialRequest => _started || _scanned > 0;
 
-    /// <summary>The memory used to index the arguments of an unusually long request; 0 for ordinary requests.</summary>
-    public int ExcessBytes => _ranges.Length > RetainedRangesMax ? _ranges.Length * Unsafe.SizeOf<ArgumentRange>() : 0;
+    /// <summary>True while the partly received request is an array, which <see cref="Skip"/> can skip.</summary>
+    public bool HasPartialArray => _started;
+
+    /// <summary>The memory for the arguments of an unusually long request, which <see cref="TrimExcess"/> frees.</summary>
+    public int ExcessBytes =>
+        (_ranges.Length > RetainedRangesMax ? RangeBytes : 0) + (_inline.Length > RetainedInlineBytesMax ? _inline.Length : 0);
+
+    /// <summary>The memory by which the parser has grown for ordinary requests, and which it retains for the next ones.</summary>
+    public int RetainedBytes => (_ranges.Length > InitialRanges ? RangeBytes : 0) + _inline.Length - ExcessBytes;
+
+    private int RangeBytes => _ranges.Length * Unsafe.SizeOf<ArgumentRange>();
 
     /// <summary>The least length of the partly received request, as far as its headers have declared it.</summary>
     public int DeclaredBytes => _scanned + (_started && _bulkLength >= 0 ? _bulkLength + 2 : 0);
@@ -134,7 +144,7 @@ internal sealed class RequestParser(RespLimits limits)
         if (HasPartialRequest)
             return;
         if (_ranges.Length > RetainedRangesMax)
-            _ranges = new ArgumentRange[16];
+            _ranges = new ArgumentRange[InitialRanges];
         if (_inline.Length > RetainedInlineBytesMax)
             _inline = [];
     }

@@ -58,19 +58,23 @@ internal sealed class FailoverConnection(IEnumerable<ServerAddress> servers) : I
     /// Pipelines the commands and waits for all replies. Nothing is read until all are sent, so the batch must fit the buffers of both
     /// sides.
     /// </summary>
-    public IReadOnlyList<RespValue> ExecuteAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands)
+    /// <param name="replyBytesMax">The length of all replies at which the connection is given up.</param>
+    public IReadOnlyList<RespValue> ExecuteAll(IReadOnlyList<ReadOnlyMemory<byte>[]> commands, long? replyBytesMax = null)
     {
         EnsureConnected();
+        var (connection, end) = (_servers.Connection!, _servers.Connection!.ParsedBytes + replyBytesMax);
         try
         {
-            _servers.Connection!.Send(commands);
+            connection.Send(commands);
             var replies = new List<RespValue>(commands.Count);
             foreach (var command in commands)
             {
-                replies.Add(_servers.Connection.ReceiveReply());
+                connection.ReplyBytesMax = (int)Math.Min(end - connection.ParsedBytes ?? long.MaxValue, Array.MaxLength);
+                replies.Add(connection.ReceiveReply());
                 Session.Track(command, replies[^1]);
             }
 
+            connection.ReplyBytesMax = Array.MaxLength;
             return replies;
         }
         catch (Exception failure) when (failure is IOException or InvalidDataException)

@@ -29,6 +29,9 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
     /// <summary>A reply that is still incomplete at this length is invalid.</summary>
     public int ReplyBytesMax { get; set; } = Array.MaxLength;
 
+    /// <summary>The length of all replies and messages that have been returned.</summary>
+    public long ParsedBytes { get; private set; }
+
     /// <summary>Connects, and performs the TLS handshake if the address has TLS settings.</summary>
     /// <exception cref="SocketException">The server is unreachable.</exception>
     public static Task<RespConnection> OpenAsync(ServerAddress server, CancellationToken cancellation) => OpenAsync(
@@ -142,7 +145,7 @@ internal sealed class RespConnection(Socket socket, Stream stream) : IDisposable
     private RespValue? TakeMessage()
     {
         var status = _reader.Read(_input.AsSpan(_start.._end), out var message, out var consumed);
-        _start += consumed;
+        (_start, ParsedBytes) = (_start + consumed, ParsedBytes + consumed);
         return status == OperationStatus.InvalidData ? throw new InvalidDataException("the reply is not valid RESP") : message;
     }
 

@@ -88,6 +88,12 @@ internal sealed class GatewayFixture : IDisposable
     public void Advance(TimeSpan time)
     {
         Assert.IsType<TestClock>(Context.Time).Advance(time);
+        Sweep();
+    }
+
+    /// <summary>Returns once the gateway has done its periodic work.</summary>
+    public void Sweep()
+    {
         Gateway.Tell(new TcpGatewayActor.SweepTick(), ActorRefs.NoSender);
         Gateway.Ask<GatewayMessage>(new GatewayMessage.GetBound(), RawClient.Timeout).GetAwaiter().GetResult();
     }

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Access;
@@ -7,7 +8,8 @@ namespace AkkaKv.Gateway.Access;
 /// The recent denials of this server, for ACL LOG. A repeated denial within a minute increments the existing entry, so that repetition
 /// cannot push out other entries.
 /// </summary>
-internal sealed class DenialLog
+/// <param name="charge">The memory of the entries. The oldest are dropped when it has no room.</param>
+internal sealed class DenialLog(TableCharge charge)
 {
     private const int EntriesMax = 128;
     private const int GroupingMilliseconds = 60_000;
@@ -36,8 +38,12 @@ internal sealed class DenialLog
 
             var client = ClientDescription.Of(context.Client).TrimEnd();
             _entries.AddFirst(new DenialEntry(_nextId++, 1, reason, scope, name, user, client, now, now));
-            if (_entries.Count > EntriesMax)
+            charge.Add(_entries.First!.Value.Bytes);
+            while (_entries.Last is { } oldest && (_entries.Count > EntriesMax || !charge.HasRoomFor(0)))
+            {
                 _entries.RemoveLast();
+                charge.Add(-oldest.Value.Bytes);
+            }
         }
 
         bool IsRepeated(DenialEntry entry) =>
@@ -55,11 +61,19 @@ internal sealed class DenialLog
     public void Clear()
     {
         lock (_entries)
+        {
             _entries.Clear();
+            charge.Set(0);
+        }
     }
 
     /// <summary>One entry of ACL LOG.</summary>
     /// <param name="Created">The time of the first denial, in Unix milliseconds.</param>
     internal sealed record DenialEntry(
-        long Id, int Count, string Reason, string Context, string Name, string User, string Client, long Created, long Updated);
+        long Id, int Count, string Reason, string Context, string Name, string User, string Client, long Created, long Updated)
+    {
+        private const int ObjectBytes = 256;
+
+        public long Bytes => ObjectBytes + (sizeof(char) * (Name.Length + User.Length + Client.Length));
+    }
 }

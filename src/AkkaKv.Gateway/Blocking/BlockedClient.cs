@@ -19,6 +19,9 @@ internal sealed class BlockedClient(IClientConnection connection, IBlockingComma
 
     public byte[][] Keys { get; } = keys;
 
+    /// <summary>The memory of the keys and their entries.</summary>
+    public long Bytes { get; } = BlockingState.BytesOf(keys.Length, keys.Sum(static key => (long)key.Length));
+
     public LinkedListNode<WaitQueueEntry>[] Entries { get; } = new LinkedListNode<WaitQueueEntry>[keys.Length];
 
     /// <summary>The index of the key that the current attempt is for.</summary>

@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations.Streams;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -48,10 +49,11 @@ internal sealed class BlockedClientRegistry : IChangeListener
         Interlocked.Increment(ref _count);
         if (ReadsChangeStream(client))
             Interlocked.Increment(ref _changeStreamReaders);
+        var rivals = client.Command.QueueNameIn(arguments).ToArray(); // One copy for all keys, because it may be long.
         for (var i = 0; i < client.Keys.Length; i++)
         {
             lock (_lock)
-                client.Entries[i] = GetOrAddQueue(client, i, arguments).AddLast(new WaitQueueEntry(client, i));
+                client.Entries[i] = GetOrAddQueue(client, i, arguments, rivals).AddLast(new WaitQueueEntry(client, i));
         }
     }
 
@@ -172,7 +174,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
     private WaitQueue[] Find(int database, ReadOnlySpan<byte> key) =>
         _queues[database] is { } byKey && byKey.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var queues) ? queues : [];
 
-    private WaitQueue GetOrAddQueue(BlockedClient client, int key, RequestArguments arguments)
+    private WaitQueue GetOrAddQueue(BlockedClient client, int key, RequestArguments arguments, byte[] rivals)
     {
         var queues = Find(client.Database, client.Keys[key]);
         foreach (var queue in queues)
@@ -182,7 +184,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
         }
 
         var byKey = _queues[client.Database] ??= new Dictionary<byte[], WaitQueue[]>(ByteArrayComparer.Instance);
-        var added = new WaitQueue(client.Command, client.Command.QueueNameIn(arguments).ToArray());
+        var added = new WaitQueue(client.Command, rivals);
         byKey[client.Keys[key]] = [added, .. queues];
         return added;
     }
@@ -193,6 +195,7 @@ internal sealed class BlockedClientRegistry : IChangeListener
             byKey[key] = [.. queues.Except([queue])];
         else
             byKey.Remove(key);
+        byKey.ShrinkIfSparse();
     }
 
     private bool IsAmongFirst(LinkedListNode<WaitQueueEntry> entry, long available)

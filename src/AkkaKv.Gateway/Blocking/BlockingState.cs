@@ -49,6 +49,9 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
     /// <summary>True if the client keeps waiting after an attempt that finds nothing.</summary>
     public bool MayRetry => IsBlocked && !HasMadeLastAttempt;
 
+    /// <summary>The memory of the client's entries in the wait queues.</summary>
+    public long Bytes => _blocked?.Bytes ?? 0;
+
     public long RecheckAt => Math.Min(_deadline ?? Deadline.Never, _diskPollAt);
 
     /// <summary>The error of CLIENT UNBLOCK, if any.</summary>
@@ -61,15 +64,13 @@ internal sealed class BlockingState(GatewayContext gateway, IClientConnection co
 
     /// <summary>
     /// Returns the error for a request with more arguments than an ordinary command has, or null if the limits allow it to block. The event
-    /// loop registers each key, and the wait queues hold memory for it until the command ends.
+    /// loop registers each key.
     /// </summary>
-    public string? AdmitLong(RequestCursor request)
-    {
-        long count = request.Arguments.Count;
-        return count > Limits.CollectionArgumentsMax * gateway.Settings.TimeScale ? LargeCommandBudget.TimeError
-            : request.Claim.TryGrowTo(request.Input.ReservedBytes + (count * Limits.MemoryPerToken)) ? null
-            : gateway.RequestBudget.Error;
-    }
+    public string? AdmitLong(RequestArguments arguments) =>
+        arguments.Count > Limits.CollectionArgumentsMax * gateway.Settings.TimeScale ? LargeCommandBudget.TimeError : null;
+
+    /// <summary>Returns the memory that the wait queues hold for keys with names of this total length.</summary>
+    public static long BytesOf(int keys, long nameBytes) => ((long)keys * Limits.MemoryPerToken) + nameBytes;
 
     /// <summary>Joins the wait queues of a valid request's keys.</summary>
     public void Block(Operation operation, RequestArguments arguments, int database, long now)

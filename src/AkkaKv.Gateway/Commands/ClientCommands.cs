@@ -98,9 +98,14 @@ internal static class ClientCommands
     private static void List(CommandContext context, RequestArguments arguments)
     {
         if (ClientFilter.Read(context, arguments, out var filter) is { } error)
+        {
             context.Replies.Error(error);
-        else
-            context.Replies.Verbatim(ClientDescription.Of(Find(context, filter.Matches).OrderBy(static other => other.Id)));
+            return;
+        }
+
+        // One string for all clients would take several times the memory of the reply.
+        var clients = Find(context, filter.Matches).OrderBy(static other => other.Id);
+        context.Replies.Verbatim([.. clients.Select(static other => Encoding.UTF8.GetBytes(ClientDescription.Of(other)))]);
     }
 
     private static void Kill(CommandContext context, RequestArguments arguments)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using AkkaKv.Core.Replication;
+using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Gateway.Commands;
 
@@ -46,6 +47,12 @@ internal static class MemoryFields
             ("mem_fragmentation_bytes", Number(resident - used)),
             ("mem_clients_normal", Number(gateway.ClientMemory.Bytes)),
             ("mem_allocator", "dotnet"),
+            ("heap_limit", Number(gateway.Settings.Heap.HeapBytes)),
+            .. HeapUsage.Of(gateway).SelectMany(static share => new[]
+            {
+                ($"heap_{share.Name}_limit", Number(share.LimitBytes)), ($"heap_{share.Name}_used", Number(share.UsedBytes)),
+            }),
+            ("clients_waiting_for_memory", Number(gateway.ClientMemory.Reservations.Count)),
         ];
     }
 

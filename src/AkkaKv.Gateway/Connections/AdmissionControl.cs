@@ -1,11 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.Connections;
 
 /// <summary>Enforces the connection limits, in total and per address. Used only on the gateway actor's thread.</summary>
-internal sealed class AdmissionControl(ClientRegistry clients, RuntimeSettings settings, int clientsPerAddressMax)
+internal sealed class AdmissionControl(ClientRegistry clients, ClientMemory memory, RuntimeSettings settings, int clientsPerAddressMax)
 {
     private const int IPv6PrefixBytes = 8;
 
@@ -25,6 +26,8 @@ internal sealed class AdmissionControl(ClientRegistry clients, RuntimeSettings s
     {
         if (clients.RemoteCount >= settings.MaxClients && !TryEvictUnauthenticated())
             return "-ERR max number of clients reached\r\n";
+        if (!memory.HasRoomForConnection && !TryEvictUnauthenticated())
+            return $"-ERR max number of clients reached: they fill the {memory.Limit} bytes that this server has for clients\r\n";
         return clientsPerAddressMax > 0 && NetworkOf(from) is { } network && _connected.GetValueOrDefault(network) >= clientsPerAddressMax
             ? "-ERR max number of clients from this address reached\r\n"
             : null;

@@ -18,6 +18,10 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     /// <summary>The maximum input that is read ahead from a blocked client, which is how its disconnection is detected.</summary>
     private const int BlockedInputBytesMax = 1024 * 1024;
 
+    /// <summary>The objects of an idle connection, and what TLS adds to them. The kernel and OpenSSL hold more, outside the heap.</summary>
+    private const int ObjectBytes = 4608;
+    private const int TlsObjectBytes = 1792;
+
     private readonly GatewayContext _gateway;
     private readonly ClientLoop _loop;
     private readonly ClientSocket _socket;
@@ -43,11 +47,12 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         (_gateway, _loop, _onEnded) = (gateway, loop, onEnded);
         Client = new ClientState(gateway, this, id, incoming.Remote, incoming.Local);
+        Client.Memory.Begin(ObjectBytes + (gateway.Settings.Certificate is null ? 0 : TlsObjectBytes));
         _socket = new ClientSocket(loop, incoming, Client.ConnectedAt);
         _processor = new CommandProcessor(gateway, Client, loop);
         _deadlines = new ConnectionDeadlines(gateway.Settings, gateway.Runtime, Client);
         _timer = new ConnectionTimer(this);
-        _receiver = new RequestReceiver(this, _socket, _processor, gateway.Settings.DrainGrace);
+        _receiver = new RequestReceiver(this, _socket, _processor, gateway.ClientMemory, gateway.Settings.DrainGrace);
         _sender = new ReplySender(gateway, loop, _socket, _processor, _deadlines, _timer);
     }
 
@@ -62,6 +67,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _phase == ConnectionPhase.Waiting ? _processor.Waits.Current.Reason : WaitReason.None, _socket.Descriptor, _socket.Interest,
         _sender.InputBytes, Input.Bytes, _processor.Requests.ParserBytes, _sender.UnsentBytes, _processor.Pushes.Borrowed, AwaitsClient,
         _socket.BytesReceived, _socket.BytesSent, _socket.LastReceivedAt);
+
+    public int BacklogBytes => _socket.BacklogMemoryBytes;
 
     private bool AwaitsClient => _phase is ConnectionPhase.Receiving or ConnectionPhase.Sending;
 
@@ -140,10 +147,8 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             case ConnectionPhase.Waiting:
                 if ((ready & ~NativeSocket.In) != 0 || _socket.ReadAhead() is 0 or NativeSocket.Broken)
                     End(null); // The blocked client has disconnected.
-                else if (_sender.TryChargeMemory())
-                    WatchWhileWaiting();
                 else
-                    End(null);
+                    WatchWhileWaiting();
                 break;
             case ConnectionPhase.Suspended or ConnectionPhase.OnThreadPool when (ready & (NativeSocket.Error | NativeSocket.HangUp)) != 0:
                 End(null); // The connection was reset, so no reply can be delivered.
@@ -229,7 +234,6 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
             Loop.OnOutOfMemory?.Invoke(_failure);
         StopMessages();
         Client.Transaction = null;
-        _gateway.ClientMemory.Remove(Client.Memory);
         _processor.Dispose();
         Loop.RemoveMember();
         _onEnded(this, _failure);
@@ -308,6 +312,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
                     if (!TrySendWithMessages())
                         return;
                     _processor.ReleaseReplies();
+                    Input.Release();
                     WaitUntilWoken();
                     return;
                 case ProcessorStep.Hold:
@@ -328,28 +333,34 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     private void Yield()
     {
         _phase = ConnectionPhase.Yielded;
+        _processor.Meter.Update();
         Loop.ScheduleSlice(this);
     }
 
     private void WaitUntilWoken()
     {
         _phase = ConnectionPhase.Waiting;
+        Client.Memory.OnAwaitingServer();
         WatchWhileWaiting();
         _timer.BeginWait(_processor.Waits.Current.Until);
     }
 
     /// <summary>
     /// Paused clients are not read ahead, since a pause is short and would buffer the input of all clients. A client that only waits for
-    /// invalidations, messages, an index, the disk or a slot gets its replies even after a half-close. If the slot's move has stalled, the
-    /// client has more likely given up, and its command must not be executed later.
+    /// invalidations, messages, an index, the disk, memory or a slot gets its replies even after a half-close. If the slot's move has
+    /// stalled, the client has more likely given up, and its command must not be executed later.
     /// </summary>
-    private void WatchWhileWaiting() => _socket.Watch(_processor.Waits.Current.Reason switch
+    private void WatchWhileWaiting()
     {
-        WaitReason.Invalidations or WaitReason.Messages or WaitReason.Index or WaitReason.Disk => 0,
-        WaitReason.Slot when !_processor.IsSlotStalled => 0,
-        WaitReason.Command when _sender.InputBytes < BlockedInputBytesMax => NativeSocket.In | NativeSocket.PeerClosed,
-        _ => NativeSocket.PeerClosed,
-    });
+        _processor.Meter.Update();
+        _socket.Watch(_processor.Waits.Current.Reason switch
+        {
+            WaitReason.Invalidations or WaitReason.Messages or WaitReason.Index or WaitReason.Disk or WaitReason.Memory => 0,
+            WaitReason.Slot when !_processor.IsSlotStalled => 0,
+            WaitReason.Command when _sender.InputBytes < BlockedInputBytesMax => NativeSocket.In | NativeSocket.PeerClosed,
+            _ => NativeSocket.PeerClosed,
+        });
+    }
 
     /// <summary>Returns true if there is input to process. Otherwise sets the phase accordingly.</summary>
     private bool Follow(ReceiveOutcome outcome)
@@ -375,6 +386,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         _processor.Requests.Trim();
         _processor.ReleaseReplies();
+        _sender.ChargeBeforeAwaitingClient();
         _socket.Watch(NativeSocket.In);
         AwaitInput();
     }
@@ -400,8 +412,12 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
     {
         var outcome = _sender.Send();
         if (outcome == SendOutcome.Partial)
+        {
+            _sender.AwaitClient();
             _phase = ConnectionPhase.Sending;
-        if (outcome == SendOutcome.Broken || (outcome == SendOutcome.Partial && !_sender.TryAwaitClient()))
+        }
+
+        if (outcome == SendOutcome.Broken)
             End(null);
         return outcome == SendOutcome.Complete;
     }
@@ -430,6 +446,7 @@ internal sealed class ClientConnection : LoopMember, IClientConnection, IThreadP
         _phase = ConnectionPhase.Lingering;
         Client.Blocking.LeaveQueues();
         StopMessages();
+        _processor.Waits.ReleaseShared();
         _socket.ShutdownSend();
         _socket.Watch(NativeSocket.In);
         _deadlines.Clear();

@@ -34,6 +34,9 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     /// <summary>The input that <see cref="ReadAhead"/> has stored.</summary>
     public int BacklogBytes => _backlog.Bytes;
 
+    /// <inheritdoc cref="InputBacklog.MemoryBytes"/>
+    public int BacklogMemoryBytes => _backlog.MemoryBytes;
+
     public long BytesReceived { get; private set; }
 
     public long BytesSent { get; private set; }
@@ -51,9 +54,11 @@ internal sealed class ClientSocket(ClientLoop loop, IncomingClient incoming, lon
     public void ShutdownSend() => _connection!.ShutdownSend();
 
     /// <summary>Adds input to a buffer, from the backlog if there is one. Returns as <see cref="PolledConnection.Receive"/> does.</summary>
-    public int Receive(ReceiveBuffer input)
+    /// <param name="isFrugal">See <see cref="ReceiveBuffer.GetSpan"/>.</param>
+    public int Receive(ReceiveBuffer input, bool isFrugal)
     {
-        var received = _backlog.Bytes > 0 ? _backlog.Take(input.GetSpan()) : Count(_connection!.Receive(input.GetSpan()));
+        var free = input.GetSpan(isFrugal);
+        var received = _backlog.Bytes > 0 ? _backlog.Take(free) : Count(_connection!.Receive(free));
         if (received > 0)
             input.Advance(received);
         return received;

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Polling;
 
 namespace AkkaKv.Gateway.Connections;
@@ -8,10 +9,15 @@ namespace AkkaKv.Gateway.Connections;
 /// lock out real clients, whose handshakes take milliseconds. Used only on the gateway actor's thread.
 /// </summary>
 /// <param name="onCompleted">Called when a handshake succeeds or fails.</param>
-internal sealed class PendingHandshakes(GatewaySettings settings, Action<PendingHandshake, IncomingClient?> onCompleted)
+internal sealed class PendingHandshakes(
+    GatewaySettings settings, ClientMemory memory, Action<PendingHandshake, IncomingClient?> onCompleted)
 {
     private const int HandshakesMax = 1000;
 
+    /// <summary>The memory of a handshake whose client has sent half of a record.</summary>
+    private const int HandshakeBytes = 12 * 1024;
+
+    private readonly TableCharge _charge = new(memory, HandshakesMax * HandshakeBytes);
     private readonly LinkedList<PendingHandshake> _all = new();
 
     /// <summary>Runs the CPU-intensive part of the handshakes.</summary>
@@ -19,15 +25,21 @@ internal sealed class PendingHandshakes(GatewaySettings settings, Action<Pending
 
     public void Add(ClientLoop loop, Socket socket)
     {
-        if (_all.Count == HandshakesMax)
+        while (_all.Count > 0 && !_charge.HasRoomFor(HandshakeBytes))
             EndOldest();
         var handshake = new PendingHandshake(loop, socket, settings, _scheduler, onCompleted);
         _all.AddLast(handshake);
+        _charge.Add(HandshakeBytes);
         handshake.Begin();
     }
 
     /// <summary>Removes a finished handshake. Returns false if it was already closed.</summary>
-    public bool Remove(PendingHandshake handshake) => _all.Remove(handshake);
+    public bool Remove(PendingHandshake handshake)
+    {
+        var isPending = _all.Remove(handshake);
+        _charge.Add(isPending ? -HandshakeBytes : 0);
+        return isPending;
+    }
 
     /// <summary>Closes the handshakes that have exceeded the login timeout.</summary>
     public void EndExpired()
@@ -46,6 +58,6 @@ internal sealed class PendingHandshakes(GatewaySettings settings, Action<Pending
     private void EndOldest()
     {
         _all.First!.Value.End();
-        _all.RemoveFirst();
+        Remove(_all.First.Value);
     }
 }

@@ -37,6 +37,10 @@ internal sealed class ReplySender(
     /// <summary>True if reading ahead waits for all clients together to hold less memory.</summary>
     public bool IsReadAheadSuspended => _isReadAheadSuspended;
 
+    /// <summary>A short pipeline is read ahead while any memory is free, because its client may send all of it first.</summary>
+    private bool HasRoomForInput =>
+        gateway.ClientMemory is var memory && (!memory.IsShort || (InputBytes < memory.Limit / 16 && memory.FreeBytes > 0));
+
     /// <summary>Sends the replies. A client that exceeds a limit counts as <see cref="SendOutcome.Broken"/>.</summary>
     public SendOutcome Send()
     {
@@ -55,22 +59,26 @@ internal sealed class ReplySender(
             return outcome;
         (UnsentBytes, _isReadAheadSuspended) = (0, false);
         processor.Pushes.Release();
-        return TryChargeMemory() ? SendOutcome.Complete : SendOutcome.Broken;
+        return SendOutcome.Complete;
     }
 
     /// <summary>Waits for the client to read, after <see cref="SendOutcome.Partial"/>. It must not hold up others meanwhile.</summary>
-    public bool TryAwaitClient()
+    public void AwaitClient()
     {
         _client.Blocking.LeaveQueues();
         processor.Waits.ReleaseShared();
-        return TryRecordProgress();
+        processor.Requests.Input.Release();
+        RecordProgress();
     }
 
     public bool TryReadAhead()
     {
         var received = socket.ReadAhead();
         _isInputClosed = received == 0;
-        return received != NativeSocket.Broken && TryRecordProgress();
+        if (received == NativeSocket.Broken)
+            return false;
+        RecordProgress();
+        return true;
     }
 
     /// <summary>Watches the socket for writability, and for input if the client does not read.</summary>
@@ -81,27 +89,18 @@ internal sealed class ReplySender(
             timer.Schedule(_readsAheadAt);
     }
 
-    /// <summary>Updates the memory held for the client. Returns false if that exceeded the limit and evicted this client.</summary>
-    public bool TryChargeMemory()
+    /// <summary>Updates the memory held for the client, and the time from which it may count as stalled.</summary>
+    public void ChargeBeforeAwaitingClient()
     {
-        var bytes = UnsentBytes + InputBytes + processor.Requests.ParserBytes + processor.PendingWriteBytes
-            + (_client.Transaction?.Bytes ?? 0);
-        var change = _client.Memory.Set(bytes, _client.Subscriptions?.Bytes ?? 0, socket.BytesReceived + socket.BytesSent, loop.Now);
-        if (change == 0)
-            return true;
-        gateway.ClientMemory.Add(change);
-        if (change > 0)
-            gateway.ClientMemory.EvictIfShort();
-        return _client.DropReason is null;
+        processor.Meter.Update();
+        _client.Memory.OnAwaitingClient(socket.BytesReceived + socket.BytesSent, loop.Now);
     }
 
-    private bool TryRecordProgress()
+    private void RecordProgress()
     {
-        if (!TryChargeMemory())
-            return false;
+        ChargeBeforeAwaitingClient();
         deadlines.AwaitSend(loop.Now);
         Watch();
-        return true;
     }
 
     /// <summary>
@@ -111,7 +110,7 @@ internal sealed class ReplySender(
     private bool ShouldReadAhead(long now)
     {
         var wantsInput = now >= _readsAheadAt && !_isInputClosed;
-        _isReadAheadSuspended = wantsInput && !gateway.ClientMemory.HasRoomForInput(InputBytes)
+        _isReadAheadSuspended = wantsInput && !HasRoomForInput
             && now < Deadline.After(_readsAheadAt, gateway.Settings.StallTime);
         return wantsInput && !_isReadAheadSuspended;
     }

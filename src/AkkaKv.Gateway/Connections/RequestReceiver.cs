@@ -1,3 +1,4 @@
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
 
@@ -22,7 +23,8 @@ internal enum ReceiveOutcome
 
 /// <summary>Feeds one client's input to its processor, and decides how much a drain still accepts. Used on the loop's thread.</summary>
 /// <param name="drainGrace">See <see cref="GatewaySettings.DrainGrace"/>.</param>
-internal sealed class RequestReceiver(LoopMember connection, ClientSocket socket, CommandProcessor processor, TimeSpan drainGrace)
+internal sealed class RequestReceiver(
+    LoopMember connection, ClientSocket socket, CommandProcessor processor, ClientMemory memory, TimeSpan drainGrace)
 {
     /// <summary>A client that got a reply within this many milliseconds is likely to send another request.</summary>
     private const int ActiveMilliseconds = 50;
@@ -102,7 +104,7 @@ internal sealed class RequestReceiver(LoopMember connection, ClientSocket socket
     private int Fill()
     {
         _hasReceived = true;
-        var received = socket.Receive(processor.Requests.Input);
+        var received = socket.Receive(processor.Requests.Input, isFrugal: memory.IsShort);
         if (received > 0)
             processor.Gates.OnReceived();
         return received;

@@ -1,13 +1,14 @@
 using System.Security.Cryptography;
 using AkkaKv.Core.Access;
 using AkkaKv.Core.Operations.Search;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Cursors;
 
 /// <summary>The open cursors of FT.AGGREGATE at this server. They are not replicated. Callable from any thread.</summary>
-/// <param name="bytesMax">Returns the current limit of their memory.</param>
-internal sealed class CursorTable(Func<long> bytesMax)
+/// <param name="charge">The memory of their results.</param>
+internal sealed class CursorTable(TableCharge charge)
 {
     public const int CursorsMax = 4096;
 
@@ -16,7 +17,6 @@ internal sealed class CursorTable(Func<long> bytesMax)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<long, Entry> _open = [];
-    private long _bytes;
 
     public int Count
     {
@@ -30,7 +30,7 @@ internal sealed class CursorTable(Func<long> bytesMax)
     /// <summary>Takes the first page of a result, and keeps the rest. Returns the error if there is no room; otherwise null.</summary>
     public string? Open(AggregateCursor cursor, User user, long now, out CursorPage page)
     {
-        var (result, limit) = (cursor.Result, bytesMax());
+        var result = cursor.Result;
         page = new CursorPage(result, ..result.EndOfPage(0, cursor.Options.Count, PageBytesMax), Id: 0);
         if (IsLast(page.Rows, result, cursor.Options.Count))
             return null;
@@ -38,10 +38,10 @@ internal sealed class CursorTable(Func<long> bytesMax)
         {
             if (_open.Count == CursorsMax)
                 return $"ERR this server already has {CursorsMax} open cursors; read them to the end, or delete them with FT.CURSOR DEL";
-            if (_bytes + result.MemoryBytes > limit)
+            if (!charge.HasRoomFor(result.MemoryBytes))
             {
-                return $"ERR a cursor of {result.MemoryBytes} bytes does not fit beside {_bytes} bytes of open cursors, because their "
-                    + $"limit is {limit}; select less, delete cursors, or raise max-command-memory";
+                return $"ERR a cursor of {result.MemoryBytes} bytes does not fit beside {charge.Bytes} bytes of open cursors, because "
+                    + $"their limit is {charge.Limit}; select less, delete cursors, or raise max-command-memory";
             }
 
             // Some clients keep the id in 32 bits. It is random, so that one from another server or an earlier run is not found.
@@ -49,7 +49,7 @@ internal sealed class CursorTable(Func<long> bytesMax)
             do
                 page = page with { Id = RandomNumberGenerator.GetInt32(1, int.MaxValue) };
             while (!_open.TryAdd(page.Id, entry));
-            _bytes += result.MemoryBytes;
+            charge.Add(result.MemoryBytes);
             return null;
         }
     }
@@ -102,7 +102,7 @@ internal sealed class CursorTable(Func<long> bytesMax)
     private bool Remove(long id)
     {
         var isRemoved = _open.Remove(id, out var entry);
-        _bytes -= entry?.Cursor.Result.MemoryBytes ?? 0;
+        charge.Add(-entry?.Cursor.Result.MemoryBytes ?? 0);
         return isRemoved;
     }
 

@@ -20,6 +20,9 @@ internal sealed class InputBacklog : IDisposable
     /// <summary>The number of unread bytes. Readable from any thread.</summary>
     public int Bytes { get; private set; }
 
+    /// <summary>The memory of the blocks that hold unread bytes.</summary>
+    public int MemoryBytes => _blocks.Count * BlockBytes;
+
     /// <summary>Receives up to one block from the connection.</summary>
     /// <returns>The result of <see cref="PolledConnection.Receive"/>.</returns>
     public int Fill(PolledConnection connection)
@@ -29,6 +32,8 @@ internal sealed class InputBacklog : IDisposable
             _blocks.Enqueue(_last = ArrayPool<byte>.Shared.Rent(BlockBytes));
         var received = connection.Receive(_last.AsSpan((end % BlockBytes)..BlockBytes));
         Bytes += Math.Max(0, received);
+        if (Bytes == 0)
+            Dispose();
         return received;
     }
 
@@ -56,6 +61,7 @@ internal sealed class InputBacklog : IDisposable
     {
         while (_blocks.TryDequeue(out var block))
             ArrayPool<byte>.Shared.Return(block);
+        _blocks.TrimExcess();
         (_last, _start, Bytes) = ([], 0, 0);
     }
 }

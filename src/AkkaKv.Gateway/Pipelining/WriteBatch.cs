@@ -28,6 +28,12 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// </summary>
     private const int SplitCommandsMin = 8;
 
+    /// <summary>The size of a <see cref="SpecialReply"/>.</summary>
+    private const int SpecialBytes = 32;
+
+    /// <summary>The most special replies whose space an empty batch retains, so that a mixed pipeline does not allocate.</summary>
+    private const int RetainedSpecialsMax = 1024;
+
     private readonly OperationWriter _commands = new();
 
     /// <summary>The commands whose replies are not simply copied from the results, in order. Most batches have none.</summary>
@@ -73,6 +79,15 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     /// <summary>The size of the encoded commands.</summary>
     public int Bytes => _commands.Length;
 
+    /// <summary>The memory of the commands that are collected or submitted. A special reply may have an error text.</summary>
+    public long MemoryBytes => _commands.GrownBytes + SubmittedBytes + (_specials.Count * 2L * SpecialBytes);
+
+    /// <summary>The memory of the submitted commands' array, which may be much longer than they are.</summary>
+    public int SubmittedBytes { get; private set; }
+
+    /// <summary>The memory that the batch retains for the next one.</summary>
+    public long RetainedBytes => (long)_specials.Capacity * SpecialBytes;
+
     /// <summary>True while the batch has writes and may take in more input before it is submitted.</summary>
     public bool MayGather => _commands.Count > 0 && _gatheredBytes < Limits.EntryBytesTarget;
 
@@ -85,6 +100,9 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
 
     /// <summary>Reserves buffer space for a large request, which will be the only command of the batch.</summary>
     public Span<byte> Reserve(int bytes) => _commands.Reserve(bytes);
+
+    /// <inheritdoc cref="OperationWriter.Adopt"/>
+    public void Adopt(byte[] request) => _commands.Adopt(request);
 
     /// <summary>Releases the reserved space, unless a command was written to it.</summary>
     public void CancelReservation()
@@ -164,8 +182,10 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
     {
         _submittedCount = Count;
         _gatheredBytes = 0;
-        if (!HasDeferred)
-            _submitted = _buffer = _commands.TakePooled();
+        if (HasDeferred)
+            return _submitted;
+        SubmittedBytes = _commands.GrownBytes;
+        _submitted = _buffer = _commands.TakePooled();
         return _submitted;
     }
 
@@ -177,7 +197,7 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
             return;
         if (!mayBeInUse)
             PooledBuffer.Release(_buffer);
-        _buffer = default;
+        (_buffer, SubmittedBytes) = (default, 0);
     }
 
     /// <summary>Keeps the whole submission for another attempt, because none of it was executed.</summary>
@@ -241,6 +261,8 @@ internal sealed class WriteBatch(GatewayContext gateway, CommandFailed onFailed,
         HasScripts &= !IsEmpty;
         _replied = IsEmpty ? 0 : _replied + commands;
         _specials.RemoveRange(0, specials);
+        if (specials > 0 && IsEmpty && (_specials.Capacity > RetainedSpecialsMax || gateway.ClientMemory.IsShort))
+            _specials.Capacity = 0;
         for (var i = 0; i < _specials.Count; i++)
             _specials[i] = _specials[i] with { Index = _specials[i].Index - commands };
     }

@@ -1,23 +1,24 @@
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
-/// Passes key changes, in order, from the replica's thread to the publisher actor. The backlog is limited to about one second of work;
-/// beyond that, changes are dropped and the publisher is notified of a gap.
+/// Passes key changes, in order, from the replica's thread to the publisher actor. The backlog is limited to about one second of work,
+/// or less in a small heap. Beyond that, changes are dropped and the publisher is notified of a gap.
 /// </summary>
 /// <param name="publisher">The actor that passes each <see cref="Relayed"/> message to <see cref="Take"/>.</param>
-internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
+internal abstract class ChangeRelay(ClientMemory memory, IActorRef publisher) : IChangeListener
 {
-    private const long BytesMax = 64 * 1024 * 1024;
+    private const long BytesMax = 96 * 1024 * 1024;
 
-    /// <summary>The estimated memory of a change, excluding its key.</summary>
-    private const int ChangeBytes = 64;
+    /// <summary>The estimated memory of a change without its key, and that of a batch without its changes.</summary>
+    private const int ChangeBytes = 96;
 
     private readonly WaitingConnections _waiting = new();
-    private long _bytes;
+    private readonly TableCharge _backlog = new(memory, BytesMax);
     private int _hasGap;
 
     /// <summary>Counts of the entries with relevant changes: those that began to be applied, those applied, and those published.</summary>
@@ -67,7 +68,6 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
     /// <summary>Publishes a relayed batch. Runs in the publisher actor.</summary>
     public void Take(Relayed relayed)
     {
-        Interlocked.Add(ref _bytes, -relayed.Bytes);
         var upTo = relayed.UpTo;
         if (relayed.Changes is { } changes)
         {
@@ -80,21 +80,22 @@ internal abstract class ChangeRelay(IActorRef publisher) : IChangeListener
             PublishGap();
         }
 
+        _backlog.Add(-relayed.Bytes);
         Interlocked.Exchange(ref _published, Math.Max(_published, upTo));
         _waiting.WakeAll();
     }
 
     protected void Relay(KeyChange[] changes, long upTo = 0)
     {
-        var bytes = changes.Sum(static change => (long)ChangeBytes + (change.Key?.Length ?? 0));
-        if (Interlocked.Add(ref _bytes, bytes) <= BytesMax)
+        var bytes = ChangeBytes + changes.Sum(static change => (long)ChangeBytes + (change.Key?.Length ?? 0));
+        if (!_backlog.HasRoomFor(bytes))
         {
-            publisher.Tell(new Relayed(this, changes, bytes, upTo), ActorRefs.NoSender);
+            RelayGap();
             return;
         }
 
-        Interlocked.Add(ref _bytes, -bytes);
-        RelayGap();
+        _backlog.Add(bytes);
+        publisher.Tell(new Relayed(this, changes, bytes, upTo), ActorRefs.NoSender);
     }
 
     /// <summary>Reports a gap. One message covers all changes that are dropped until the publisher handles it.</summary>

@@ -1,4 +1,5 @@
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -19,6 +20,8 @@ internal sealed class Channels(ClientMemory memory)
     private const long WaitingMessageBytes = 96;
 
     private readonly SubscriberTable<ClientState>[] _tables = [new(), new(), new()];
+
+    public ClientMemory Memory => memory;
 
     public SubscriberTable<ClientState> this[ChannelKind kind] => _tables[(int)kind];
 
@@ -73,11 +76,11 @@ internal sealed class Channels(ClientMemory memory)
     public int Send(ReadOnlySpan<ClientState> members, ClientMessage message)
     {
         message.AddReference();
-        memory.Add(message.Bytes);
+        memory.ChangeBuffers(0, message.Bytes);
         foreach (var member in members)
             member.EnqueueMessage(message);
         Release(message);
-        memory.EvictIfShort();
+        memory.Evictor.EvictIfExceeded();
         return members.Length;
     }
 
@@ -101,7 +104,7 @@ internal sealed class Channels(ClientMemory memory)
     public void Release(ClientMessage message)
     {
         if (message.Release())
-            memory.Add(-message.Bytes);
+            memory.ChangeBuffers(message.Bytes, 0);
     }
 
     private static bool IsMatch(ReadOnlySpan<byte> pattern, ReadOnlySpan<byte> channel) =>

@@ -15,6 +15,8 @@ internal sealed class ClientMessage
     /// <param name="written">A writer that contains exactly one RESP3 message.</param>
     public ClientMessage(ReplyWriter written) => _bytes = written.Written.ToArray();
 
+    private ClientMessage(byte[] bytes) => _bytes = bytes;
+
     /// <summary>True for a message of client-side caching, which overtakes the others in a <see cref="MessageQueue"/>.</summary>
     public bool IsInvalidation { get; init; }
 
@@ -30,14 +32,16 @@ internal sealed class ClientMessage
     /// <summary>Encodes a pub/sub message. The pattern is null for a subscription by name.</summary>
     public static ClientMessage Of(string kind, byte[]? pattern, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
-        using var writer = new ReplyWriter(64 + channel.Length + content.Length + (pattern?.Length ?? 0)) { IsResp3 = true };
-        writer.Push(pattern is null ? 3 : 4);
-        writer.Bulk(kind);
+        using var head = new ReplyWriter(64 + channel.Length + (pattern?.Length ?? 0)) { IsResp3 = true };
+        head.Push(pattern is null ? 3 : 4);
+        head.Bulk(kind);
         if (pattern is not null)
-            writer.Bulk(pattern);
-        writer.Bulk(channel);
-        writer.Bulk(content);
-        return new ClientMessage(writer);
+            head.Bulk(pattern);
+        head.Bulk(channel);
+        head.Advance(RespBytes.WriteHeader(head.Reserve(RespBytes.HeaderBytesMax), (byte)'$', content.Length));
+
+        // The content may be long, so it is copied once, and not through a buffer that the pool would retain.
+        return new ClientMessage([.. head.Written.Span, .. content, .. "\r\n"u8]);
     }
 
     /// <summary>Writes the first byte: a push in RESP3, an array in RESP2, or a simple string for a MONITOR line.</summary>

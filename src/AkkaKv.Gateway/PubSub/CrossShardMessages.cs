@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Polling;
 
@@ -19,6 +20,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
 
     private readonly Lock _lock = new();
     private readonly PublicationBuffer _outgoing = new();
+    private readonly TableCharge _charge = new(channels.Memory, OutgoingBytesMax);
     private bool _isSending;
     private long _dropped;
 
@@ -32,7 +34,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
     {
         if (!HasOtherShards) return;
         lock (_lock)
-            Add(channel, content, hasRoom: _outgoing.Bytes < OutgoingBytesMax);
+            Add(channel, content, hasRoom: _charge.HasRoomFor(1));
     }
 
     /// <summary>Queues those messages of an entry that this server forwards. The limits of a command bound their size.</summary>
@@ -41,7 +43,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
         if (!HasOtherShards) return;
         lock (_lock)
         {
-            var hasRoom = _outgoing.Bytes < OutgoingBytesMax;
+            var hasRoom = _charge.HasRoomFor(1);
             foreach (var message in messages)
             {
                 if (message.IsForwarded) Add(message.Channel, message.Content, hasRoom);
@@ -98,6 +100,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
         }
 
         _outgoing.Add(PublicationKind.Message, channel, content);
+        _charge.Set(_outgoing.ChargedBytes);
         if (!_isSending) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
         _isSending = true;
     }
@@ -110,6 +113,7 @@ internal sealed class CrossShardMessages(GatewaySettings settings, IReplicaView 
             _isSending = _outgoing.Bytes > 0;
             while (_outgoing.Bytes > 0)
                 batches.Add(_outgoing.Take());
+            _charge.Set(0);
         }
 
         return batches;

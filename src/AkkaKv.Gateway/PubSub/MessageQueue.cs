@@ -8,6 +8,12 @@ namespace AkkaKv.Gateway.PubSub;
 /// </summary>
 internal sealed class MessageQueue(Channels channels)
 {
+    /// <summary>The most slots that an empty queue retains, so that a busy subscriber's queue need not grow again for each burst.</summary>
+    private const int RetainedSlotsMax = 1024;
+
+    /// <summary>The most slots that an empty queue retains while memory is short.</summary>
+    private const int ShortSlotsMax = 16;
+
     private readonly Queue<ClientMessage> _messages = new();
     private readonly Queue<ClientMessage> _invalidations = new();
     private WaitingConnections? _waiting;
@@ -18,6 +24,9 @@ internal sealed class MessageQueue(Channels channels)
     private long _sent;
     private long _wireBytes;
     private bool _isClosed;
+
+    /// <summary>The charged slots of both queues. With many subscribers, they take more than the shared messages.</summary>
+    private int _slots;
 
     /// <summary>The result of adding a message.</summary>
     public enum AddResult
@@ -75,6 +84,7 @@ internal sealed class MessageQueue(Channels channels)
 
             message.AddReference();
             (message.IsInvalidation ? _invalidations : _messages).Enqueue(message);
+            ChargeSlots();
             if (message.IsInvalidation)
                 Volatile.Write(ref _added, _added + message.WireBytes);
             Volatile.Write(ref _wireBytes, _wireBytes + message.WireBytes);
@@ -125,6 +135,8 @@ internal sealed class MessageQueue(Channels channels)
             else if (!_messages.TryDequeue(out message))
                 return null;
             Volatile.Write(ref _wireBytes, _wireBytes - message.WireBytes);
+            if (_wireBytes == 0 && _slots > ShortSlotsMax && (_slots > RetainedSlotsMax || channels.Memory.IsShort))
+                FreeSlots();
             return message;
         }
     }
@@ -138,7 +150,22 @@ internal sealed class MessageQueue(Channels channels)
             while (_invalidations.TryDequeue(out var message) || _messages.TryDequeue(out message))
                 channels.Release(message);
             Volatile.Write(ref _wireBytes, 0);
+            FreeSlots();
             _waiting?.WakeAll();
         }
+    }
+
+    private void FreeSlots()
+    {
+        _messages.TrimExcess();
+        _invalidations.TrimExcess();
+        ChargeSlots();
+    }
+
+    private void ChargeSlots()
+    {
+        var slots = _messages.Capacity + _invalidations.Capacity;
+        channels.Memory.Keep((long)(slots - _slots) * IntPtr.Size);
+        _slots = slots;
     }
 }

@@ -67,11 +67,19 @@ internal static class PubSubCommands
 
     private static void Subscribe(CommandContext context, RequestArguments arguments, ChannelKind kind, string command)
     {
+        var bytes = 0L;
         for (var i = 1; i < arguments.Count; i++)
         {
+            bytes += Subscriptions.EntryBytes + arguments[i].Length;
             if (TooLong(arguments[i], kind) is not { } error)
                 continue;
             context.Replies.Error(error);
+            return;
+        }
+
+        if (!context.Client.Memory.TryKeep(bytes))
+        {
+            context.Replies.Error(context.Gateway.ClientMemory.Error);
             return;
         }
 

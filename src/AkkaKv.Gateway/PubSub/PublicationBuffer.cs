@@ -16,6 +16,9 @@ internal sealed class PublicationBuffer
     /// <summary>The bytes that have not been taken.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary><see cref="Bytes"/> in coarse steps, so that a short message does not change the shared account.</summary>
+    public long ChargedBytes => Bytes / CopiedBytesMax * CopiedBytesMax;
+
     /// <summary>Appends a publication, and returns its size.</summary>
     public int Add(PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Gateway.PubSub;
 
@@ -38,19 +39,20 @@ internal enum PublicationKind : byte
 /// <code>publication: kind u8 | length of channel i32 | channel | length of content i32 | content</code>
 /// </summary>
 /// <param name="send">Passes each <see cref="Broadcast"/> to another thread.</param>
-internal sealed class Publications(Action<Broadcast> send)
+internal sealed class Publications(Action<Broadcast> send, ClientMemory memory)
 {
     /// <summary>The bytes that may accumulate; from then on, publishing fails until some are sent.</summary>
     private const int BytesMax = 32 * 1024 * 1024;
 
     private readonly Lock _lock = new();
     private readonly PublicationBuffer _unsent = new();
+    private readonly TableCharge _charge = new(memory, BytesMax);
     private long _position;
     private bool _isInFlight;
 
     /// <param name="recipient">The actor that receives each <see cref="Broadcast"/>.</param>
-    public Publications(IActorRef recipient)
-        : this(batch => recipient.Tell(batch, ActorRefs.NoSender))
+    public Publications(IActorRef recipient, ClientMemory memory)
+        : this(batch => recipient.Tell(batch, ActorRefs.NoSender), memory)
     {
     }
 
@@ -58,7 +60,7 @@ internal sealed class Publications(Action<Broadcast> send)
     public long Position => Volatile.Read(ref _position);
 
     /// <summary>True if too much is waiting for <see cref="TryAdd"/> to accept a message.</summary>
-    public bool IsFull => _unsent.Bytes >= BytesMax;
+    public bool IsFull => _charge.Bytes > 0 && !_charge.HasRoomFor(1);
 
     /// <summary>Adds a publication to the next batch.</summary>
     /// <param name="positionMax">The highest <see cref="Position"/> at which the publication may begin.</param>
@@ -72,6 +74,7 @@ internal sealed class Publications(Action<Broadcast> send)
             Volatile.Write(ref _position, _position + _unsent.Add(kind, channel, content));
             if (!_isInFlight)
                 Flush();
+            _charge.Set(_unsent.ChargedBytes);
             return true;
         }
     }
@@ -115,6 +118,7 @@ internal sealed class Publications(Action<Broadcast> send)
             _isInFlight = false;
             if (_unsent.Bytes > 0)
                 Flush();
+            _charge.Set(_unsent.ChargedBytes);
         }
     }
 }

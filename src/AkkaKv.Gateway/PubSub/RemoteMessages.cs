@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -13,7 +14,7 @@ internal sealed class RemoteMessages(GatewayContext gateway)
     private const long HeldBytesMax = 32 * 1024 * 1024;
 
     private readonly Queue<Held> _held = new();
-    private long _heldBytes;
+    private readonly TableCharge _charge = new(gateway.ClientMemory, HeldBytesMax);
 
     /// <summary>The entry that messages must follow from now on, and when the wait for it ends.</summary>
     private (LogIndex Entry, long Until) _after;
@@ -36,17 +37,17 @@ internal sealed class RemoteMessages(GatewayContext gateway)
 
         var held = new Held(_after, kind, channel.ToArray(), content.ToArray());
         _held.Enqueue(held);
-        _heldBytes += held.Bytes;
+        _charge.Add(held.Bytes);
     }
 
     /// <summary>Delivers the messages that need not be held any longer.</summary>
     /// <param name="nextEntry">The entry whose script messages are about to be delivered, if any. They must not overtake these.</param>
     public void Release(long now, LogIndex nextEntry = default)
     {
-        while (_held.TryPeek(out var held) && (held.After.Entry < nextEntry || _heldBytes > HeldBytesMax || IsDue(held.After, now)))
+        while (_held.TryPeek(out var held) && (held.After.Entry < nextEntry || !_charge.HasRoomFor(0) || IsDue(held.After, now)))
         {
             _held.Dequeue();
-            _heldBytes -= held.Bytes;
+            _charge.Add(-held.Bytes);
             gateway.Channels.Publish(held.Kind, held.Channel, held.Content);
         }
     }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -21,8 +22,8 @@ internal sealed class ScriptMessages(Channels channels, CrossShardMessages other
 
     private readonly WaitingConnections _waiting = new();
     private readonly HashSet<byte[]> _lostChannels = new(ByteArrayComparer.Instance);
-    private long _smallBacklogBytes;
-    private long _largeBacklogBytes;
+    private readonly TableCharge _smallBacklog = new(channels.Memory, BacklogBytesMax);
+    private readonly TableCharge _largeBacklog = new(channels.Memory, BacklogBytesMax);
 
     /// <summary>The indexes of the last entries that were applied, passed to the publisher, and delivered by it.</summary>
     private long _applied;
@@ -52,13 +53,13 @@ internal sealed class ScriptMessages(Channels channels, CrossShardMessages other
         foreach (var message in messages)
             bytes += Channels.EstimateBytes(message.Channel, message.Content);
 
-        if (Volatile.Read(ref BacklogFor(bytes)) >= BacklogBytesMax)
+        if (!BacklogFor(bytes).HasRoomFor(1))
         {
             Lose(messages);
             return;
         }
 
-        Interlocked.Add(ref BacklogFor(bytes), bytes);
+        BacklogFor(bytes).Add(bytes);
         Volatile.Write(ref _queued, index.Value);
         publisher.Tell(new Batch(index, messages.ToArray(), bytes), ActorRefs.NoSender);
     }
@@ -88,7 +89,7 @@ internal sealed class ScriptMessages(Channels channels, CrossShardMessages other
     /// <summary>Delivers the messages of an entry. Runs in the publisher actor.</summary>
     public void Deliver(Batch batch)
     {
-        Interlocked.Add(ref BacklogFor(batch.Bytes), -batch.Bytes);
+        BacklogFor(batch.Bytes).Add(-batch.Bytes);
         foreach (var message in batch.Messages)
             channels.Publish(message.IsSharded ? ChannelKind.Shard : ChannelKind.Channel, message.Channel, message.Content);
         Volatile.Write(ref _delivered, batch.Index.Value);
@@ -116,7 +117,7 @@ internal sealed class ScriptMessages(Channels channels, CrossShardMessages other
     private bool HasDelivered(LogIndex index) =>
         Volatile.Read(ref _applied) >= index.Value && Math.Min(index.Value, Volatile.Read(ref _queued)) <= Volatile.Read(ref _delivered);
 
-    private ref long BacklogFor(long entryBytes) => ref entryBytes <= SmallEntryBytesMax ? ref _smallBacklogBytes : ref _largeBacklogBytes;
+    private TableCharge BacklogFor(long entryBytes) => entryBytes <= SmallEntryBytesMax ? _smallBacklog : _largeBacklog;
 
     private void Lose(ReadOnlySpan<ScriptMessage> messages)
     {

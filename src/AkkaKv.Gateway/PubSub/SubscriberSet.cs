@@ -1,3 +1,5 @@
+using AkkaKv.Gateway.Memory;
+
 namespace AkkaKv.Gateway.PubSub;
 
 /// <summary>
@@ -65,6 +67,7 @@ internal sealed class SubscriberSet<T>(byte[] name)
         {
             if (_many is not null ? !_many.Remove(member) : _single != member)
                 return false;
+            _many?.ShrinkIfSparse();
             _single = null;
             _members = null;
             return true;

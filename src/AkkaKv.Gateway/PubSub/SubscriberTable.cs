@@ -9,12 +9,16 @@ internal sealed class SubscriberTable<T>
     /// <summary>The estimated memory of one member of a set.</summary>
     private const int MemberBytes = 64;
 
+    /// <summary>The most names for which an empty table retains its buckets.</summary>
+    private const int RetainedNamesMax = 1024;
+
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<byte[], SubscriberSet<T>> _subscriberSets = new(Gateway.ByteArrayComparer.Instance);
     private readonly ConcurrentDictionary<byte[], SubscriberSet<T>>.AlternateLookup<ReadOnlySpan<byte>> _byName;
     private int _count;
     private int _members;
     private long _bytes;
+    private bool _hasGrown;
 
     public SubscriberTable() => _byName = _subscriberSets.GetAlternateLookup<ReadOnlySpan<byte>>();
 
@@ -85,6 +89,13 @@ internal sealed class SubscriberTable<T>
     {
         Volatile.Write(ref _count, _count + change);
         CountBytes(change * (Subscriptions.EntryBytes + subscribers.Name.Length));
+
+        // The dictionary keeps the buckets of its largest size until it is cleared.
+        _hasGrown |= _count > RetainedNamesMax;
+        if (_count > 0 || !_hasGrown)
+            return;
+        _subscriberSets.Clear();
+        _hasGrown = false;
     }
 
     private void CountMembers(int change)

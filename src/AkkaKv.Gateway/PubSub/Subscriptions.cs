@@ -1,4 +1,5 @@
 using AkkaKv.Core.Access;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 
 namespace AkkaKv.Gateway.PubSub;
@@ -66,6 +67,7 @@ internal sealed class Subscriptions(Channels channels, ClientState client)
         if (!_subscriberSets[(int)kind].GetAlternateLookup<ReadOnlySpan<byte>>().Remove(name, out _, out var subscribers))
             return;
         channels[kind].Leave(subscribers, client);
+        _subscriberSets[(int)kind].ShrinkIfSparse();
         Volatile.Write(ref _bytes, _bytes - EntryBytes - name.Length);
     }
 
@@ -77,6 +79,7 @@ internal sealed class Subscriptions(Channels channels, ClientState client)
             foreach (var subscribers in _subscriberSets[(int)kind].Values)
                 channels[kind].Leave(subscribers, client);
             _subscriberSets[(int)kind].Clear();
+            _subscriberSets[(int)kind].ShrinkIfSparse();
         }
 
         Volatile.Write(ref _bytes, 0);

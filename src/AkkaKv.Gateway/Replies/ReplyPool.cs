@@ -9,14 +9,35 @@ namespace AkkaKv.Gateway.Replies;
 /// </summary>
 internal sealed class ReplyPool : IDisposable
 {
-    private readonly Stack<ReplyWriter> _writers = new();
+    /// <summary>Small, because thousands of clients may each hold a writer while they wait for the replica.</summary>
+    private const int InitialBytes = 512;
 
-    public ReplyWriter Take() => _writers.TryPop(out var writer) ? writer : new ReplyWriter { IsChunked = true };
+    /// <summary>The most memory of the writers that wait here, which belongs to no client.</summary>
+    private const int RetainedBytesMax = 512 * 1024;
+
+    private readonly Stack<ReplyWriter> _writers = new();
+    private long _bytes;
+
+    public ReplyWriter Take()
+    {
+        if (!_writers.TryPop(out var writer))
+            return new ReplyWriter(InitialBytes) { IsChunked = true };
+        _bytes -= writer.MemoryBytes;
+        return writer;
+    }
 
     /// <summary>Returns an empty writer to the pool.</summary>
     public void Return(ReplyWriter writer)
     {
         Invariant.Holds(writer.Length == 0); // A client must never receive another client's reply.
+        writer.Clear();
+        if (_bytes >= RetainedBytesMax)
+        {
+            writer.Dispose();
+            return;
+        }
+
+        _bytes += writer.MemoryBytes;
         _writers.Push(writer);
     }
 

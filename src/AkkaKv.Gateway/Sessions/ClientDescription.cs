@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using AkkaKv.Core.Access;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Polling;
@@ -25,21 +24,13 @@ internal static class ClientDescription
         return text.Length == 0 ? "N" : text;
     }
 
-    /// <summary>Returns one line for each client.</summary>
-    public static string Of(params IEnumerable<ClientState> clients)
-    {
-        var text = new StringBuilder();
-        foreach (var client in clients)
-            Append(text, client);
-        return text.ToString();
-    }
-
-    private static void Append(StringBuilder text, ClientState client)
+    /// <summary>Returns the client's line.</summary>
+    public static string Of(ClientState client)
     {
         var (status, transaction, subscriptions) = (client.Connection.Status, client.Transaction, client.Subscriptions);
         var free = Math.Max(0, status.InputCapacity - status.InputBytes);
         var events = ((status.Interest & NativeSocket.In) != 0 ? "r" : "") + ((status.Interest & NativeSocket.Out) != 0 ? "w" : "");
-        text.Append(
+        return string.Create(
             CultureInfo.InvariantCulture,
             $"id={client.Id} addr={client.Address} laddr={client.LocalAddress} fd={status.Descriptor} name={client.Name} "
             + $"age={client.AgeSeconds} idle={client.IdleSeconds} flags={FlagsOf(client)} db={client.Database} "
@@ -47,7 +38,7 @@ internal static class ClientDescription
             + $"ssub={subscriptions?.Count(ChannelKind.Shard) ?? 0} multi={(transaction is { IsOpen: true } ? transaction.Count : -1)} "
             + $"watch={transaction?.Watched.Count ?? 0} qbuf={status.InputBytes} qbuf-free={free} argv-mem={status.ParserBytes} "
             + $"multi-mem={transaction?.Bytes ?? 0} rbs=0 rbp=0 obl={status.UnsentBytes} oll={client.Messages?.Count ?? 0} "
-            + $"omem={client.PendingOutputBytes} tot-mem={client.HeldBytes + free} events={events} "
+            + $"omem={client.PendingOutputBytes} tot-mem={client.HeldBytes} events={events} "
             + $"cmd={client.LastCommand?.Name ?? "NULL"} user={client.User?.Name ?? User.DefaultName} "
             + $"redir={client.Tracker?.Redirect ?? -1} resp={(client.IsResp3 ? 3 : 2)} lib-name={client.LibraryName} "
             + $"lib-ver={client.LibraryVersion} tot-net-in={status.BytesReceived} tot-net-out={status.BytesSent} "

@@ -5,6 +5,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Access;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Gateway.Transactions;
@@ -67,7 +68,7 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
 
     public BlockingState Blocking { get; } = new(gateway, connection);
 
-    public MemoryCharge Memory { get; } = new();
+    public MemoryCharge Memory { get; } = new(gateway.ClientMemory);
 
     public PublisherOrder Publisher => field ??= new(gateway, this);
 
@@ -157,6 +158,10 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>The client's <see cref="Memory"/> and its messages, which it may share with other clients.</summary>
     public long HeldBytes => Memory.Bytes + MessageBytes;
 
+    /// <summary>The memory of the client's names, subscriptions, tracked prefixes and blocked keys.</summary>
+    public long KeptBytes => (sizeof(char) * (Name.Length + LibraryName.Length + LibraryVersion.Length))
+        + (Subscriptions?.Bytes ?? 0) + (Tracker?.Bytes ?? 0) + Blocking.Bytes;
+
     /// <summary>True if the client's last command was part of a backup.</summary>
     public bool IsBackingUp => LastCommand?.Parent == CommandTable.BeginBackup.Parent;
 
@@ -179,9 +184,10 @@ internal sealed class ClientState(GatewayContext gateway, IClientConnection conn
     /// <summary>Makes a waiting command recheck its condition. Callable from any thread.</summary>
     public void Wake() => connection.Signal(ClientSignals.Wake);
 
-    /// <summary>Returns true if the server waits for the client, which has made no recent progress. Callable from any thread.</summary>
+    /// <summary>Returns true if the server waits for the client, which has made no recent progress. Takes no lock.</summary>
     /// <remarks>The messages of an idle client have not been offered to it yet, so it is the server that they wait for.</remarks>
-    public bool IsStalled(long now) => connection.Status.AwaitsClient && !(Memory.IsIdle && MessageBytes > 0)
+    public bool IsStalled(long now) => connection.Status is { AwaitsClient: true } status
+        && !(Memory.IsIdle && Messages?.WireBytes + status.BorrowedBytes > 0)
         && now >= Deadline.After(Memory.LastProgressAt, gateway.Settings.StallTime);
 
     /// <summary>Lists the messages that <see cref="HeldBytes"/> includes. Callable from any thread.</summary>

@@ -1,4 +1,5 @@
 using AkkaKv.Core;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -18,9 +19,15 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>Delivering a message to this many receivers costs as much as one command.</summary>
     private const int ReceiversPerCommand = 4;
 
+    /// <summary>A local command may always have a reply of this size, such as a page of a cursor or a chunk of a backup.</summary>
+    private const int LocalReplyBytesMin = 2 * 1024 * 1024;
+
     private ReplyWriter? _replies;
     private int _replyStart;
     private int _commandsLeft;
+
+    /// <summary>The <see cref="LocalReplyBytesMax"/> of the current command; 0 until it is needed.</summary>
+    private int _localReplyBytesMax;
 
     public GatewayContext Gateway => gateway;
 
@@ -32,6 +39,11 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     /// <summary>The unsent replies. The writer exists from <see cref="BeginTimeSlice"/> until <see cref="ReleaseReplies"/>.</summary>
     public ReplyWriter Replies => _replies!;
 
+    /// <summary>The memory of <see cref="Replies"/>; 0 without a writer.</summary>
+    public long ReplyMemoryBytes => _replies?.MemoryBytes ?? 0;
+
+    public MemoryReservation Reservation { get; } = new(gateway, client);
+
     /// <summary>The first chunk of the current command's reply.</summary>
     public ReadOnlySpan<byte> Reply => Replies.From(_replyStart).Span;
 
@@ -42,7 +54,12 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
     public bool IsReplyTooLarge => ReplyBytes > gateway.Settings.ReplyBytesMax;
 
     /// <summary>Like <see cref="IsReplyTooLarge"/> for a local command, whose limit is lower because it needs no permit.</summary>
-    public bool IsLocalReplyTooLarge => ReplyBytes > gateway.Settings.LocalReplyBytesMax;
+    public bool IsLocalReplyTooLarge => ReplyBytes > LocalReplyBytesMax;
+
+    /// <summary>A local command cannot be repeated, and an operator may need it, so it may take the memory of other buffers.</summary>
+    public int LocalReplyBytesMax => _localReplyBytesMax > 0 ? _localReplyBytesMax : _localReplyBytesMax = (int)Math.Min(
+        gateway.Settings.LocalReplyBytesMax,
+        Math.Max(LocalReplyBytesMin, gateway.ClientMemory.ReservableBytes - gateway.ClientMemory.KeptBytes));
 
     public bool IsTimeSliceOver => _commandsLeft <= 0;
 
@@ -62,18 +79,28 @@ internal sealed class CommandContext(GatewayContext gateway, ClientState client,
         _replies.IsResp3 = client.IsResp3;
     }
 
-    /// <summary>Returns the empty reply writer to the loop. Runs on the loop's thread.</summary>
+    /// <summary>Returns the reply writer to the loop, if it is empty. Runs on the loop's thread.</summary>
     public void ReleaseReplies()
     {
-        loop.Replies.Return(Replies);
+        if (_replies is not { Length: 0 })
+            return;
+        loop.Replies.Return(_replies);
         _replies = null;
     }
 
     /// <summary>Marks the start of the current command's reply.</summary>
-    public void BeginReply() => _replyStart = Replies.Length;
+    public void BeginReply() => (_replyStart, _localReplyBytesMax) = (Replies.Length, 0);
 
     /// <summary>Removes what the current command has written.</summary>
     public void DiscardReply() => Replies.Truncate(_replyStart);
+
+    /// <summary>Like <see cref="DiscardReply"/>, and frees the reply's buffer, because the client is about to wait.</summary>
+    public void AbandonReply()
+    {
+        DiscardReply();
+        if (Replies.Length == 0)
+            Replies.Clear();
+    }
 
     /// <summary>Replies with the error, or with OK if it is null.</summary>
     public void ReplyOkOrError(string? error)

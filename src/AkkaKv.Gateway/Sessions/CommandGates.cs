@@ -1,6 +1,7 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Tracking;
 using AkkaKv.Resp;
@@ -103,7 +104,9 @@ internal sealed class CommandGates(CommandContext context, WriteExecutor writes,
             return false;
         if (_client.Subscriptions is { HasLostSlots: true } subscriptions)
             _gateway.ShardChannels.Unsubscribe(_client, subscriptions);
-        pushes.Write(context.Replies, CommandProcessor.OutputBytesMax);
+
+        // Each subscriber copies the messages that it is about to send, so thousands of them must take few at a time.
+        pushes.Write(context.Replies, _gateway.ClientMemory.IsShort ? ClientMemory.ShortBytesMax : CommandProcessor.OutputBytesMax);
         return messages.Count > 0;
     }
 

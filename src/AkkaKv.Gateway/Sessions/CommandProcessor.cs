@@ -3,6 +3,7 @@ using AkkaKv.Core.Operations;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Shards;
@@ -39,21 +40,25 @@ internal sealed class CommandProcessor : IDisposable
     private readonly CurrentCommand _current;
     private ForwardedChange? _forwarded;
 
+    /// <summary><see cref="ClientMemory.IsShort"/> as of the current step, so that a pipeline does not read it for each command.</summary>
+    private bool _isMemoryShort;
+
     /// <summary>The route of the command that runs on the thread pool.</summary>
     private Route _route;
 
     public CommandProcessor(GatewayContext gateway, ClientState client, ILoopResources loop)
     {
         (_gateway, Client, _loop) = (gateway, client, loop);
-        Requests = new RequestCursor(gateway, client);
+        _context = new CommandContext(gateway, client, loop);
+        Requests = new RequestCursor(gateway, client, _context.Reservation);
         Call = new ReplicaCall(gateway, client, loop);
         Pushes = new PushWriter(gateway.Channels, client);
-        _context = new CommandContext(gateway, client, loop);
         Recorder = new CommandRecorder(gateway, client, Requests, loop);
         _reads = new ReadExecutor(_context, Requests);
-        _writes = new WriteExecutor(_context, Call, Recorder);
-        _current = new CurrentCommand(_context, Requests, _reads, _writes, Recorder);
-        Waits = new ProcessorWaits(_context, _reads, _writes, Call, Recorder);
+        _writes = new WriteExecutor(_context, Requests, Call, Recorder);
+        Meter = new ClientMeter(_context, Requests, _writes, Pushes);
+        _current = new CurrentCommand(_context, Requests, _reads, _writes, Recorder, Meter);
+        Waits = new ProcessorWaits(_context, Requests, _reads, _writes, Call, Recorder, Meter);
         Gates = new CommandGates(_context, _writes, Waits, Pushes);
     }
 
@@ -84,8 +89,7 @@ internal sealed class CommandProcessor : IDisposable
     /// </summary>
     public bool ExpectsMoreInput => !Requests.Input.IsEmpty || Requests.Input.WasFilled || _writes.Batch.Bytes >= PipelineBytesMin;
 
-    /// <summary>The memory of the writes that have no reply yet.</summary>
-    public int PendingWriteBytes => _writes.HeldBytes;
+    public ClientMeter Meter { get; }
 
     /// <summary>Starts a time slice. Must precede <see cref="Advance"/> whenever the client has yielded or waited.</summary>
     public void BeginTimeSlice()
@@ -108,6 +112,7 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Executes buffered requests until something is needed from the connection. Runs on the loop's thread.</summary>
     public ProcessorStep Advance()
     {
+        _isMemoryShort = _gateway.ClientMemory.IsShort;
         var step = Waits.Next == Continuation.None ? ProcessorStep.Continue : Resume();
         while (step == ProcessorStep.Continue)
             step = ProcessRequest();
@@ -129,7 +134,7 @@ internal sealed class CommandProcessor : IDisposable
             Waits.Next = Continuation.AfterSlowRead;
     }
 
-    /// <summary>Releases the buffers and permits. No other thread may still be using them.</summary>
+    /// <summary>Releases the buffers, their charge and the permits. No other thread may still be using them.</summary>
     public void Dispose()
     {
         Recorder.Flush();
@@ -137,6 +142,9 @@ internal sealed class CommandProcessor : IDisposable
         _writes.Dispose();
         Requests.Dispose();
         _context.Dispose();
+        _context.Reservation.End();
+        _gateway.ClientMemory.Evictor.Remove(Client.Memory);
+        Call.Orphan();
     }
 
     private ProcessorStep Resume()
@@ -164,6 +172,9 @@ internal sealed class CommandProcessor : IDisposable
                 if (Client.IsInTransaction)
                     Client.Transaction!.Abort(); // The command is missing from the transaction.
                 return _current.Fail(StatusErrors.For(Call.Status, _gateway.View));
+            case Continuation.AfterSlowRead when _reads is { Outcome: ReadOutcome.Escalate, HasFailedAttempt: true }:
+                Meter.EndReservation(); // The read may wait long for its permit.
+                return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterReplicaRead or Continuation.AfterSlowRead:
                 return Follow(_reads.Outcome, isTimed: true);
             case Continuation.AfterCatchUp:
@@ -179,6 +190,8 @@ internal sealed class CommandProcessor : IDisposable
                 return _reads.Sharded!.CheckQueueTime(_loop.Now, !Waits.IsDraining) is { } error ? _current.Fail(error) : BeginRound();
             case Continuation.AfterShards:
                 return _reads.Sharded!.Parts.IsComplete ? ProcessorStep.Continue : WaitForShards(_reads.Sharded);
+            case Continuation.AfterMemoryWait:
+                return Waits.AwaitMemory();
             default:
                 Recorder.RestartClock(); // The wait for a permit is not part of the command's latency.
                 return ProcessorStep.Continue;
@@ -187,7 +200,8 @@ internal sealed class CommandProcessor : IDisposable
 
     private ProcessorStep ProcessRequest()
     {
-        if (Replies.Length >= (Client.User is null ? UnauthenticatedOutputBytesMax : OutputBytesMax))
+        var outputBytesMax = _isMemoryShort ? ClientMemory.ShortBytesMax : OutputBytesMax;
+        if (Replies.Length >= (Client.User is null ? UnauthenticatedOutputBytesMax : outputBytesMax))
             return ProcessorStep.Send;
         if (_writes.Batch.HasDeferred)
             return _writes.IsSlotPaused ? WaitForSlot() ?? RefuseDeferred() : Waits.Submit();
@@ -206,11 +220,16 @@ internal sealed class CommandProcessor : IDisposable
     /// <summary>Makes the next request current. Returns null on success, otherwise the step to take.</summary>
     private ProcessorStep? ReadRequest()
     {
-        Requests.Claim.Set(Requests.Input.ReservedBytes + (Client.Transaction?.Bytes ?? 0) + _writes.Batch.Bytes);
         switch (Requests.Read(isAuthenticated: Client.User is not null))
         {
+            case RequestStatus.NeedMoreData when Requests.NeedsMemory:
+                return Waits.AwaitMemory();
             case RequestStatus.NeedMoreData:
-                return _writes.Batch.MayGather && !Waits.IsDraining ? ProcessorStep.Gather : Waits.SubmitOr(ProcessorStep.Receive);
+                if (Requests.IsSkipping)
+                    Meter.EndReservation();
+                return _writes.Batch.MayGather && !Waits.IsDraining && !_isMemoryShort
+                    ? ProcessorStep.Gather
+                    : Waits.SubmitOr(ProcessorStep.Receive);
             case RequestStatus.Malformed when !_writes.IsEmpty:
                 return Waits.Submit();
             case RequestStatus.Malformed:
@@ -237,10 +256,11 @@ internal sealed class CommandProcessor : IDisposable
     private ProcessorStep RejectSkipped(string error)
     {
         if (Client.IsInTransaction)
-            Client.Transaction!.Abort();
+            Client.Transaction!.Discard();
         if (!Client.TakeReplySuppression())
             Replies.Error(error);
         Requests.Consume();
+        Meter.EndReservation();
         return ProcessorStep.Continue;
     }
 
@@ -339,6 +359,8 @@ internal sealed class CommandProcessor : IDisposable
             return Waits.WaitFor(WaitReason.Command, until);
         }
 
+        if (route.Kind == RouteKind.Watch && AwaitMemory(_reads.ReserveForWatch()) is { } step)
+            return step;
         if (route.Tier == ExecutionTier.Inline)
             return Follow(Run(route, command, arguments), isTimed: false);
 
@@ -346,14 +368,26 @@ internal sealed class CommandProcessor : IDisposable
         if (route.Kind == RouteKind.ChangeLogRead && !Client.Blocking.MayRetry && !_reads.TryResolve())
             return Follow(ReadOutcome.NeedsReplica, isTimed: false);
         _route = route;
-        return _reads.TryAdmit() ? Waits.RunOnThreadPool(Continuation.RunCommand) : Waits.Suspend(Continuation.AfterPermit);
+        if (!_reads.TryAdmit())
+            return Waits.Suspend(Continuation.AfterPermit);
+        var isRead = route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait or RouteKind.Watch);
+        return (isRead ? AwaitMemory(_reads.ReserveForThreadPool()) : null) ?? Waits.RunOnThreadPool(Continuation.RunCommand);
     }
+
+    /// <summary>Returns the step of a command that lacks its reservation; null if it has it.</summary>
+    private ProcessorStep? AwaitMemory(ReserveOutcome outcome) => outcome switch
+    {
+        ReserveOutcome.MustWait => Waits.AwaitMemory(),
+        ReserveOutcome.Refused => _current.Fail(_gateway.ClientMemory.Error),
+        _ => null,
+    };
 
     /// <summary>Runs a local command or a read on the calling thread.</summary>
     private ReadOutcome Run(Route route, CommandSpec command, RequestArguments arguments)
     {
         if (route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait))
             return _reads.Read(route);
+        Meter.EndReservation(); // What a local command makes of its request, such as a message, is charged by itself.
         ((LocalCommand)command).Run(_context, arguments);
         return ReadOutcome.Done;
     }
@@ -364,7 +398,7 @@ internal sealed class CommandProcessor : IDisposable
         if (!blocking.IsBlocked)
         {
             var error = _gateway.Validate(operation, arguments);
-            if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(Requests)) is { } refusal)
+            if (arguments.Count > Limits.CollectionArgumentsMax && (error ?? blocking.AdmitLong(arguments)) is { } refusal)
                 return _current.Fail(refusal);
             if (error is not null)
                 return Reroute(RoutingFlags.Attempt);
@@ -372,6 +406,8 @@ internal sealed class CommandProcessor : IDisposable
                 return ProcessorStep.Send; // A client that does not read its replies must not hold up a wait queue.
             if (((IBlockingCommand)operation).HasRelativeIds(arguments) && !_reads.TryResolve())
                 return Follow(ReadOutcome.NeedsReplica, isTimed: false);
+            if (!Client.Memory.TryKeep(BlockingState.BytesOf(arguments.Count, Requests.Bytes)))
+                return _current.Fail(_gateway.ClientMemory.Error);
             blocking.Block(operation, Requests.Arguments, Client.Database, _loop.Now);
         }
 
@@ -423,6 +459,7 @@ internal sealed class CommandProcessor : IDisposable
         ReadOutcome.IndexBehind => WaitForIndex(),
         ReadOutcome.DiskBehind => WaitForDisk(),
         ReadOutcome.NeedsShards => AskShards(),
+        ReadOutcome.NeedsMemory => Waits.AwaitMemory(),
         _ => ProcessorStep.Continue,
     };
 
@@ -434,6 +471,8 @@ internal sealed class CommandProcessor : IDisposable
                 return Waits.Submit();
             case WriteOutcome.NeedsBuffer:
                 return Waits.RunOnThreadPool(Continuation.ReserveBuffer);
+            case WriteOutcome.NeedsMemory:
+                return Waits.AwaitMemory();
             default:
                 Recorder.CountBatched(Requests.Command!);
                 return _current.End(isRejected);

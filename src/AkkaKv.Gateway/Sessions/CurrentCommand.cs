@@ -5,6 +5,7 @@ using AkkaKv.Gateway.Blocking;
 using AkkaKv.Gateway.Commands;
 using AkkaKv.Gateway.Cursors;
 using AkkaKv.Gateway.Graphs;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Statistics;
@@ -17,7 +18,7 @@ namespace AkkaKv.Gateway.Sessions;
 /// completion. Used by the thread that owns the processor.
 /// </summary>
 internal sealed class CurrentCommand(
-    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder)
+    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, CommandRecorder recorder, ClientMeter meter)
 {
     private readonly GatewayContext _gateway = context.Gateway;
     private readonly ClientState _client = context.Client;
@@ -96,6 +97,8 @@ internal sealed class CurrentCommand(
         writes.ReleaseBuffer();
         Progress = RoutingFlags.None;
         requests.Consume();
+        if (_client.Transaction is not { IsOpen: true, IsDiscarded: false })
+            meter.EndReservation();
         return ProcessorStep.Continue;
     }
 

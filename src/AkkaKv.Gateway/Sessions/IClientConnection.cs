@@ -10,6 +10,9 @@ internal interface IClientConnection
 
     ConnectionStatus Status { get; }
 
+    /// <summary>The memory of the input that was read ahead, and that the client's processor has not got yet.</summary>
+    int BacklogBytes { get; }
+
     /// <summary>Notifies the connection, which reacts later on its own thread.</summary>
     void Signal(ClientSignals signals);
 }

@@ -59,4 +59,7 @@ internal enum WaitReason : byte
 
     /// <summary>The change that the command reads is being written to the local disk.</summary>
     Disk,
+
+    /// <summary>The command waits for a reservation of the memory for clients.</summary>
+    Memory,
 }

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.State;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Statistics;
 
 namespace AkkaKv.Gateway.Sessions;
@@ -22,6 +23,7 @@ internal enum Continuation : byte
     AfterForwarding,
     AfterQueryPermit,
     AfterShards,
+    AfterMemoryWait,
 
     // On the thread pool:
     RunCommand,
@@ -34,7 +36,8 @@ internal enum Continuation : byte
 /// passes to its connection. Used by the thread that owns the processor.
 /// </summary>
 internal sealed class ProcessorWaits(
-    CommandContext context, ReadExecutor reads, WriteExecutor writes, ReplicaCall call, CommandRecorder recorder)
+    CommandContext context, RequestCursor requests, ReadExecutor reads, WriteExecutor writes, ReplicaCall call, CommandRecorder recorder,
+    ClientMeter meter)
 {
     public Continuation Next { get; set; }
 
@@ -56,6 +59,9 @@ internal sealed class ProcessorWaits(
     {
         reads.ReleasePermit();
         writes.ReleaseBuffer();
+        if (Next == Continuation.AfterMemoryWait)
+            Next = Continuation.None;
+        meter.EndReservation();
     }
 
     public ProcessorStep SubmitOr(ProcessorStep step) => writes.IsEmpty ? step : Submit();
@@ -66,6 +72,9 @@ internal sealed class ProcessorWaits(
         if (!writes.TrySubmit())
             return ProcessorStep.Continue;
         context.Client.Blocking.OnAttemptSubmitted();
+        context.ReleaseReplies();
+        if (requests.Input.IsEmpty)
+            requests.Input.Release();
         return Suspend(Continuation.AfterSubmission);
     }
 
@@ -80,20 +89,23 @@ internal sealed class ProcessorWaits(
 
     public ProcessorStep ReadOnReplica(Continuation next, (ReadScope Scope, ReadOnlyMemory<byte> Key) target, Action<KeyValueState>? read)
     {
-        recorder.CountTime(); // The request belongs to the replica's thread from here on.
-        call.Read(target.Scope, target.Key, read);
-        return Suspend(next);
+        recorder.CountTime();
+        var step = Suspend(next);
+        call.Read(target.Scope, target.Key, read); // The request belongs to the replica's thread from here on.
+        return step;
     }
 
     public ProcessorStep Suspend(Continuation next)
     {
         Next = next;
+        ChargeBeforeWait();
         return ProcessorStep.Suspend;
     }
 
     public ProcessorStep RunOnThreadPool(Continuation work)
     {
         Next = work;
+        ChargeBeforeWait();
         return ProcessorStep.RunOnThreadPool;
     }
 
@@ -104,10 +116,37 @@ internal sealed class ProcessorWaits(
         return ProcessorStep.Wait;
     }
 
+    /// <summary>
+    /// Waits after <see cref="ReserveOutcome.MustWait"/>, and then starts the command over. Earlier commands are completed first, so that a
+    /// client in the queue holds little, and waits for nothing else.
+    /// </summary>
+    public ProcessorStep AwaitMemory()
+    {
+        if (!writes.IsEmpty)
+            return Submit();
+        if (context.Replies.Length > 0)
+            return ProcessorStep.Send;
+        reads.ReleasePermit();
+        writes.ReleaseBuffer();
+        ChargeBeforeWait();
+        if (context.Reservation.Await(context.Now, mayWait: !IsDraining) is not { } until)
+            return ProcessorStep.Continue;
+        (Next, Current) = (Continuation.AfterMemoryWait, (WaitReason.Memory, until));
+        return ProcessorStep.Wait;
+    }
+
     /// <summary>Waits without sending the replies, which the continuation still adds to.</summary>
     public ProcessorStep Hold(Continuation next, WaitReason reason, long until)
     {
         (Next, Current) = (next, (reason, until));
         return ProcessorStep.Hold;
+    }
+
+    private void ChargeBeforeWait()
+    {
+        if (!requests.Input.IsEmpty && context.Gateway.ClientMemory.IsShort)
+            requests.Input.Release();
+        context.Client.Memory.OnAwaitingServer();
+        meter.Update();
     }
 }

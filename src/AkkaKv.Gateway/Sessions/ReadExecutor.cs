@@ -9,6 +9,7 @@ using AkkaKv.Core.Search;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Core.State;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Shards;
 using AkkaKv.Gateway.Transactions;
 
@@ -39,6 +40,9 @@ internal enum ReadOutcome : byte
 
     /// <summary>The read needs the indexes of all shards. It starts over once <see cref="ReadExecutor.Sharded"/> has asked them.</summary>
     NeedsShards,
+
+    /// <summary>The reply has found no memory, so the read must wait for a reservation and start over.</summary>
+    NeedsMemory,
 }
 
 /// <summary>
@@ -50,6 +54,7 @@ internal sealed class ReadExecutor : IDisposable
     private readonly CommandContext _context;
     private readonly GatewayContext _gateway;
     private readonly RequestCursor _requests;
+    private readonly ReadMemory _memory;
     private readonly Permit _permit;
     private readonly Permit _largePermit;
     private readonly Action<Item?> _readKey;
@@ -73,6 +78,7 @@ internal sealed class ReadExecutor : IDisposable
     public ReadExecutor(CommandContext context, RequestCursor requests)
     {
         (_context, _gateway, _requests) = (context, context.Gateway, requests);
+        _memory = new ReadMemory(context, requests);
         _permit = new Permit(_gateway.ExpensiveReads, context.Client.Connection);
         _largePermit = new Permit(_gateway.LargeReads, context.Client.Connection);
         _readKey = ReadKey;
@@ -80,6 +86,7 @@ internal sealed class ReadExecutor : IDisposable
         {
             _isInline = false;
             ReadStore(state);
+            HoldReply(isOnReplica: true);
             IsResolved |= _kind == RouteKind.Blocking && Outcome != ReadOutcome.SlotPaused;
         };
     }
@@ -98,6 +105,9 @@ internal sealed class ReadExecutor : IDisposable
 
     /// <summary>True once the current command has exceeded the ordinary budget on the thread pool or on the replica's thread.</summary>
     public bool IsLarge { get; private set; }
+
+    /// <summary>True if the most recent attempt has exceeded its limits, so that its allowance is of no further use.</summary>
+    public bool HasFailedAttempt { get; private set; }
 
     /// <summary>The cursor that a finished read has left instead of a reply; otherwise null.</summary>
     public AggregateCursor? Cursor => _handover is not null && _context.ReplyBytes == 0 ? _handover.Cursor : null;
@@ -118,8 +128,6 @@ internal sealed class ReadExecutor : IDisposable
 
     private ReadOnlySpan<byte> FirstKey => _requests.Arguments[Operation.Keys.FirstIn(_requests.Arguments)];
 
-    private int OrdinaryReplyBytesMax => _gateway.Settings.OrdinaryReplyBytesMax;
-
     private ReadEnvironment Environment => _kind == RouteKind.Exec || Operation.Is(CommandFlags.Nondeterministic) ? FullEnvironment
         : Operation.NeedsCaller ? BasicEnvironment with { Caller = Caller, Cursor = Operation is FtAggregate ? _handover ??= new() : null }
         : BasicEnvironment;
@@ -128,7 +136,7 @@ internal sealed class ReadExecutor : IDisposable
 
     /// <summary>Omits the time and the settings, which most reads do not need.</summary>
     private ReadEnvironment BasicEnvironment =>
-        new(OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
+        new(_gateway.Settings.OrdinaryReplyBytesMax, 0, Random.Shared.NextInt64(), _gateway.View.State.UsageClock, _context.Client.NoTouch)
         {
             Reads = _gateway.View.State.Reads,
             Graphs = _gateway.Graphs,
@@ -147,30 +155,50 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Attempts the read on the calling thread, which must be the one that the route names.</summary>
     public ReadOutcome Read(Route route)
     {
-        (_kind, _isInline) = (route.Kind, route.Tier == ExecutionTier.Inline);
+        (_kind, _isInline, HasFailedAttempt) = (route.Kind, route.Tier == ExecutionTier.Inline, false);
         if (_pinned is null)
             Outcome = ReadUnderLease();
         if (Outcome != ReadOutcome.Done)
             _context.DiscardReply();
         if (_isInline || _pinned is not { } pinned || (pinned.IsSlow && !_permit.IsHeld && !IsLarge))
+        {
+            HoldReply(isOnReplica: false);
             return Outcome;
+        }
 
         _pinned = null;
-        var environment = IsLarge ? LargeEnvironment() : Environment;
+        var (environment, database) = (_memory.Allow(Environment, IsLarge), _context.Client.Database);
         using (pinned)
         {
             var isWithinLimits = pinned is PinnedTransaction transaction
                 ? PinnedReply.TryWrite(_context, transaction, environment)
                 : Operation.TryReadPinned(_requests.Arguments, (ReadSet)pinned, _context.Replies, environment);
-            if (isWithinLimits || IsLarge)
-                return Outcome = ReadOutcome.Done;
+            if (isWithinLimits || (!_memory.TryRaise() && IsLarge))
+            {
+                Outcome = ReadOutcome.Done;
+                if (!HoldReply(isOnReplica: false))
+                    _context.Client.Database = database; // The transaction may have had a SELECT.
+                return Outcome;
+            }
         }
 
-        // The read starts over once it has the permit for large reads, so that it pins no old values while it waits.
-        IsLarge = true;
+        // The read starts over once it has the permit for large reads and more memory, so that it pins no old values while it waits.
+        IsLarge = HasFailedAttempt = true;
         _permit.Release();
         Escalate(null);
         return Outcome;
+    }
+
+    /// <inheritdoc cref="ReadMemory.ReserveForWatch"/>
+    public ReserveOutcome ReserveForWatch() => _memory.ReserveForWatch();
+
+    /// <summary>Reserves the memory that an attempt on the thread pool needs in advance. A read that must wait pins nothing.</summary>
+    public ReserveOutcome ReserveForThreadPool()
+    {
+        var outcome = _memory.ReserveForThreadPool();
+        if (outcome != ReserveOutcome.Granted)
+            Unpin();
+        return outcome;
     }
 
     /// <summary>
@@ -208,14 +236,6 @@ internal sealed class ReadExecutor : IDisposable
         Sharded?.ReleasePermit();
     }
 
-    /// <summary>Returns the limits of a large read, which are lower in a full heap.</summary>
-    private ReadEnvironment LargeEnvironment()
-    {
-        var settings = _gateway.Settings;
-        var limits = settings.LargeReadLimits with { MemoryBytes = _gateway.LargeReadBytesMax };
-        return Environment with { ReplyBytesMax = settings.ReplyBytesMaxFor(limits.MemoryBytes), LargeLimits = limits };
-    }
-
     /// <summary>Publishes <c>keymiss</c> notifications for the keys that the current command did not find.</summary>
     public void NotifyMisses()
     {
@@ -236,11 +256,26 @@ internal sealed class ReadExecutor : IDisposable
     {
         Sharded?.Dispose();
         (Keys, IsResolved, IsLarge, _handover, _awaitedIndex, Sharded) = (default, false, false, null, null, null);
+        _memory.EndCommand();
         Unpin();
         ReleasePermit();
     }
 
     public void Dispose() => EndCommand();
+
+    /// <summary>Returns false, and drops the reply, if there is no memory for it now. A read can simply be repeated.</summary>
+    private bool HoldReply(bool isOnReplica)
+    {
+        if (Outcome != ReadOutcome.Done || _context.ReplyBytes <= ClientMemory.ShortBytesMax)
+            return true;
+        var outcome = _memory.ReserveForReply(isOnReplica);
+        if (outcome != ReserveOutcome.Granted)
+            _context.AbandonReply();
+        if (outcome == ReserveOutcome.Refused)
+            _context.Replies.Error(_gateway.ClientMemory.Error);
+        Outcome = outcome == ReserveOutcome.MustWait ? ReadOutcome.NeedsMemory : ReadOutcome.Done;
+        return outcome == ReserveOutcome.Granted;
+    }
 
     private ReadOutcome ReadUnderLease()
     {
@@ -326,7 +361,7 @@ internal sealed class ReadExecutor : IDisposable
     /// <summary>Runs a short transaction, and pins a long one. One that cannot be pinned gets the ordinary budget off the loop.</summary>
     private void ReadTransaction(KeyValueState state)
     {
-        var (transaction, environment) = (_context.Client.Transaction!, FullEnvironment);
+        var (transaction, environment) = (_context.Client.Transaction!, _memory.WithoutAllowance(FullEnvironment));
         var hasInlineBudget = _isInline || transaction.CanBePinned;
         if (transaction.Read(state, _context.Replies, hasInlineBudget ? environment.Inline : environment) is not { } work)
         {
@@ -412,14 +447,15 @@ internal sealed class ReadExecutor : IDisposable
 
     private bool TryReadInline(ReadSet readSet)
     {
-        var isDone = Operation.TryReadInline(_requests.Arguments, readSet, _context.Replies, Environment, out var work);
+        var environment = _memory.WithoutAllowance(Environment);
+        var isDone = Operation.TryReadInline(_requests.Arguments, readSet, _context.Replies, environment, out var work);
         _context.CountWork(work);
         return isDone;
     }
 
     private void Escalate(IPinnedRead? pinned)
     {
-        _context.DiscardReply();
+        _context.AbandonReply();
         (Outcome, _pinned) = (ReadOutcome.Escalate, pinned);
     }
 
@@ -440,7 +476,8 @@ internal sealed class ReadExecutor : IDisposable
     private ReadOutcome ReadChangeLog()
     {
         var (log, blocking) = (new ChangeLog(_gateway.View.State, _gateway.Log), _context.Client.Blocking);
-        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, OrdinaryReplyBytesMax);
+        var replyBytesMax = (int)Math.Min(_gateway.Settings.OrdinaryReplyBytesMax, _gateway.ClientMemory.Limit / 4 * 3);
+        var rest = ((IChangeLogCommand)Operation).ReadLog(_requests.Arguments, log, _context.Replies, replyBytesMax);
         _requests.Rewritten = rest ?? _requests.Rewritten;
         if (log.IsAwaitingDisk && !blocking.MayRetry)
             return ReadOutcome.DiskBehind;

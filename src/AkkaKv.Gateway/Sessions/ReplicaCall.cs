@@ -16,7 +16,13 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     private const int Waiting = 1;
     private const int Completing = 2;
 
+    /// <summary>The value of <see cref="_orphanedBytes"/> once the replica has replied to a client that no longer waits.</summary>
+    private const int Replied = -1;
+
     private int _state;
+
+    /// <summary>The memory of a submission whose client has ended, and which the replica still holds.</summary>
+    private int _orphanedBytes;
     private bool _tookLong;
     private bool _isRead;
     private Action<KeyValueState>? _read;
@@ -47,9 +53,11 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     /// <summary>The time to wait. A running replica replies within its request timeout, or within two for a read.</summary>
     private TimeSpan Timeout => gateway.Settings.ReplicaReplyDeadline ?? ((3 * gateway.Settings.RequestTimeout) + TimeSpan.FromSeconds(5));
 
-    public void Submit(ReadOnlyMemory<byte> commands, int count)
+    /// <param name="memoryBytes">The memory that the commands keep alive.</param>
+    public void Submit(ReadOnlyMemory<byte> commands, int count, int memoryBytes)
     {
         Begin(isRead: false);
+        client.Memory.SubmittedBytes = memoryBytes;
         gateway.KeyValue.Tell(new ClientRequest(commands, count, this) { IsLowPriority = _tookLong }, ActorRefs.NoSender);
     }
 
@@ -92,11 +100,25 @@ internal sealed class ReplicaCall(GatewayContext gateway, ClientState client, IL
     /// <returns>False if the reply is being delivered right now; the connection is then still resumed.</returns>
     public bool TryCancel() => TryClaim() || Volatile.Read(ref _state) == Idle;
 
+    /// <summary>Keeps the submission of a client that ends in the account, until the replica has replied to it.</summary>
+    public void Orphan()
+    {
+        if (client.Memory.SubmittedBytes is var bytes && bytes == 0)
+            return;
+        gateway.ClientMemory.ChangeBuffers(0, bytes);
+        if (Interlocked.Exchange(ref _orphanedBytes, bytes) == Replied)
+            gateway.ClientMemory.ChangeBuffers(bytes, 0);
+    }
+
     public void OnReply(ClientReply reply)
     {
         if (!TryClaim())
+        {
+            gateway.ClientMemory.ChangeBuffers(Math.Max(0, Interlocked.Exchange(ref _orphanedBytes, Replied)), 0);
             return;
+        }
 
+        client.Memory.SubmittedBytes = 0;
         Results = reply.Results;
         InvalidationMark = gateway.TrackedKeys?.Mark ?? 0;
         _tookLong = reply.WasExpensive;

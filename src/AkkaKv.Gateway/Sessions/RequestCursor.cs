@@ -1,7 +1,9 @@
+using System.Numerics;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Gateway.Cluster;
 using AkkaKv.Gateway.Commands;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Sentinel;
@@ -14,10 +16,13 @@ namespace AkkaKv.Gateway.Sessions;
 /// A client's unprocessed input, positioned at the current request. A request stays in the buffer until its command has completed, so
 /// waiting and retrying copy nothing. Used by the thread that owns the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class RequestCursor(GatewayContext gateway, ClientState client) : IDisposable
+internal sealed class RequestCursor(GatewayContext gateway, ClientState client, MemoryReservation reservation) : IDisposable
 {
     /// <summary>The space that is reserved after a long argument, so that the options which follow it need no larger buffer.</summary>
     private const int SlackBytes = 64 * 1024;
+
+    /// <summary>A longer request gets a buffer of its own, because the pool's next size is 2 MiB.</summary>
+    private const int PooledBytesMax = 768 * 1024;
 
     /// <summary>A request of up to this size exceeds no parser limit that depends on the feature level.</summary>
     private const int AnyLevelBytesMax = 4 * 1024 * 1024;
@@ -40,11 +45,20 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     /// <summary>The buffer that the connection fills.</summary>
     public ReceiveBuffer Input { get; } = new();
 
-    /// <summary>The client's share of the memory for long requests.</summary>
-    public RequestClaim Claim { get; } = new(gateway.RequestBudget, client);
+    /// <summary>True if the rest of a long request must not be received until the client has its reservation.</summary>
+    public bool NeedsMemory { get; private set; }
+
+    /// <summary>The memory of the input and of the transaction, which a reservation covers.</summary>
+    public long HeldBytes => (long)Input.Bytes + ParserBytes + (Rewritten?.MemoryBytes ?? 0) + (client.Transaction?.MemoryBytes ?? 0);
+
+    /// <inheritdoc cref="RequestParser.RetainedBytes"/>
+    public int RetainedBytes => _parser.RetainedBytes;
 
     /// <summary>The error for a current request that is too long to accept now, and has no command or arguments; otherwise null.</summary>
     public string? Refusal { get; private set; }
+
+    /// <summary>True while a refused request is discarded as it arrives.</summary>
+    public bool IsSkipping => _skipError is not null;
 
     /// <summary>The command of the current request; null between requests, and for an empty request.</summary>
     public CommandSpec? Command { get; private set; }
@@ -90,8 +104,13 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
             return status;
         }
 
-        if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > RequestBudget.FreeBytesMax && !TryReserve())
-            return Skip(gateway.RequestBudget.Error);
+        NeedsMemory = false;
+        if (status == RequestStatus.NeedMoreData && Input.UnreadBytes > ClientMemory.ShortBytesMax / 2 && _parser.HasPartialArray
+            && Reserve() is { } error)
+        {
+            return Skip(error);
+        }
+
         if (status == RequestStatus.Complete && Arguments is { Count: > 0 } arguments)
         {
             Command = (client.IsSentinel ? SentinelCommandTable.Find(arguments) : CommandTable.Find(arguments)) ?? CommandTable.Unknown;
@@ -117,6 +136,18 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
         _prefetched = Math.Max(0, _prefetched - 1);
     }
 
+    /// <summary>True if the current request has few arguments, and an array that <see cref="TakeBuffer"/> can give away.</summary>
+    public bool OwnsBuffer => Input.ReservedBytes > PooledBuffer.BytesMax && Rewritten is null && Arguments.Count <= ReadSet.InlineKeysMax;
+
+    /// <summary>Gives away the request's array. Earlier <see cref="Arguments"/> still refer to it; later ones have only the name.</summary>
+    public byte[] TakeBuffer()
+    {
+        var (name, bytes) = (new OwnedArguments(), _bytes);
+        name.Add(Arguments[0]);
+        (Rewritten, _bytes) = (name, 0);
+        return Input.TakeReserved(bytes);
+    }
+
     /// <summary>Removes the current request from the input.</summary>
     public void Consume()
     {
@@ -132,11 +163,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
         _parser.TrimExcess();
     }
 
-    public void Dispose()
-    {
-        Input.Dispose();
-        Claim.Set(0);
-    }
+    public void Dispose() => Input.Dispose();
 
     /// <summary>Clients do not retry a protocol error, so the highest limits apply while the feature level is unknown.</summary>
     private void ChooseLimits(bool isAuthenticated)
@@ -154,21 +181,40 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client) 
     }
 
     /// <summary>
-    /// Grows the buffer for a long request, if the budget allows. A long value gets its space in one step and is never copied; the space
-    /// for many arguments doubles.
+    /// Reserves the memory for the rest of a request, and as much again for its copy in the write batch. A long value gets its space in one
+    /// step and is never moved; the space for many arguments grows by half. Returns the error if the request must be skipped.
     /// </summary>
-    private bool TryReserve()
+    private string? Reserve()
     {
         var (needed, reserved) = (Math.Max(_parser.DeclaredBytes, Input.UnreadBytes + 1), Input.ReservedBytes);
-        if (needed <= reserved)
-            return true;
-        var doubled = Math.Min(Math.Min(2L * reserved, reserved + gateway.RequestBudget.FreeBytes), Limits.UploadBytesMax);
-        var capacity = (int)Math.Max(needed + SlackBytes, doubled);
-        if (!Claim.TryGrow(capacity - reserved))
-            return false;
-        Input.Reserve(capacity);
-        return true;
+        var isPooled = needed <= PooledBytesMax;
+        if (!isPooled && IsTooLongForLog(needed))
+            return LargeCommandBudget.MemoryError;
+
+        // A pooled buffer doubles by itself when it is three quarters full.
+        var capacity = isPooled ? (int)BitOperations.RoundUpToPowerOf2((uint)needed / 3 * 4)
+            : needed <= reserved ? reserved
+            : Math.Max(needed + SlackBytes, reserved + (reserved / 8));
+        var others = HeldBytes - Input.Bytes;
+        var outcome = reservation.ReserveUnlessSmall(others + capacity, 2 * (others + capacity));
+        NeedsMemory = outcome == ReserveOutcome.MustWait;
+        if (outcome == ReserveOutcome.Granted && !isPooled && needed > reserved)
+        {
+            var roomy = Math.Min(Math.Min(reserved * 3L / 2, Limits.UploadBytesMax), (client.Memory.ReservedBytes - others) * 3 / 4);
+            Input.Reserve((int)Math.Max(capacity, roomy));
+        }
+
+        return outcome == ReserveOutcome.Refused ? gateway.ClientMemory.Error : null;
     }
+
+    /// <summary>
+    /// Returns true if the replica is sure to refuse the partly received request. For each argument, RESP takes at most
+    /// <see cref="RespLimits.HeaderBytesMax"/> more than the log.
+    /// </summary>
+    private bool IsTooLongForLog(int bytes) =>
+        _parser.Arguments(Input.Unread) is { Count: > 0 } arguments && gateway.View.State.Rules.HasLargeCommands
+        && bytes - ((arguments.Count + 1L) * RespLimits.HeaderBytesMax) > gateway.CommandBytesMax + SlackBytes
+        && CommandTable.Find(arguments[0]) is Operation operation && operation.Is(CommandFlags.Write);
 
     private RequestStatus Skip(string error)
     {

@@ -1,7 +1,9 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Sharding;
 using AkkaKv.Gateway.Blocking;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Pipelining;
 using AkkaKv.Gateway.Replies;
 using AkkaKv.Gateway.Statistics;
@@ -21,6 +23,9 @@ internal enum WriteOutcome : byte
 
     /// <summary>The command is large: <see cref="WriteExecutor.ReserveBuffer"/> must run on the thread pool first.</summary>
     NeedsBuffer,
+
+    /// <summary>The transaction has no room for the command until the client has its reservation.</summary>
+    NeedsMemory,
 }
 
 /// <summary>
@@ -28,7 +33,8 @@ internal enum WriteOutcome : byte
 /// a transaction get their replies through the batch too, so many pipelined transactions form one submission. Used by the thread that owns
 /// the <see cref="CommandProcessor"/>.
 /// </summary>
-internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, CommandRecorder recorder) : IDisposable
+internal sealed class WriteExecutor(CommandContext context, RequestCursor requests, ReplicaCall call, CommandRecorder recorder)
+    : IDisposable
 {
     /// <summary>
     /// The maximum bytes that are copied into new memory on the loop's thread. Faulting in fresh pages is much slower than the copy itself,
@@ -64,17 +70,23 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         }
     }
 
-    /// <summary>The memory of the commands that are collected or deferred.</summary>
-    public int HeldBytes => Batch.Bytes + Batch.Submitted.Length;
-
     /// <summary>True if copying the replica's results, or running the local commands of a transaction, would stall the loop.</summary>
     public bool HasSlowReplies => call.Results.Length > InlineCopyBytesMax || Batch.HasSlowTransaction;
 
     /// <summary>Offers a data command to the batch.</summary>
     public WriteOutcome Add(Operation operation, RequestArguments arguments, int requestBytes)
     {
-        if (Admit(requestBytes) is { } obstacle)
+        // A long value is encoded in the array that received it, because a small heap has no room for a copy. An envelope would not fit.
+        var isInPlace = requestBytes > InlineCopyBytesMax && requests.OwnsBuffer && Batch.IsEmpty && operation == requests.Command
+            && operation is not ScriptOperation && !operation.NeedsCaller && !_gateway.Monitors.IsActive;
+        if (Admit(isInPlace ? 0 : requestBytes) is { } obstacle)
             return obstacle;
+        if (isInPlace)
+        {
+            Batch.Adopt(requests.TakeBuffer());
+            _isBufferReserved = true; // An invalid command leaves the array unused.
+        }
+
         if (Batch.IsEmpty)
             _shortage = _gateway.View.Status.Shortage;
         Batch.Add(
@@ -118,6 +130,20 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
             return WriteOutcome.BatchFull;
         if (transaction.Validate(command, arguments, requestBytes, isSlow) is { } error)
             return AbortTransaction(error);
+        if (transaction.IsDiscarded)
+            return AddReply(ImmediateReply.Queued);
+
+        // EXEC copies the transaction into the batch.
+        var bytes = transaction.MemoryBytesWith(command, requestBytes);
+        switch (context.Reservation.ReserveUnlessSmall(bytes, 2 * bytes))
+        {
+            case ReserveOutcome.MustWait:
+                return WriteOutcome.NeedsMemory;
+            case ReserveOutcome.Refused:
+                transaction.Discard();
+                return AbortTransaction(_gateway.ClientMemory.Error);
+        }
+
         if (command is Operation && Reserve(transaction, requestBytes, transaction.BytesMovedToFit(requestBytes)) is { } obstacle)
             return obstacle;
         transaction.Add(command, arguments, requestBytes, isSlow);
@@ -167,7 +193,7 @@ internal sealed class WriteExecutor(CommandContext context, ReplicaCall call, Co
         }
 
         var count = Batch.Count;
-        call.Submit(Batch.Take(), count);
+        call.Submit(Batch.Take(), count, Batch.SubmittedBytes);
         return true;
     }
 

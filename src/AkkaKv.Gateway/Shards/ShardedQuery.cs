@@ -114,13 +114,17 @@ internal sealed class ShardedQuery(CommandContext context) : IDisposable
     /// <summary>Keeps a part if there is room for it, and otherwise drops all parts.</summary>
     private void Add(int shard, RespValue? reply)
     {
-        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), context.Gateway.LargeReadBytesMax);
+        var (needed, limit) = (Parts.Bytes + (reply?.Bytes.Length ?? 0), context.Gateway.PartBytesMax);
         if (Hold(needed) <= (_needsPermit || needed <= SmallBytesMax ? limit : limit / SharedFraction))
             Parts.Add(shard, reply);
         else
-            (Parts, _memoryError) = (new PartCollector(), needed > limit ? LargeCommandBudget.MemoryError : BusyError);
+            (Parts, _memoryError) = (new PartCollector(), needed > limit ? TooLargeError(needed) : BusyError);
         Hold(Parts.Bytes);
     }
+
+    private string TooLargeError(long bytes) => bytes > context.Gateway.Settings.LargeReadLimits.MemoryBytes
+        ? LargeCommandBudget.MemoryError
+        : context.Gateway.ClientMemory.Error;
 
     /// <summary>Sets this query's share of the memory of all parts at this server, and returns that memory.</summary>
     private long Hold(long bytes)

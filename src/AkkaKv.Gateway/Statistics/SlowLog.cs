@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -8,7 +9,8 @@ namespace AkkaKv.Gateway.Statistics;
 /// The commands that SLOWLOG reports. A command's duration lasts until its reply is ready, which for a write is when a majority has it on
 /// disk. Pipelined commands share the time equally. Callable from any thread.
 /// </summary>
-internal sealed class SlowLog
+/// <param name="charge">The memory of the entries. The oldest are dropped when it has no room.</param>
+internal sealed class SlowLog(TableCharge charge)
 {
     public const int EntriesMax = 10_000;
     public const long ThresholdOff = -1;
@@ -58,6 +60,7 @@ internal sealed class SlowLog
         lock (_entries)
         {
             _entries.AddFirst(new SlowCommand(_next++, unixSeconds, (long)microseconds, shown, client.Address, client.Name));
+            charge.Add(_entries.First!.Value.Bytes);
             Trim();
         }
     }
@@ -72,17 +75,29 @@ internal sealed class SlowLog
     public void Clear()
     {
         lock (_entries)
+        {
             _entries.Clear();
+            charge.Set(0);
+        }
     }
 
     private void Trim()
     {
-        while (_entries.Count > CountMax)
+        while (_entries.Last is { } oldest && (_entries.Count > CountMax || !charge.HasRoomFor(0)))
+        {
             _entries.RemoveLast();
+            charge.Add(-oldest.Value.Bytes);
+        }
     }
 }
 
 /// <summary>One entry of the slow log.</summary>
 /// <param name="Id">A sequence number since the server started.</param>
 /// <param name="Time">When the command completed, in Unix seconds.</param>
-internal sealed record SlowCommand(long Id, long Time, long Microseconds, byte[][] Arguments, string Address, string Name);
+internal sealed record SlowCommand(long Id, long Time, long Microseconds, byte[][] Arguments, string Address, string Name)
+{
+    private const int ObjectBytes = 192;
+    private const int ArgumentObjectBytes = 40;
+
+    public long Bytes => ObjectBytes + (sizeof(char) * Name.Length) + Arguments.Sum(static bytes => ArgumentObjectBytes + bytes.Length);
+}

@@ -2,6 +2,7 @@ using Akka.Actor;
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
@@ -20,7 +21,7 @@ namespace AkkaKv.Gateway.Tracking;
 /// spurious invalidation costs only another read. With REDIRECT the invalidation may overtake the reply; Redis's documentation tells
 /// clients how to handle that.
 /// </remarks>
-internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IActorRef publisher) : ChangeRelay(publisher)
+internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IActorRef publisher) : ChangeRelay(channels.Memory, publisher)
 {
     /// <summary>Redis's tracking-table-max-keys. Beyond this limit an unchanged key is invalidated and removed.</summary>
     public const int KeysMax = 1_000_000;
@@ -31,6 +32,12 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
     /// <summary>The maximum number of keys evicted for one new key, which may be much longer than they are.</summary>
     private const int EvictionsMax = 16;
 
+    /// <summary>The maximum number of keys that one sweep evicts, which takes some milliseconds.</summary>
+    private const int SweptKeysMax = 32 * 1024;
+
+    /// <summary>The table is charged in steps of this size, so that most tracked reads do not change the shared account.</summary>
+    private const int ChargeStepBytes = 16 * 1024;
+
     /// <summary>The marker for an invalidation of all keys.</summary>
     private static readonly byte[][] AllKeys = [];
 
@@ -39,6 +46,7 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
 
     private readonly SubscriberTable<Tracker> _keys = new();
     private readonly SubscriberTable<Tracker> _prefixes = new();
+    private readonly TableCharge _charge = new(channels.Memory, BytesMax);
     private IEnumerator<SubscriberSet<Tracker>>? _evictionCursor;
     private int _trackers;
 
@@ -61,7 +69,7 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
             _prefixes.Join(prefix, tracker);
     }
 
-    /// <summary>Stops tracking for a client. Its entries are removed lazily, when their keys next change.</summary>
+    /// <summary>Stops tracking for a client. Its entries are removed when their keys next change, or no client tracks any.</summary>
     public void End(Tracker tracker)
     {
         tracker.Stop();
@@ -85,9 +93,16 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
             if (_keys.Find(arguments[i])?.Has(tracker) == true)
                 continue;
             _keys.Join(arguments[i], tracker);
-            for (var evictions = 0; evictions < EvictionsMax && (_keys.Names > KeysMax || _keys.Bytes > BytesMax); evictions++)
+            for (var evictions = 0; evictions < EvictionsMax && IsOverfull(); evictions++)
                 EvictOne();
         }
+    }
+
+    /// <summary>Evicts keys if the table's limit has fallen, or no client tracks keys any longer.</summary>
+    public void Sweep()
+    {
+        for (var evictions = 0; evictions < SweptKeysMax && (IsOverfull() || (Trackers == 0 && Keys > 0)); evictions++)
+            EvictOne();
     }
 
     /// <summary>Selects one event per change. The new, overwritten and type-changed events always accompany another event.</summary>
@@ -225,6 +240,13 @@ internal sealed class TrackedKeys(ClientRegistry clients, Channels channels, IAc
     /// <summary>Stops tracking a key.</summary>
     /// <returns>The clients that tracked it; null if there were none.</returns>
     private Tracker[]? Untrack(ReadOnlySpan<byte> key) => _keys.Take(key)?.Members;
+
+    /// <summary>Updates the table's charge, and returns true if keys must be evicted.</summary>
+    private bool IsOverfull()
+    {
+        _charge.Set(_keys.Bytes / ChargeStepBytes * ChargeStepBytes);
+        return _keys.Names > KeysMax || (_charge.Bytes > 0 && !_charge.HasRoomFor(0));
+    }
 
     /// <summary>Invalidates an arbitrary key to free space in the table. Callable from any thread.</summary>
     private void EvictOne()

@@ -1,5 +1,6 @@
 using AkkaKv.Core;
 using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.PubSub;
 using AkkaKv.Gateway.Sessions;
 using AkkaKv.Resp;
 
@@ -34,7 +35,10 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
     /// <summary>The ID of the client that receives the invalidations instead; 0 for no redirection.</summary>
     public long Redirect { get; init; }
 
-    public byte[][] Prefixes { get; init; } = [];
+    public byte[][] Prefixes { get; init => (field, Bytes) = (value, BytesOf(value)); } = [];
+
+    /// <summary>The memory of the <see cref="Prefixes"/>.</summary>
+    public long Bytes { get; private init; }
 
     /// <summary>The CLIENT CACHING setting for the next command; null if there is none.</summary>
     public bool? Caching { get; set; }
@@ -44,6 +48,10 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
 
     /// <summary>True if the keys of the next read are tracked.</summary>
     public bool TracksNextRead => !IsBroadcast && (IsOptIn ? Caching == true : Caching != false);
+
+    /// <summary>Returns the memory of prefixes, of which the tracker and the table each have a copy.</summary>
+    public static long BytesOf(IEnumerable<byte[]> prefixes) =>
+        prefixes.Sum(static prefix => Subscriptions.EntryBytes + (2L * prefix.Length));
 
     /// <summary>Returns true if the client made this change itself and has set NOLOOP.</summary>
     public bool IsOwn(in KeyChange change) => SkipsOwn && _client?.IsOrigin(change.Origin) == true;
@@ -67,5 +75,6 @@ internal sealed class Tracker(TrackedKeys keys, ClientState client) : IReadObser
             keys.InvalidateAll(this);
     }
 
+    /// <summary>Lets go of the client, because the table may refer to this tracker for long.</summary>
     public void Stop() => _client = null;
 }

@@ -155,6 +155,8 @@ internal static class TrackingCommands
             prefixes.Add([]);
         if (!prefixes.TrueForAll(prefix => context.Client.User!.MayReadAll(prefix)))
             return "NOPERM No permissions to access a key"; // Invalidations would reveal forbidden key names.
+        if (!context.Client.Memory.TryKeep(Tracker.BytesOf(prefixes)))
+            return context.Gateway.ClientMemory.Error;
         tracker = new Tracker(context.Gateway.TrackedKeys!, context.Client)
         {
             IsBroadcast = isBroadcast,

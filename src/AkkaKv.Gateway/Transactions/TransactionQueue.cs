@@ -27,6 +27,12 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     /// <summary>The memory of a <see cref="QueuedCommand"/>, apart from its arguments.</summary>
     private const int LocalCommandBytes = 128;
 
+    /// <summary>The memory of an empty transaction.</summary>
+    private const int ObjectBytes = 512;
+
+    /// <summary>The bytes that an encoded command may need beyond its request.</summary>
+    private const int EncodingBytesMax = 32;
+
     private static readonly byte[] Aborted = ImmediateReply.Error("EXECABORT Transaction discarded because of previous errors.");
 
     private static readonly byte[] CrossSlot = ImmediateReply.Error(CommandRouter.CrossSlotError);
@@ -60,6 +66,9 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     /// <summary>True if a command was rejected, which makes EXEC abort.</summary>
     public bool IsAborted { get; private set; }
+
+    /// <summary>True if the transaction is aborted, and keeps no commands because it has found no memory.</summary>
+    public bool IsDiscarded { get; private set; }
 
     /// <summary>True if EXEC can be served by one consistent read. With <see cref="LocalCommands"/>, that must be pinned.</summary>
     public bool OnlyReads => !_needsLog && (LocalCommands is null || CanBePinned);
@@ -97,7 +106,10 @@ internal sealed class TransactionQueue(GatewayContext gateway)
 
     public WatchList Watched { get; } = new(gateway.View, gateway.AbsentKeys);
 
-    /// <summary>The bytes that the transaction holds.</summary>
+    /// <summary>The memory that the transaction holds.</summary>
+    public long MemoryBytes => ObjectBytes + _commands.GrownBytes + (_prepared?.GrownBytes ?? 0) + _localBytes + Watched.MemoryBytes;
+
+    /// <summary>The size of the transaction, which its limit applies to.</summary>
     public long Bytes => (_prepared ?? _commands).Length + _localBytes + Watched.Bytes;
 
     /// <summary>Handles MULTI.</summary>
@@ -109,6 +121,18 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     }
 
     public void Abort() => IsAborted = true;
+
+    /// <summary>Aborts the transaction and frees its commands, so that the transactions of other clients can be completed.</summary>
+    public void Discard()
+    {
+        (IsAborted, IsDiscarded, LocalCommands, _localBytes) = (true, true, null, 0);
+        _commands.Reset();
+    }
+
+    /// <summary>Returns the <see cref="MemoryBytes"/> after <see cref="Add"/>.</summary>
+    public long MemoryBytesWith(CommandSpec command, int requestBytes) => MemoryBytes + (command is Operation
+        ? _commands.GrownBytesAfter(requestBytes + EncodingBytesMax) - _commands.GrownBytes
+        : requestBytes + LocalCommandBytes);
 
     /// <summary>Records the slot of a queued command in cluster mode. As in Redis, EXEC reports that the slots differ.</summary>
     public void AddSlot(int slot) => _isCrossSlot |= (_slot ??= slot) != slot;
@@ -126,12 +150,6 @@ internal sealed class TransactionQueue(GatewayContext gateway)
     {
         if (Bytes + requestBytes > BytesMax)
             return $"ERR a transaction cannot have more than {BytesMax} bytes";
-        if (Bytes > RequestBudget.FreeBytesMax && !gateway.RequestBudget.TryMakeRoom(0))
-        {
-            _commands.Reset(); // The transaction will be aborted, and its memory lets others complete.
-            return gateway.RequestBudget.Error;
-        }
-
         var rules = gateway.View.State.Rules;
         if (Transaction.CommandsMaxAt(rules) is var commandsMax && Count >= commandsMax)
             return $"ERR a transaction cannot have more than {commandsMax} commands";

@@ -11,11 +11,24 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     /// <summary>The bytes that a watched key counts for, in addition to its length.</summary>
     public const int OverheadBytes = 64;
 
+    /// <summary>The memory of a watched key beyond its <see cref="OverheadBytes"/>, which are part of the limit of a transaction.</summary>
+    private const int ObjectBytes = 48;
+
+    /// <summary>The memory of an absent key's entry in the <see cref="AbsentKeyMonitor"/>, apart from its copy of the name.</summary>
+    private const int RegistrationBytes = 176;
+
     private readonly List<WatchedKey> _keys = [];
+    private long _registeredBytes;
 
     public int Count => _keys.Count;
 
     public long Bytes { get; private set; }
+
+    public long MemoryBytes => Bytes + ((long)Count * ObjectBytes) + _registeredBytes;
+
+    /// <summary>Returns the most by which a WATCH command raises <see cref="MemoryBytes"/>.</summary>
+    public static long MemoryBytesOf(int keys, int requestBytes) =>
+        ((long)keys * (OverheadBytes + ObjectBytes + RegistrationBytes)) + (2L * requestBytes);
 
     /// <summary>True if this server already knows that EXEC must abort.</summary>
     public bool IsViolated => _keys.Exists(key => ConditionOf(key) == WatchCondition.Violated);
@@ -38,10 +51,11 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
 
         // The key may have been created before it was registered, so it is read again.
         absentKeys.Add(key);
+        _registeredBytes += RegistrationBytes + name.Length;
         if (!TryRead(key, rules, state))
             return false;
         if (key.Seen.Version != Transaction.Absent)
-            absentKeys.Remove(key);
+            Unregister(key);
         return true;
     }
 
@@ -50,11 +64,13 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     {
         for (var i = count; i < _keys.Count; i++)
         {
-            absentKeys.Remove(_keys[i]);
+            Unregister(_keys[i]);
             Bytes -= _keys[i].Key.Length + OverheadBytes;
         }
 
         _keys.RemoveRange(count, _keys.Count - count);
+        if (count < _keys.Capacity / 4)
+            _keys.TrimExcess();
     }
 
     /// <summary>Writes the keys and their conditions, after <see cref="Transaction.Begin"/>.</summary>
@@ -62,6 +78,12 @@ internal sealed class WatchList(IReplicaView view, AbsentKeyMonitor absentKeys)
     {
         foreach (var key in _keys)
             Transaction.Watch(writer, key.Key, ConditionOf(key), key.Database);
+    }
+
+    private void Unregister(WatchedKey key)
+    {
+        _registeredBytes -= key.Registration is null ? 0 : RegistrationBytes + key.Key.Length;
+        absentKeys.Remove(key);
     }
 
     private bool TryRead(WatchedKey key, Rules rules, KeyValueState? state)

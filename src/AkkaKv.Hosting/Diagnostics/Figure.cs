@@ -43,7 +43,10 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
         Gauge("clients", "Connected clients.", m => m.Gateway.Clients),
         Counter("commands", "Client commands executed.", m => m.Gateway.Commands),
         Counter("rejected.connections", "Connections rejected because of a client limit.", m => m.Gateway.Rejections),
-        Gauge("clients.held", "Memory used by client request and reply buffers.", m => m.Gateway.HeldBytes, "By"),
+        Gauge("clients.held", "Memory held for clients: connections, buffers, subscriptions and tables.", m => m.Gateway.HeldBytes, "By"),
+        Gauge("clients.waiting.for.memory", "Clients whose command waits for memory.", m => m.Gateway.ClientsWaitingForMemory),
+        Counter("evicted.clients", "Clients disconnected because others needed their memory.", m => m.Gateway.EvictedClients),
+        Gauge("heap.limit", "Size of the heap that is divided into shares.", m => m.Gateway.HeapBytes, "By"),
         Counter("log.syncs", "Calls to fdatasync on the log.", m => m.Disk.Syncs),
         Counter("log.records", "Records written to the log.", m => m.Disk.Records),
         Counter("log.sync", "Time spent writing and syncing the log.", m => m.Disk.SyncTime.TotalSeconds, "s"),
@@ -52,8 +55,9 @@ public sealed record Figure(string Name, string Unit, bool IsCounter, string Hel
     ];
 
     /// <summary>The Prometheus name, such as <c>akkakv_log_syncs_total</c>.</summary>
-    public string PrometheusName =>
-        Name.Replace('.', '_') + (Unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" }) + (IsCounter ? "_total" : "");
+    public string PrometheusName => Name.Replace('.', '_') + PrometheusSuffixOf(Unit) + (IsCounter ? "_total" : "");
+
+    internal static string PrometheusSuffixOf(string unit) => unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" };
 
     private static Figure Gauge(string name, string help, Func<Moment, double> read, string unit = "") =>
         new($"akkakv.{name}", unit, IsCounter: false, help, read);

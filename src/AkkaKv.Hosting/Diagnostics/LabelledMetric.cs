@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
 using AkkaKv.Core;
 using AkkaKv.Gateway.Health;
+using AkkaKv.Gateway.Memory;
 
 namespace AkkaKv.Hosting;
 
 /// <summary>A gauge with any number of labelled values, for both Prometheus and OpenTelemetry. See <see cref="Figure"/>.</summary>
 /// <param name="Name">The OpenTelemetry name.</param>
-/// <param name="Unit">Empty, or <c>s</c> (seconds).</param>
+/// <param name="Unit">Empty, <c>s</c> (seconds) or <c>By</c> (bytes).</param>
 /// <param name="Help">A one-sentence description.</param>
 /// <param name="Read">Returns the values.</param>
 internal sealed record LabelledMetric(string Name, string Unit, string Help, Func<KeyValueStore, Moment, IEnumerable<PeerSample>> Read)
@@ -17,9 +18,16 @@ internal sealed record LabelledMetric(string Name, string Unit, string Help, Fun
             peer.Name, peer.Unit, peer.Help, (store, moment) => peer.ReadAll(moment.Status, store.Servers.IdOf))),
         new("akkakv.cluster.info", "", "1, with the ids of this server's cluster and shard; absent while it has no data.", ReadCluster),
         new("akkakv.certificate.remaining", "s", "Time until the first certificate of a kind expires; negative afterwards.", ReadExpiry),
+        new("akkakv.heap.share.limit", "By", "Current limit of a share of the heap.", ReadShares(static share => share.LimitBytes)),
+        new("akkakv.heap.share.used", "By", "Memory that is counted in a share of the heap.", ReadShares(static share => share.UsedBytes)),
     ];
 
-    public string PrometheusName => Name.Replace('.', '_') + (Unit == "s" ? "_seconds" : "");
+    public string PrometheusName => Name.Replace('.', '_') + Figure.PrometheusSuffixOf(Unit);
+
+    private static Func<KeyValueStore, Moment, IEnumerable<PeerSample>> ReadShares(Func<HeapUsage, long> bytesOf) =>
+        (_, moment) => moment.Gateway.Gateway is { } gateway
+            ? HeapUsage.Of(gateway).Select(share => new PeerSample(bytesOf(share), [new("share", share.Name)]))
+            : [];
 
     private static IEnumerable<PeerSample> ReadCluster(KeyValueStore _, Moment moment) => moment.Status.ClusterId == ClusterId.None
         ? []

@@ -355,10 +355,6 @@ public sealed record KeyValueStoreOptions
     /// <summary>An explicit <see cref="MaxCommandMemory"/> is never lowered.</summary>
     internal HeapRoom HeapRoom => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) { KeepsLimits = MaxCommandMemory > 0 };
 
-    /// <summary>The memory for the output of clients, beside that of one large command: an eighth of what the data leaves.</summary>
-    internal long OutputBytes =>
-        Math.Clamp((GC.GetGCMemoryInfo().TotalAvailableMemoryBytes - MaxMemory) / 8, 32L << 20, GatewaySettings.OutputBytesDefault);
-
     /// <summary><see cref="MaxCommandMemory"/>, with its default resolved.</summary>
     internal long CommandMemoryBytesMax =>
         MaxCommandMemory > 0 ? MaxCommandMemory : Math.Min(DefaultCommandMemory, Limits.CommandMemoryBytesMax);

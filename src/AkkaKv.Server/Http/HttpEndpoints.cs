@@ -3,6 +3,7 @@ using AkkaKv.Gateway.Health;
 using AkkaKv.Hosting;
 using AkkaKv.Server.Hosting;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -33,11 +34,15 @@ internal sealed class HttpEndpoints(KeyValueStore store, RecentEvents events, Cl
         if (self.HttpPort == 0)
             return null;
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        var connections = new HttpConnectionLimit(store.Gateway);
+        builder.WebHost.UseKestrelCore().UseSockets(static sockets => sockets.MaxReadBufferSize = HttpConnectionLimit.InputBytesMax);
+        builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxRequestBodySize = RequestBytesMax;
-            kestrel.Listen(self.ResolveEndpoint(self.HttpPort));
+            kestrel.Listen(
+                self.ResolveEndpoint(self.HttpPort),
+                listener => listener.Use(next => connection => connections.ServeAsync(connection, next)));
         });
         builder.Services.AddSingleton(loggers);
         builder.Services.AddSingleton<IHostLifetime, NoSignalLifetime>();

@@ -31,6 +31,9 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
     /// <summary>Limits concurrent requests, because each reply is buffered whole.</summary>
     private readonly SemaphoreSlim _concurrency = new(2);
 
+    /// <summary>The replies to one request are parsed and converted, which takes several times their length.</summary>
+    private long ReplyBytesMax => (store.Gateway.Gateway?.ClientMemory.Limit ?? 0) / 16;
+
     /// <returns>The HTTP status code and the JSON body.</returns>
     public async Task<(int Status, string Text)> HandleAsync(HttpRequest request)
     {
@@ -55,8 +58,8 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
             var address = HttpLogin.ToClientAddress(store.Options, request.Headers.Authorization);
             using var connection = new FailoverConnection([address]) { Session = { Database = $"{database}" } };
             var replies = await Task.Run(() => connection.ExecuteAll(
-                [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())]))
-                .ConfigureAwait(false);
+                [.. commands.Select(command => command.Select(token => (ReadOnlyMemory<byte>)Encoding.Latin1.GetBytes(token)).ToArray())],
+                ReplyBytesMax)).ConfigureAwait(false);
             if (replies.Any(static reply => reply.HasErrorPrefix("NOAUTH")))
                 return (StatusCodes.Status401Unauthorized, Problem("authentication required"));
             var results = document is not null && replies[0].Kind == RespKind.BulkString
@@ -67,6 +70,11 @@ internal sealed class KeyBrowser(KeyValueStore store) : IDisposable
         catch (Exception e) when (e is TimeoutException or KeyValueStoreException)
         {
             return (StatusCodes.Status503ServiceUnavailable, Problem("this server cannot serve reads now: retry, or use another server"));
+        }
+        catch (ServerLostException lost) when (lost.InnerException is InvalidDataException)
+        {
+            var problem = $"the values exceed the {ReplyBytesMax} bytes that this page can read; use a Redis client";
+            return (StatusCodes.Status507InsufficientStorage, Problem(problem));
         }
         catch (ServerLostException lost)
         {

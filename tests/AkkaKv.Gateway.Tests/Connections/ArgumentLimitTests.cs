@@ -27,16 +27,16 @@ public sealed class ArgumentLimitTests
     public void Client_blocks_on_many_keys_and_then_releases_their_memory()
     {
         using var fixture = new GatewayFixture();
-        var (blocked, other, free) = (fixture.Connect(), fixture.Connect(), fixture.Context.RequestBudget.FreeBytes);
+        var (blocked, other, memory) = (fixture.Connect(), fixture.Connect(), fixture.Context.ClientMemory);
         var keys = string.Concat(Keys.Select(static key => $"${key.Length}\r\n{key}\r\n"));
         blocked.Send($"*{Keys.Length + 2}\r\n$5\r\nBLPOP\r\n{keys}$1\r\n0\r\n");
         Assert.True(SpinWait.SpinUntil(() => GatewayFixture.BlockedClientCount(other) == 1, RawClient.Timeout));
-        Assert.InRange(free - fixture.Context.RequestBudget.FreeBytes, Keys.Length * Limits.MemoryPerToken, free);
+        Assert.True(SpinWait.SpinUntil(() => memory.KeptBytes >= Keys.Length * Limits.MemoryPerToken, RawClient.Timeout));
 
         Assert.Equal("1", other.Do("RPUSH", Keys[^1], "v"));
         Assert.Equal($"[{Keys[^1]}, v]", blocked.Read().ToString());
         Assert.Equal("PONG", blocked.Do("PING"));
-        Assert.Equal(free, fixture.Context.RequestBudget.FreeBytes);
+        Assert.True(SpinWait.SpinUntil(() => memory.Bytes < 32 * 1024, RawClient.Timeout));
     }
 
     [Theory]
@@ -47,7 +47,7 @@ public sealed class ArgumentLimitTests
     {
         var limits = new LargeCommandLimits(LargeCommandLimits.WorkOf(TimeSpan.FromMilliseconds(milliseconds)), 1 << 30);
         using var fixture = new GatewayFixture(
-            settings => settings with { LargeReadLimits = limits, RequestBufferBytesMax = bufferMiB << 20 }, level: level);
+            settings => settings with { LargeReadLimits = limits, ClientBytesMax = bufferMiB << 20 }, level: level);
         var client = fixture.Connect();
 
         Assert.Contains(limit, client.Do(["BLPOP", .. Keys, "0"]), StringComparison.Ordinal);

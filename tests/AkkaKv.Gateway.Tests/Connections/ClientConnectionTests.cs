@@ -245,7 +245,7 @@ public class ClientConnectionTests
     public async Task Pipeline_beyond_the_buffer_limit_is_throttled_until_replies_are_read()
     {
         const int Half = 4 * 1024 * 1024;
-        using var fixture = Open(settings => settings with { OutputBytesMax = 2 * Half, StallTime = RawClient.Timeout });
+        using var fixture = Open(settings => settings with { ClientBytesMax = 2 * Half, StallTime = RawClient.Timeout });
         var (client, other) = (fixture.Connect(), fixture.Connect());
         var (id, text) = (client.Do("CLIENT", "ID"), new string('v', 10_000));
         var wire = string.Concat(Enumerable.Repeat($"*2\r\n$4\r\nECHO\r\n$10000\r\n{text}\r\n", 3_000));
@@ -318,7 +318,7 @@ public class ClientConnectionTests
     public void Clients_that_never_read_use_bounded_total_memory_and_others_are_served(int values)
     {
         const int Megabytes = 64;
-        using var fixture = Open(settings => settings with { OutputBytesMax = Megabytes * 1024 * 1024 });
+        using var fixture = Open(settings => settings with { ClientBytesMax = Megabytes * 1024 * 1024, Time = new TestClock() });
         var reader = fixture.Connect();
         Assert.Equal("OK", reader.Do("SET", "a", new string('v', 8_000_000)));
 
@@ -326,13 +326,27 @@ public class ClientConnectionTests
         Assert.All(stalled, client => Assert.Equal("PONG", client.Do("PING")));
         stalled.ForEach(client => client.Send($"MGET{string.Concat(Enumerable.Repeat(" a", values))}\r\n"));
 
-        // Some clients still have pending replies, and the others have been disconnected.
+        // Some clients have pending replies, and the others wait for memory until they get an error.
+        var (memory, holdersMax) = (fixture.Context.ClientMemory, Megabytes / (8 * values));
         Assert.True(SpinWait.SpinUntil(
-            () => reader.Do("CLIENT", "LIST") is var list && !list.Contains("cmd=ping", StringComparison.Ordinal)
-                && list.Split("id=").Length - 2 <= 2 * Megabytes / (8 * values),
+            () => memory.Reservations.Count + fixture.Context.Clients.All.Count(static client => client.PendingOutputBytes > 0) == 40,
+            RawClient.Timeout));
+        Assert.InRange(memory.Reservations.Count, 40 - holdersMax, 39);
+        Assert.InRange(memory.Bytes, 0, memory.Limit);
+        Assert.True(SpinWait.SpinUntil(
+            () =>
+            {
+                fixture.Advance(fixture.Context.Settings.MemoryWait);
+                return memory.Reservations.Count == 0;
+            },
             RawClient.Timeout));
         for (var i = 0; i < 5; i++)
-            Assert.Equal(8_000_000, reader.Do("GET", "a").Length);
+        {
+            reader.Send("GET a\r\n");
+            while (!reader.Socket.Poll(TimeSpan.FromMilliseconds(100), System.Net.Sockets.SelectMode.SelectRead))
+                fixture.Advance(memory.Reservations.Count > 0 ? fixture.Context.Settings.StallTime : TimeSpan.Zero);
+            Assert.Equal(8_000_000, reader.Read().Bytes.Length);
+        }
     }
 
     [Fact]

@@ -144,22 +144,6 @@ public sealed class LargeReadTests : GatewayTestBase
     }
 
     [Fact]
-    public void Large_reads_are_limited_by_what_the_data_leaves_of_the_heap()
-    {
-        using var fixture = new GatewayFixture(static settings => settings.WithCommandMemory(128 << 20) with
-        {
-            LargeReadLimits = settings.LargeReadLimits with { MemoryBytes = 128 << 20 },
-            HeapRoom = new Core.Replication.HeapRoom(300 << 20),
-        });
-        var client = fixture.Connect();
-        client.Do("SET", "k", new string('v', 2_000_000));
-
-        Assert.Contains("max-command-memory", client.Do(["MGET", .. Enumerable.Repeat("k", 40)]), StringComparison.Ordinal);
-        Assert.InRange(fixture.Context.LargeReadBytesMax, 68 << 20, 72 << 20);
-        Assert.InRange(fixture.Context.OutputBytesMax - GatewaySettings.OutputBytesDefault, 68 << 20, 72 << 20);
-    }
-
-    [Fact]
     public void A_read_only_script_may_call_a_large_read() =>
         Assert.Equal("12000", ConnectWithTexts(Fixture).Do("EVAL_RO", "return redis.call('lcs', 'long', 'long', 'len')", "0"));
 

@@ -1,6 +1,6 @@
 using System.Net;
+using AkkaKv.Gateway.Memory;
 using AkkaKv.Gateway.PubSub;
-using AkkaKv.Gateway.Sessions;
 using AkkaKv.Gateway.Tests.Routing;
 
 namespace AkkaKv.Gateway.Tests.Connections;
@@ -88,7 +88,7 @@ public sealed class SlowClientTests
         for (var i = 0; i < 100; i++)
             fixture.Context.Channels.Publish(ChannelKind.Channel, "c"u8, "m"u8);
         Assert.Equal(100 * wireBytes, subscriber.State.PendingOutputBytes);
-        Assert.Equal(fixture.Context.ClientMemory.Bytes, subscriber.State.HeldBytes);
+        Assert.Equal(fixture.Context.ClientMemory.BufferBytes, subscriber.State.HeldBytes - subscriber.State.Memory.KeptBytes);
 
         fixture.Context.Channels.Publish(ChannelKind.Channel, "c"u8, "m"u8);
         Assert.NotNull(subscriber.State.DropReason);
@@ -122,12 +122,15 @@ public sealed class SlowClientTests
     [Fact]
     public void Quiet_subscriber_is_not_stalled_by_the_arrival_of_a_message()
     {
-        var charge = new MemoryCharge();
-        charge.Set(bufferBytes: 0, subscriptionBytes: 100, traffic: 50, now: 1_000);
+        using var fixture = new GatewayFixture();
+        var charge = new MemoryCharge(fixture.Context.ClientMemory);
+        charge.Set(requestBytes: 0, outputBytes: 0, keptBytes: 100);
+        charge.OnAwaitingClient(traffic: 50, now: 1_000);
         Assert.True(charge.IsIdle);
 
-        charge.Set(bufferBytes: 1, subscriptionBytes: 100, traffic: 60, now: 9_000);
-        charge.Set(bufferBytes: 1, subscriptionBytes: 100, traffic: 70, now: 9_500);
+        charge.Set(requestBytes: 0, outputBytes: 1, keptBytes: 100);
+        charge.OnAwaitingClient(traffic: 60, now: 9_000);
+        charge.OnAwaitingClient(traffic: 70, now: 9_500);
         Assert.Equal((false, 9_000), (charge.IsIdle, charge.LastProgressAt));
     }
 
@@ -137,7 +140,7 @@ public sealed class SlowClientTests
     [InlineData(true)]
     public void Subscriber_that_holds_the_most_is_evicted_unless_it_is_exempt(bool isExempt)
     {
-        using var fixture = new GatewayFixture(static settings => settings with { OutputBytesMax = 26 * MiB });
+        using var fixture = new GatewayFixture(static settings => settings with { ClientBytesMax = 26 * MiB, Time = new TestClock() });
         var (subscriber, reader, other) = (fixture.Connect(), fixture.Connect(), fixture.Connect());
         subscriber.Run($"CLIENT NO-EVICT {(isExempt ? "ON" : "OFF")} => OK", "SUBSCRIBE c => [subscribe, c, 1]");
         other.Run("SETRANGE a 6999999 x => 7000000");
@@ -146,9 +149,15 @@ public sealed class SlowClientTests
         AwaitOutput(fixture);
         reader.Send("MGET a a\r\n");
 
-        AwaitStatistic(other, "evicted_clients:1");
-        Assert.Equal(isExempt ? 8_000_000 : 7_000_000, (isExempt ? subscriber : reader).Read().Items[^1].Bytes.Length);
-        Assert.InRange((isExempt ? reader : subscriber).ReadToEnd().Length, 0, 6_999_999);
+        Assert.True(SpinWait.SpinUntil(() => fixture.Context.ClientMemory.Reservations.Count == 1, RawClient.Timeout));
+        fixture.Advance(fixture.Context.Settings.StallTime);
+        if (isExempt)
+            Assert.All([subscriber.Read(), subscriber.Read()], static message => Assert.Equal(8_000_000, message.Items[^1].Bytes.Length));
+        else
+            Assert.InRange(subscriber.ReadToEnd().Length, 0, 6_999_999);
+
+        Assert.Equal(7_000_000, reader.Read().Items[^1].Bytes.Length);
+        AwaitStatistic(other, $"evicted_clients:{(isExempt ? 0 : 1)}");
     }
 
     [Theory]
@@ -158,8 +167,12 @@ public sealed class SlowClientTests
     [InlineData("CLIENT NO-EVICT ON\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$2200000\r\n", "", true)]
     public void Client_that_stalls_in_a_long_request_or_transaction_makes_room_for_another(string head, string tail, bool isSpared = false)
     {
-        using var fixture = new GatewayFixture(
-            static settings => settings with { RequestBufferBytesMax = 4 * MiB, StallTime = TimeSpan.Zero });
+        using var fixture = new GatewayFixture(settings => settings with
+        {
+            ClientBytesMax = 6 * MiB,
+            StallTime = TimeSpan.FromMilliseconds(200),
+            MemoryWait = isSpared ? TimeSpan.FromSeconds(1) : RawClient.Timeout,
+        });
         var (stalled, other) = (fixture.Connect(), fixture.Connect());
         stalled.Send(head + new string('v', 2 * MiB) + tail);
         Assert.True(SpinWait.SpinUntil(
@@ -178,7 +191,7 @@ public sealed class SlowClientTests
     public void Pipeline_that_needs_the_memory_of_a_stalled_client_gets_it()
     {
         using var fixture = new GatewayFixture(
-            static settings => settings with { OutputBytesMax = 32 * MiB, StallTime = TimeSpan.FromMilliseconds(100) });
+            static settings => settings with { ClientBytesMax = 32 * MiB, StallTime = TimeSpan.FromMilliseconds(100) });
         var (stalled, client) = (fixture.Connect(), fixture.Connect());
         stalled.Run("SETRANGE a 7999999 x => 8000000");
         stalled.Send("MGET a a a\r\n");

@@ -217,7 +217,8 @@ public sealed class MessageOrderTests : IDisposable
     private static void Deliver(GatewayFixture fixture, PublicationKind kind, ReadOnlySpan<byte> channel, ReadOnlySpan<byte> content)
     {
         Assert.True(SpinWait.SpinUntil(() => fixture.Replica.Gateway is not null, RawClient.Timeout));
-        new Publications(batch => fixture.Replica.BroadcastToGateway(batch.Bytes.ToArray())).TryAdd(kind, channel, content);
+        new Publications(batch => fixture.Replica.BroadcastToGateway(batch.Bytes.ToArray()), fixture.Context.ClientMemory)
+            .TryAdd(kind, channel, content);
     }
 
     private string[] Receive(int count) =>

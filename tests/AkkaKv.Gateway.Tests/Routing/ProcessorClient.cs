@@ -38,6 +38,8 @@ internal sealed class ProcessorClient : IClientConnection, ILoopResources, IDisp
 
     public ConnectionStatus Status => default;
 
+    public int BacklogBytes => 0;
+
     public long Now => (FrozenAt ?? EventLoop.Clock) + _skippedMilliseconds;
 
     public LoopStatistics Statistics { get; } = new();

@@ -80,7 +80,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     public void Query_fails_while_the_parts_of_others_fill_the_memory()
     {
         SendAway();
-        _fixture.Context.AddPartBytes(_fixture.Context.LargeReadBytesMax);
+        _fixture.Context.AddPartBytes(_fixture.Context.PartBytesMax);
 
         Assert.StartsWith("-TRYAGAIN the results of other queries", Do(Search), StringComparison.Ordinal);
     }
@@ -90,7 +90,7 @@ public sealed class ShardedSearchTests : IShardLinks, IDisposable
     {
         SendAway();
         _client.Do("HSET", "b", "text", new string('x', 100_000));
-        _fixture.Context.AddPartBytes(_fixture.Context.LargeReadBytesMax / 2);
+        _fixture.Context.AddPartBytes(_fixture.Context.PartBytesMax / 2);
         var gate = new TaskCompletionSource();
         var (other, small) = (_fixture.Connect(), _fixture.Connect());
 

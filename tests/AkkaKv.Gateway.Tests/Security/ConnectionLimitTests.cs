@@ -185,17 +185,16 @@ public sealed class ConnectionLimitTests
     [Fact]
     public void Small_incomplete_requests_count_toward_the_total_buffer_limit()
     {
-        using var fixture = new GatewayFixture(settings => settings with { OutputBytesMax = 1024 * 1024 });
+        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 1024 * 1024 });
         var begun = "*2\r\n$4\r\nECHO\r\n$60000\r\n" + new string('x', 50_000);
         var clients = Enumerable.Range(0, 100).Select(_ => fixture.Connect()).ToArray();
         foreach (var client in clients)
             client.Send(begun);
         var observer = fixture.Connect();
-        Assert.True(SpinWait.SpinUntil(() => Connected(observer) < 40, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => fixture.Context.Statistics.EvictedClients > 0, RawClient.Timeout));
+        Assert.True(SpinWait.SpinUntil(() => observer.Info("memory", "mem_clients_normal") <= 1024 * 1024, RawClient.Timeout));
         Assert.Equal("OK", observer.Do("SET", "a", "1"));
     }
-
-    private static int Connected(RawClient observer) => observer.Do("CLIENT", "LIST").Count(static character => character == '\n');
 
     [MethodImpl(MethodImplOptions.NoInlining)]
     private static WeakReference ConnectAndQuit(GatewayFixture fixture)

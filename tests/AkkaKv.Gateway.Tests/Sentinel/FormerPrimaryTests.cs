@@ -57,7 +57,7 @@ public sealed class FormerPrimaryTests
 
         MovePrimary(fixture);
         client.Run("INCR n => 1", "INCR n => 2", "PING => PONG");
-        new Publications(sent => fixture.Replica.BroadcastToGateway(sent.Bytes.ToArray()))
+        new Publications(sent => fixture.Replica.BroadcastToGateway(sent.Bytes.ToArray()), fixture.Context.ClientMemory)
             .TryAdd(PublicationKind.SentinelQueried, default, default);
 
         Assert.Equal("", client.ReadToEnd());

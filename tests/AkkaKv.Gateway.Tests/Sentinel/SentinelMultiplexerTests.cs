@@ -59,7 +59,7 @@ public sealed class SentinelMultiplexerTests : IDisposable
         Assert.All([client, list], static subscriber => subscriber.Do("SUBSCRIBE", "news"));
         Assert.True(SpinWait.SpinUntil(() => _fixture.Replica.Gateway is not null, RawClient.Timeout));
 
-        new Publications(sent => _fixture.Replica.BroadcastToGateway(sent.Bytes.ToArray()))
+        new Publications(sent => _fixture.Replica.BroadcastToGateway(sent.Bytes.ToArray()), _fixture.Context.ClientMemory)
             .TryAdd(PublicationKind.SentinelMultiplexers, default, Encoding.ASCII.GetBytes(SentinelId));
 
         Assert.Equal(Recheck, client.Read().ToString());

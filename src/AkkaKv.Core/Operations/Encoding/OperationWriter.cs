@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Diagnostics;
+using System.Numerics;
 using AkkaKv.Resp;
 
 namespace AkkaKv.Core.Operations;
@@ -34,12 +35,30 @@ internal sealed class OperationWriter
     /// <summary>The number of bytes that can be written before the buffer must grow.</summary>
     public int Free => Buffer.Length - Length;
 
+    /// <summary>The memory by which the writer has grown.</summary>
+    public int GrownBytes => _grown?.Length ?? 0;
+
+    /// <summary>Returns the most that <see cref="GrownBytes"/> is after this many more bytes have been written.</summary>
+    public long GrownBytesAfter(int bytes) => Free >= bytes ? GrownBytes
+        : LengthToFit(bytes) is var length && length > PooledBuffer.BytesMax ? length
+        : (long)BitOperations.RoundUpToPowerOf2((ulong)length);
+
     /// <summary>Reserves space in one step, so that the buffer does not grow while a long value is written.</summary>
     /// <returns>The reserved space, uninitialized.</returns>
     public Span<byte> Reserve(int bytes)
     {
         if (Free < bytes) Grow(bytes);
         return Buffer.AsSpan(Length, bytes);
+    }
+
+    /// <summary>
+    /// Makes an empty writer write into an array that is too long for the pool. The array may begin with the request that is written next,
+    /// because RESP is longer than this encoding at every point, so that no argument is overwritten before it has been moved.
+    /// </summary>
+    public void Adopt(byte[] array)
+    {
+        Invariant.Holds(Length == 0 && !IsPooled(array));
+        Replace(array);
     }
 
     /// <summary>Writes a command as its client sent it.</summary>
@@ -121,9 +140,12 @@ internal sealed class OperationWriter
         return Buffer.AsSpan(Length);
     }
 
+    /// <summary>A large buffer grows by a quarter, because doubling could waste as much memory as a small heap has for clients.</summary>
+    private long LengthToFit(int bytes) => (long)Length + Math.Max(Length < PooledBuffer.BytesMax ? Length : Length / 4, bytes);
+
     private void Grow(int bytes)
     {
-        var length = checked(Length + Math.Max(Length, bytes));
+        var length = checked((int)LengthToFit(bytes));
         var grown = length <= PooledBuffer.BytesMax ? BufferPool.Rent(length) : GC.AllocateUninitializedArray<byte>(length);
         Written.CopyTo(grown);
         Replace(grown);

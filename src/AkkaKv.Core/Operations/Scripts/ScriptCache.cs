@@ -122,6 +122,9 @@ internal sealed class ScriptCache
         return false;
     }
 
+    /// <summary>Estimates the memory of the compiled scripts. Even the shortest takes about a kilobyte.</summary>
+    public long EstimateBytes() => (CompiledBytes * _bytes) + (1024L * _scripts.Count);
+
     private void Clear()
     {
         _scripts.Clear();

@@ -6,6 +6,12 @@ internal sealed class ScriptEnginePool
     /// <summary>Usually more engines than there are event loops.</summary>
     private readonly ScriptEngine?[] _idle = new ScriptEngine?[4];
 
+    /// <summary>The memory of the idle engines' compiled scripts.</summary>
+    public long CachedBytes => _idle.Sum(static engine => engine?.Compiled.EstimateBytes() ?? 0);
+
+    /// <summary>Drops the idle engines, whose scripts are compiled again when they are next needed.</summary>
+    public void Clear() => Array.Clear(_idle);
+
     public ScriptEngine Rent()
     {
         foreach (ref var cell in _idle.AsSpan())

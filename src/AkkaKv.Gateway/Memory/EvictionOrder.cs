@@ -1,6 +1,7 @@
 using AkkaKv.Gateway.PubSub;
+using AkkaKv.Gateway.Sessions;
 
-namespace AkkaKv.Gateway.Sessions;
+namespace AkkaKv.Gateway.Memory;
 
 /// <summary>A client that holds memory, as <see cref="EvictionOrder"/> sees it.</summary>
 /// <param name="IsStalled">See <see cref="ClientState.IsStalled"/>.</param>

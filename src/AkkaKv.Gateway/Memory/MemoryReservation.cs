@@ -1,0 +1,94 @@
+using AkkaKv.Gateway.Sessions;
+
+namespace AkkaKv.Gateway.Memory;
+
+internal enum ReserveOutcome : byte
+{
+    Granted,
+
+    /// <summary>The client must wait (<see cref="ProcessorWaits.AwaitMemory"/>), and its command then starts over.</summary>
+    MustWait,
+
+    /// <summary>The command must fail with <see cref="ClientMemory.Error"/>.</summary>
+    Refused,
+}
+
+/// <summary>
+/// The memory that one client has reserved for its current command or transaction. Sizes are totals, which include what the request and
+/// the transaction already take. Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class MemoryReservation(GatewayContext gateway, ClientState client)
+{
+    /// <summary>The outcome for <see cref="WantedBytes"/>.</summary>
+    private ReserveOutcome _outcome = ReserveOutcome.MustWait;
+    private long _giveUpAt = Deadline.Never;
+
+    public ClientState Client => client;
+
+    public MemoryCharge Charge => client.Memory;
+
+    public LinkedListNode<MemoryReservation> Node => field ??= new(this);
+
+    /// <summary>The size below which the command cannot run.</summary>
+    public long LeastBytes { get; private set; }
+
+    /// <summary>The size that also covers copies which exist only for a moment. Only one client at a time gets less.</summary>
+    public long WantedBytes { get; private set; }
+
+    /// <summary>The part of <see cref="LeastBytes"/> that the client does not have yet.</summary>
+    public long MissingBytes => LeastBytes - Charge.CommandBytes;
+
+    /// <summary>True if <see cref="End"/> has anything to do.</summary>
+    public bool IsActive => WantedBytes > 0 || Charge.ReservedBytes > 0;
+
+    /// <summary>Reserves memory, unless the work is so small that it is enough to charge it before the client's next wait.</summary>
+    public ReserveOutcome ReserveUnlessSmall(long leastBytes, long wantedBytes) =>
+        leastBytes <= ClientMemory.ShortBytesMax
+        || (wantedBytes <= ClientMemory.SmallWorkBytesMax && gateway.ClientMemory.HasRoomForSmallWork)
+            ? ReserveOutcome.Granted
+            : Reserve(leastBytes, wantedBytes);
+
+    public ReserveOutcome Reserve(long leastBytes, long wantedBytes)
+    {
+        if (_outcome == ReserveOutcome.Refused)
+            return ReserveOutcome.Refused;
+        var wasGranted = _outcome == ReserveOutcome.Granted && wantedBytes <= WantedBytes;
+        if ((wasGranted ? leastBytes : wantedBytes) <= Charge.ReservedBytes)
+            return ReserveOutcome.Granted;
+        (LeastBytes, WantedBytes) = (leastBytes, wantedBytes);
+        return _outcome = gateway.ClientMemory.Reservations.TryGrant(this) ? ReserveOutcome.Granted : ReserveOutcome.MustWait;
+    }
+
+    /// <summary>Raises the reservation towards a size as far as memory is plentiful, and returns its size.</summary>
+    public long Extend(long bytes)
+    {
+        gateway.ClientMemory.Reservations.Extend(Charge, bytes);
+        return Charge.ReservedBytes;
+    }
+
+    /// <summary>
+    /// Waits after <see cref="ReserveOutcome.MustWait"/>. Returns the latest time to call again, or null once the command can start over.
+    /// </summary>
+    public long? Await(long now, bool mayWait)
+    {
+        _giveUpAt = Math.Min(_giveUpAt, Deadline.After(now, gateway.Settings.MemoryWait));
+        _outcome = gateway.ClientMemory.Reservations.Await(this);
+        if (_outcome == ReserveOutcome.MustWait && mayWait && now < _giveUpAt)
+            return _giveUpAt;
+        if (_outcome == ReserveOutcome.MustWait)
+        {
+            gateway.ClientMemory.Reservations.Leave(this);
+            _outcome = ReserveOutcome.Refused;
+        }
+
+        _giveUpAt = Deadline.Never;
+        return null;
+    }
+
+    /// <summary>Gives up the client's place in the queue, and forgets a refusal. The caller then measures the client's memory.</summary>
+    public void End()
+    {
+        gateway.ClientMemory.Reservations.Leave(this);
+        (LeastBytes, WantedBytes, _outcome, _giveUpAt) = (0, 0, ReserveOutcome.MustWait, Deadline.Never);
+    }
+}

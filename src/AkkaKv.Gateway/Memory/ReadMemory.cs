@@ -1,0 +1,103 @@
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Sessions;
+using AkkaKv.Gateway.Transactions;
+
+namespace AkkaKv.Gateway.Memory;
+
+/// <summary>
+/// The memory of one client's current read, whose need is not known in advance. A quick read runs first, and then reserves the size of its
+/// reply. A slow one gets an allowance from what is plentiful. If that is too small, it waits for four times as much and starts over.
+/// Used by the thread that owns the <see cref="CommandProcessor"/>.
+/// </summary>
+internal sealed class ReadMemory(CommandContext context, RequestCursor requests)
+{
+    /// <summary>The memory of a key that a read has looked up.</summary>
+    private const int KeyBytes = 128;
+
+    /// <summary>The allowance of a read that has found no memory. Only as many run at once as the thread pool has threads.</summary>
+    private const int AllowanceBytesMin = ReadSet.InlineBytesMax;
+
+    /// <summary>The least allowance for which a read waits, so that it does not start over many times.</summary>
+    private const int RaisedBytesMin = 2 * 1024 * 1024;
+
+    /// <summary>The room in a reply for its framing, beyond the memory limit.</summary>
+    private const int FramingBytes = 1024;
+
+    private long _allowedBytes;
+
+    /// <summary>The largest allowance that was too small for the current read; 0 if none was.</summary>
+    private long _exceededBytes;
+
+    private GatewaySettings Settings => context.Gateway.Settings;
+
+    /// <summary>The highest allowance. The reply of a large read may always be as long as that of an ordinary one.</summary>
+    private long AllowanceBytesMax => Math.Max(Settings.LargeReadLimits.MemoryBytes, Limits.OrdinaryMemoryBytesMax);
+
+    /// <summary>The allowance for which the read waits; 0 until one was too small.</summary>
+    private long RaisedBytes => _exceededBytes == 0 ? 0 : Math.Min(AllowanceBytesMax, Math.Max(RaisedBytesMin, 4 * _exceededBytes));
+
+    /// <summary>The memory of the request, of the keys that it looks up, and of the copy that a transaction reads from.</summary>
+    private long InputBytes => requests.HeldBytes + (context.Client.Transaction is { IsOpen: true } transaction
+        ? transaction.Bytes + (transaction.CanBePinned ? transaction.Lookups!.Value * KeyBytes : 0)
+        : (long)requests.Arguments.Count * KeyBytes);
+
+    /// <summary>Reserves the memory for the keys of WATCH.</summary>
+    public ReserveOutcome ReserveForWatch()
+    {
+        var bytes = (context.Client.Transaction?.MemoryBytes ?? 0) + WatchList.MemoryBytesOf(requests.Arguments.Count, requests.Bytes);
+        return context.Reservation.ReserveUnlessSmall(bytes, bytes + requests.Input.Bytes);
+    }
+
+    /// <summary>An allowance counts twice, because it limits the reply and the temporary memory separately.</summary>
+    public ReserveOutcome ReserveForThreadPool()
+    {
+        var input = InputBytes;
+        if (_exceededBytes > 0)
+        {
+            // The read may well need less than the raised allowance, so it is content with half of what a small heap has.
+            var memory = context.Gateway.ClientMemory;
+            var least = Math.Max(_exceededBytes * 9 / 8, (memory.ReservableBytes - memory.KeptBytes - input) / 2);
+            return context.Reservation.Reserve(input + Math.Min(RaisedBytes, least), input + (2 * RaisedBytes));
+        }
+
+        return input - requests.Input.Bytes <= ClientMemory.ShortBytesMax
+            ? ReserveOutcome.Granted
+            : context.Reservation.ReserveUnlessSmall(input, input);
+    }
+
+    /// <param name="isOnReplica">True on the replica's thread, which may write any number of replies before one is charged.</param>
+    public ReserveOutcome ReserveForReply(bool isOnReplica)
+    {
+        var bytes = requests.HeldBytes + context.ReplyBytes;
+        return isOnReplica ? context.Reservation.Reserve(bytes, bytes) : context.Reservation.ReserveUnlessSmall(bytes, bytes);
+    }
+
+    /// <summary>Limits an attempt without an allowance to the part of the memory that is not reserved. It escalates beyond that.</summary>
+    public ReadEnvironment WithoutAllowance(in ReadEnvironment environment) =>
+        Limit(environment, Math.Clamp(context.Gateway.ClientMemory.Limit / 8, AllowanceBytesMin, Limits.OrdinaryMemoryBytesMax));
+
+    /// <summary>Takes the allowance for an attempt on the thread pool, and returns the environment with its limits.</summary>
+    public ReadEnvironment Allow(in ReadEnvironment environment, bool isLarge)
+    {
+        var (input, bytesMax) = (InputBytes, isLarge ? AllowanceBytesMax : Limits.OrdinaryMemoryBytesMax);
+        var reserved = context.Reservation.Extend(input + (2 * bytesMax)) - input;
+        _allowedBytes = Math.Clamp(Math.Max(reserved / 2, Math.Min(reserved, RaisedBytes)), AllowanceBytesMin, bytesMax);
+        var limits = Settings.LargeReadLimits with { MemoryBytes = Math.Min(Settings.LargeReadLimits.MemoryBytes, _allowedBytes) };
+        return Limit(environment, _allowedBytes) with { LargeLimits = isLarge ? limits : null };
+    }
+
+    /// <summary>After an attempt has failed with an error: returns true if a higher allowance may help, which the next one needs.</summary>
+    public bool TryRaise()
+    {
+        if (_allowedBytes >= AllowanceBytesMax || !LargeCommandBudget.MemoryErrorReply.AsSpan().SequenceEqual(context.Reply))
+            return false;
+        _exceededBytes = _allowedBytes;
+        return true;
+    }
+
+    public void EndCommand() => _exceededBytes = 0;
+
+    private ReadEnvironment Limit(in ReadEnvironment environment, long bytes) =>
+        environment with { ReplyBytesMax = (int)Math.Min(Settings.ReplyBytesMax, bytes + FramingBytes), MemoryBytesMax = bytes };
+}

@@ -1,0 +1,220 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using AkkaKv.Core;
+using AkkaKv.Core.Operations;
+using AkkaKv.Gateway.Memory;
+
+namespace AkkaKv.Gateway.Tests.Memory;
+
+/// <summary>Tests that work waits for the memory of clients, and that what cannot fit gets an error and keeps its connection.</summary>
+[Trait(OverTls.When, OverTls.InLongRun)]
+public sealed class ReservationTests : IDisposable
+{
+    private const int MiB = 1024 * 1024;
+
+    private static readonly string Value = new('v', 3 * MiB);
+
+    private GatewayFixture? _fixture;
+
+    private GatewayFixture Fixture => _fixture ??= Open(static settings => settings with { ClientBytesMax = 5 * MiB });
+
+    private ClientMemory Memory => Fixture.Context.ClientMemory;
+
+    public void Dispose() => _fixture?.Dispose();
+
+    [Fact]
+    [Trait(OverTls.When, OverTls.Always)]
+    public void Request_that_cannot_fit_is_skipped_between_its_neighbours()
+    {
+        var client = Fixture.Connect();
+        client.Send($"INCR n\r\n{RawClient.Wire("MSET", "a", Value, "b", Value)}INCR n\r\n");
+
+        Assert.Equal("1", client.Read().Text);
+        AssertOutOfMemory(client.Read().Text);
+        Assert.Equal("2", client.Read().Text);
+        client.Run("EXISTS a b => 0");
+        Assert.Equal("OK", client.Do("SET", "a", Value));
+    }
+
+    [Fact]
+    public void Long_values_are_submitted_in_the_array_that_received_them()
+    {
+        var client = Fixture.Connect();
+        var (first, second) = ("a" + Value[..(2 * MiB)] + "b", "c" + Value[..MiB] + "d");
+        client.Send($"SELECT 15\r\n{RawClient.Wire("SET", "k", Value, "EX", "none")}");
+        client.Send($"{RawClient.Wire("MSET", "k", first, "l", second)}INCR n\r\n");
+        Assert.Equal(["OK", "-ERR", "OK", "1"], Enumerable.Range(0, 4).Select(_ => client.Read().ToString().Split(' ')[0]));
+        Assert.True(client.Do("GET", "k") == first && client.Do("GET", "l") == second);
+
+        // A copy would be made for the command's length, without the room that the receiver leaves for options.
+        Assert.True(MemoryMarshal.TryGetArray(HoldLongWrite(client).Commands, out var submitted));
+        Assert.InRange(submitted.Array!.Length - submitted.Count, 64 * 1024, 65 * 1024);
+    }
+
+    /// <summary>The replica holds a write until it replies, even if its client has gone.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait(OverTls.When, OverTls.Always)]
+    public async Task Long_request_waits_for_the_reply_to_another_and_shorter_ones_pass_it(bool disconnects)
+    {
+        var (first, second, other) = (Fixture.Connect(), Fixture.Connect(), Fixture.Connect());
+        var id = first.Do("CLIENT", "ID");
+        var request = HoldLongWrite(first);
+        if (disconnects)
+            other.Run($"CLIENT KILL ID {id} => 1");
+
+        var waiting = OnThread(() => second.Do("SET", "b", Value));
+        Assert.True(SpinWait.SpinUntil(() => other.Info("memory", "clients_waiting_for_memory") == 1, RawClient.Timeout));
+        Assert.Equal(("OK", 50_000), (other.Do("SET", "short", Value[..50_000]), other.Do("GET", "short").Length));
+        Assert.False(waiting.IsCompleted);
+
+        request.Sink.OnReply(new ClientReply(ReplyStatus.Committed, "+OK\r\n"u8.ToArray()));
+        Assert.Equal("OK", await waiting);
+        Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    [Theory]
+    [InlineData("GET long")]
+    [InlineData("GETRANGE long 1 -1")]
+    public void Wait_for_memory_ends_with_an_error(string read)
+    {
+        Open(static settings => settings with { ClientBytesMax = 5 * MiB, MemoryWait = TimeSpan.FromMilliseconds(50) });
+        var client = Fixture.Connect();
+        client.Do("SET", "long", Value);
+        HoldLongWrite(Fixture.Connect());
+
+        AssertOutOfMemory(client.Do(read.Split(' ')));
+        AssertOutOfMemory(client.Do("SET", "b", Value));
+        client.Run("EXISTS b => 0");
+    }
+
+    [Theory]
+    [InlineData(2, 3 * MiB)]
+    [InlineData(12, MiB / 2)]
+    public void Transaction_that_cannot_fit_is_aborted(int commands, int valueBytes)
+    {
+        var client = Fixture.Connect();
+        client.Run("MULTI => OK");
+        var replies = Enumerable.Range(0, commands).Select(i => client.Do("SET", $"{i}", Value[..valueBytes])).ToList();
+
+        AssertOutOfMemory(replies.Single(static reply => reply != "QUEUED"));
+        Assert.Contains("EXECABORT", client.Do("EXEC"), StringComparison.Ordinal);
+        Assert.Equal("OK", client.Do("SET", "a", Value));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Read_gets_all_the_memory_there_is_and_fails_beyond_it(bool hasLease)
+    {
+        var client = Fixture.Connect();
+        client.RequireAll([.. Enumerable.Repeat<string[]>(["RPUSH", "list", Value[..10_000]], 600), ["SET", "long", Value]]);
+        Fixture.Replica.HasLease = hasLease;
+
+        Assert.Equal(400, client.Request("LRANGE", "list", "0", "399").Items.Count);
+        AssertOutOfMemory(client.Do("LRANGE", "list", "0", "-1"));
+        Assert.Equal(Value.Length, client.Request("MGET", "long", "none").Items[0].Bytes.Length);
+        AssertOutOfMemory(client.Do("MGET", "long", "long"));
+        client.Run("MULTI => OK", "LRANGE list 0 99 => QUEUED");
+        Assert.Equal(100, client.Request("EXEC").Items[0].Items.Count);
+        Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    /// <summary>Together the clients send or read several times the limit, and each of them fits.</summary>
+    [Theory]
+    [InlineData("SET", true)]
+    [InlineData("RPUSH", true)]
+    [InlineData("MULTI", true)]
+    [InlineData("GET", true)]
+    [InlineData("GET", false)]
+    [InlineData("LRANGE", true)]
+    [InlineData("LRANGE", false)]
+    public async Task Many_clients_take_turns_and_none_is_evicted(string kind, bool hasLease)
+    {
+        const int ElementBytes = 10_000;
+        string[] elements = [.. Enumerable.Repeat(Value[..ElementBytes], 50)];
+        string[][] commands = kind switch
+        {
+            "SET" => [["SET", "k", Value[..MiB]]],
+            "RPUSH" => [["RPUSH", "k", .. elements]],
+            "MULTI" => [["MULTI"], .. elements.Select(static element => new[] { "SET", "k", element }), ["EXEC"]],
+            "GET" => [["GET", "long"]],
+            _ => [["LRANGE", "list", "0", "-1"]],
+        };
+        Open(static settings => settings with { ClientBytesMax = 5 * MiB, StallTime = RawClient.Timeout });
+        Fixture.Connect().RequireAll([["SET", "long", Value[..MiB]], ["RPUSH", "list", .. elements]]);
+        Fixture.Replica.HasLease = hasLease;
+        var clients = Enumerable.Range(0, 30).Select(_ => Fixture.Connect()).ToList();
+        clients.ForEach(static client => client.Socket.ReceiveBufferSize = 64 * 1024);
+
+        await Task.WhenAll(clients.Select(client => OnThread(() => client.RequireAll(commands))));
+
+        Assert.Equal(0, Fixture.Context.Statistics.EvictedClients);
+        Assert.True(SpinWait.SpinUntil(() => Memory.BufferBytes == 0, RawClient.Timeout));
+    }
+
+    [Fact]
+    public void Full_heap_of_400_MiB_takes_a_value_of_16_MiB_and_refuses_a_longer_write_before_it_has_arrived()
+    {
+        var heap = new HeapTable(400 * MiB, 304 * MiB);
+        Open(settings => settings.WithCommandMemory(64 * MiB) with { Heap = heap, ValueBytesMax = 64 * MiB });
+        var (client, value) = (Fixture.Connect(), new string('v', 16 * MiB));
+        Assert.Equal(100 * MiB, client.Info("memory", "heap_clients_limit"));
+        heap.Report(HeapShare.Data, 304 * MiB);
+
+        Assert.Equal(("OK", value.Length), (client.Do("SET", "k", value), client.Request("GET", "k").Bytes.Length));
+        client.Send($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${17 * MiB}\r\n{value}");
+        Assert.InRange(Memory.BufferBytes, 0, MiB);
+        client.Send(value[..MiB] + "\r\n");
+        Assert.Equal(LargeCommandBudget.MemoryError, client.Read().Text);
+
+        string[] fields = ["limit", "data_limit", "data_used", "command_limit", "clients_limit", "old_versions_limit", "indexing_limit"];
+        Assert.Equal([400, 304, 304, 32, 24, 12, 4], fields.Select(field => client.Info("memory", $"heap_{field}") / MiB));
+    }
+
+    [Fact]
+    public void Subscriptions_that_fill_the_memory_leave_room_for_connections_and_short_commands()
+    {
+        var (subscriber, reply) = (Fixture.Connect(), "");
+        for (var i = 0; i < 1000 && !reply.StartsWith('-'); i++)
+            reply = subscriber.Do("SUBSCRIBE", i.ToString("D10000", CultureInfo.InvariantCulture));
+
+        AssertOutOfMemory(reply);
+        var other = Fixture.Connect();
+        Assert.Equal("OK", other.Do("SET", "k", Value[..100_000]));
+        other.Run("BLPOP none 0.001 => nil", "SUBSCRIBE c => [subscribe, c, 1]");
+    }
+
+    [Fact]
+    public void Connections_are_refused_without_memory_and_evicted_when_the_data_takes_it()
+    {
+        var heap = new HeapTable(3 * 512 * 1024, 0);
+        Open(settings => settings with { Heap = heap });
+        var reply = "PONG";
+        for (var i = 0; i < 1000 && reply == "PONG"; i++)
+            reply = Fixture.Connect().Do("PING");
+        Assert.StartsWith("-ERR max number of clients reached: they fill", reply, StringComparison.Ordinal);
+
+        heap.Report(HeapShare.Data, heap.Limit.DataBytes);
+        Assert.True(SpinWait.SpinUntil(() => Memory.Bytes <= Memory.Limit, RawClient.Timeout));
+        Assert.InRange(Memory.Bytes, Memory.Limit / 2, Memory.Limit);
+    }
+
+    private static Task<T> OnThread<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static void AssertOutOfMemory(string reply) => Assert.Matches("^-?OOM .*max-command-memory", reply);
+
+    private GatewayFixture Open(Func<GatewaySettings, GatewaySettings> change) => _fixture = new GatewayFixture(change);
+
+    /// <summary>Sends a write that takes most of the memory, and returns it without a reply.</summary>
+    private ClientRequest HoldLongWrite(RawClient client)
+    {
+        using var held = Fixture.Replica.LargeSubmissions = [];
+        client.Send(RawClient.Wire("SET", "a", Value));
+        Assert.True(held.TryTake(out var request, RawClient.Timeout));
+        Fixture.Replica.LargeSubmissions = null;
+        return request;
+    }
+}

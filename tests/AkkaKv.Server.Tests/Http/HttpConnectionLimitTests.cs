@@ -1,0 +1,30 @@
+using AkkaKv.Gateway;
+using AkkaKv.Server.Http;
+using Microsoft.AspNetCore.Connections;
+
+namespace AkkaKv.Server.Tests.Http;
+
+public sealed class HttpConnectionLimitTests
+{
+    /// <summary>Without a gateway there is no memory to draw on, which leaves the 16 connections that are always allowed.</summary>
+    [Fact]
+    public async Task Oldest_connections_make_room_and_closed_ones_leave_it()
+    {
+        var (limit, end) = (new HttpConnectionLimit(new GatewayFigures()), new TaskCompletionSource());
+        var connections = Enumerable.Range(0, 36).Select(static _ => new Connection()).ToList();
+
+        var served = connections[..20].ConvertAll(connection => limit.ServeAsync(connection, _ => end.Task));
+        end.SetResult();
+        await Task.WhenAll(served);
+        connections[20..].ForEach(connection => limit.ServeAsync(connection, static _ => new TaskCompletionSource().Task));
+
+        Assert.Equal(connections[..4], connections.FindAll(static connection => connection.IsAborted));
+    }
+
+    private sealed class Connection : DefaultConnectionContext
+    {
+        public bool IsAborted { get; private set; }
+
+        public override void Abort(ConnectionAbortedException abortReason) => IsAborted = true;
+    }
+}
