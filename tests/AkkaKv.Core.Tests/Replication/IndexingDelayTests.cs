@@ -184,7 +184,7 @@ public sealed class IndexingDelayTests
 
         var index = state.Indexes.Catalog.All[0].Index;
         Assert.Equal((ReplyStatus.Committed, true, true), (small.Status, index.HasHidden, index.Published is not null));
-        Assert.InRange(state.MemoryBytes - state.Indexes.MemoryBytes + state.Indexes.ExpectedBytes, max / 2, max + (max / 100));
+        Assert.InRange(state.MemoryBytes - state.Indexes.MemoryBytes + state.Indexes.ExpectedBytes, 0.95 * max, 1.01 * max);
     }
 
     [Fact]

@@ -6,16 +6,14 @@ internal sealed class OldVersionClaim(HeapTable heap)
     /// <summary>The share divided by this number remains to an owner, however much others keep, so that its small readers go on.</summary>
     private const int GuaranteedDivisor = 8;
 
+    private readonly HeapClaim _claim = new(heap, HeapShare.OldVersions);
+
     public HeapTable Heap => heap;
 
     public long Bytes
     {
-        get;
-        set
-        {
-            if (value != field) heap.Add(HeapShare.OldVersions, value - field);
-            field = value;
-        }
+        get => _claim.Bytes;
+        set => _claim.Bytes = value;
     }
 
     /// <summary>The bytes that the owner may add; negative if it must give some up.</summary>

@@ -71,19 +71,19 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
         if (_source == (definitions, databases.First.Table)) return false;
 
         var (table, published) = (HashValue.Of(definitions?.Elements ?? default, null, timestamp: 0), comparer.NewMap<ListedIndex>());
-        var all = new List<ListedIndex>();
+        var (all, aliases) = (new List<ListedIndex>((int)table.Count), new List<byte[]>());
+        published.Dictionary.EnsureCapacity((int)table.Count);
         for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
         {
             var name = NameTree.At(cursor);
-            if (new IndexEntry(cursor.Value) is { IsAlias: false } entry)
-                all.Add(published[name] = new(name.ToArray(), Get(name, entry), entry.BuildingSince) { Ceiling = entry.Ceiling });
+            var entry = new IndexEntry(cursor.Value);
+            if (entry.IsAlias) aliases.Add(name.ToArray());
+            else all.Add(new(name.ToArray(), Get(name, entry), entry.BuildingSince) { Ceiling = entry.Ceiling });
         }
 
-        for (var cursor = table.Elements.First; cursor.IsFound; cursor.MoveNext())
-        {
-            if (table.Resolve(NameTree.At(cursor)) is { IsFound: true } index)
-                published[NameTree.At(cursor)] = published[NameTree.At(index)];
-        }
+        foreach (var listed in all) published.Dictionary[listed.Name] = listed;
+        foreach (var alias in aliases)
+            if (table.Resolve(alias) is { IsFound: true } index) published[alias] = published[NameTree.At(index)];
 
         (All, _published, _source) = (all, published.Dictionary, (definitions, databases.First.Table));
         DropUnlisted();
@@ -92,6 +92,8 @@ internal sealed class IndexCatalog(Databases databases, KeyComparer comparer, In
 
     private void DropUnlisted()
     {
+        // Creating thousands of indexes would otherwise spend most of its time here.
+        if (_attached.Count == All.Count + _dropped.Count) return;
         _live.Dictionary.Clear();
         foreach (var listed in All) _live[listed.Name] = [listed.Index];
         foreach (var index in _attached.Except(All.Select(static listed => listed.Index)).Except(_dropped).ToList())
