@@ -58,6 +58,13 @@ internal sealed class ServerActors
             [.. options.Source.Warnings, options.StaleServersWarning, options.OwnAddress?.Conflict, store.PortGuard.Warning];
         foreach (var warning in warnings.OfType<string>())
             LogOf(system).Warning("{0}", warning);
+        if (options.MaxMemory > store.Heap.Limit.DataBytes)
+        {
+            LogOf(system).Warning(
+                "max-memory is {0} MiB, but a heap of {1} MiB has room for only {2} MiB of data, so that is the limit",
+                options.MaxMemory >> 20, store.Heap.HeapBytes >> 20, store.Heap.Limit.DataBytes >> 20);
+        }
+
         store.Certificate?.OnReloadFailed =
             problem => LogOf(system).Warning("The changed TLS files cannot be used, so the previous ones remain in use: {0}", problem);
         if (store.Certificate is { } certificate)

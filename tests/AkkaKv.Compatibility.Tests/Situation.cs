@@ -44,7 +44,11 @@ internal sealed record Situation(string Name, int Level, Func<KeyValueState, boo
         new("time of the last backup", 6, static state => state.Parts.BackupTime.Last > 0),
         new("search index", 6, static state => state.Find(Core.Search.IndexTable.Name, Databases.ScriptDatabase) is not null),
         new("tagged change ids", 6, static state => state.Staging.LastCommit.TagsChangeIds),
+        new("eviction that is behind", 7, static state => UseOf(state)?.Pressure == MemoryPressure.Evicting),
+        new("hard memory limit", 7, static state => UseOf(state)?.IsAtHardLimit == true),
     ];
+
+    private static MemoryUse? UseOf(KeyValueState state) => state.MemoryLimits is { } limits ? new MemoryUse(state, limits) : null;
 
     private static bool HasMember(KeyValueState state, RosterRole role) =>
         state.Stores.Roster is { } roster && roster.Members.Any(member => roster.RoleOf(member.Ordinal) == role);

@@ -107,7 +107,7 @@ internal static partial class MachineChecks
     {
         var total = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
         var text = $"{TextFormat.Bytes(total)} of memory, and {(max == 0 ? "no limit" : TextFormat.Bytes(max))} for the data";
-        return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most 60% of the memory, or clients can exhaust it.")
+        return max == 0 ? new(Severity.Warning, text, "Set max-memory to at most 60% of the memory, or the data may fill 80% of it.")
             : max > total * 0.7 ? new(Severity.Warning, text, "The process needs half as much again as its data. Lower max-memory.")
             : new(Severity.Good, text);
     }

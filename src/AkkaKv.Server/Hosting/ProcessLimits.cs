@@ -1,4 +1,5 @@
 using System.Runtime;
+using AkkaKv.Core;
 using AkkaKv.Hosting;
 using AkkaKv.Transfer;
 using Microsoft.Extensions.Logging;
@@ -16,19 +17,16 @@ internal sealed record ProcessLimits(long HeapBytes, long ContainerBytes, bool H
     /// <summary>The runtime, compiled code and thread stacks, which are outside the heap.</summary>
     private const long ProcessBytes = 96L << 20;
 
-    /// <summary>The least heap beside the data, for garbage, buffers, a large command and the old versions that a snapshot keeps.</summary>
-    private const long HeadroomBytesMin = 96L << 20;
-
     public static ProcessLimits Current { get; } = Measure();
 
     /// <summary>
-    /// The default of <c>max-memory</c>: 60% of a container, or two thirds of a heap that the operator has limited. All servers hold the
-    /// same data, so without a limit they would all run out of memory at once.
+    /// The default of <c>max-memory</c>: 60% of a container, or two thirds of a heap that the operator has limited. Without it, a store
+    /// would refuse writes only at its hard limit, and a cache would never evict.
     /// </summary>
     private long DataBytes =>
-        Math.Clamp(HeapBytes - HeadroomBytesMin, LowestDataBytes, ContainerBytes > 0 ? ContainerBytes * 3 / 5 : HeapBytes * 2 / 3);
+        Math.Min(HeapTable.DataBytesMaxIn(HeapBytes), ContainerBytes > 0 ? ContainerBytes * 3 / 5 : HeapBytes * 2 / 3);
 
-    /// <summary>The limit in a very small heap, and for data that consists of large collections.</summary>
+    /// <summary>The limit for data that consists of large collections.</summary>
     private long LowestDataBytes => HeapBytes / 3;
 
     /// <summary>

@@ -36,8 +36,11 @@ internal static class MaintenanceRecorder
         }
 
         cluster.Stop(1);
+        var usesLevel7 = Fixture.Load(source).Level >= FeatureLevel.V7;
+        if (usesLevel7) cluster[1].Environment["DOTNET_GCHeapHardLimit"] = MemoryLimitWorkload.HeapLimit;
         using (var client = cluster.StartAndConnect(release, $"snapshot-after = 1GiB, {users}"))
         {
+            if (usesLevel7) MemoryLimitWorkload.Run(client);
             CommitWithHold(client, source);
             client.Require("ACL", "LOAD");
             new StagedData(client, id: 2, source).Commit("USERS", Users);

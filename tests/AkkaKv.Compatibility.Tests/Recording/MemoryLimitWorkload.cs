@@ -1,0 +1,81 @@
+namespace AkkaKv.Compatibility.Tests;
+
+/// <summary>
+/// Takes a store through each state of its memory limit (rule R23), and leaves no key behind. The commands are pipelined, so that the log
+/// decides on them instead of their origin. Filters fill the store, because they count with their full size and take no disk space.
+/// </summary>
+internal static class MemoryLimitWorkload
+{
+    /// <summary>The server's heap: 256 MiB, which gives the data a limit of 160 MiB.</summary>
+    public const string HeapLimit = "0x10000000";
+
+    private const int Keys = 40;
+
+    public static void Run(RawClient client)
+    {
+        client.RequireAll([.. Enumerable.Range(0, Keys).Select(static i => new[] { "HSET", $"limit:{i}", "a", "1", "b", "2" })]);
+        client.Require("XADD", "limit:stream", "1-1", "job", "1");
+        client.Require("XGROUP", "CREATE", "limit:stream", "group", "0");
+        ExceedTheMemoryOfACommand(client);
+        Fill(client);
+        ReachTheHardLimit(client);
+        WaitForEviction(client);
+        client.Require(["DEL", .. client.Require("KEYS", "limit:*").Items.Select(static key => key.Text)]);
+    }
+
+    private static void ExceedTheMemoryOfACommand(RawClient client)
+    {
+        Expect(client, "ERR the command needs more memory", ["SETRANGE", "limit:long", "100000000", "x"]);
+        Expect(client, "OOM the command would grow", ["BF.RESERVE", "limit:huge", "0.01", "1000000000"]);
+    }
+
+    private static void Fill(RawClient client)
+    {
+        Expect(
+            client, "OOM command not allowed",
+            ["BF.RESERVE", "limit:filter", "0.01", "90000000"], ["SET", "limit:refused", "1"], ["EXPIRE", "limit:0", "100000"],
+            ["EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "limit:refused"], ["DEL", "limit:filter"],
+            ["SET", "limit:accepted", "1"]);
+    }
+
+    /// <summary>Only one command can pass the limit, so it is the one that nearly reaches the hard limit.</summary>
+    private static void ReachTheHardLimit(RawClient client)
+    {
+        const long HardBytes = 176 << 20, Margin = 3_000;
+        var (low, high) = (100_000_000L, 200_000_000L);
+        while (low + 1 < high)
+        {
+            var capacity = (low + high) / 2;
+            var fits = !client.Request("BF.RESERVE", "limit:filter", "0.01", $"{capacity}").IsError
+                && client.Info("memory", "used_memory") < HardBytes - Margin;
+            (low, high) = fits ? (capacity, high) : (low, capacity);
+            client.Require("DEL", "limit:filter");
+        }
+
+        client.Require("BF.RESERVE", "limit:filter", "0.01", $"{low}");
+        Expect(client, "OOM the command would grow",
+        [
+            .. Enumerable.Range(0, Keys).Select(static i => new[] { "HGETEX", $"limit:{i}", "EX", "100000", "FIELDS", "1", "a" }),
+            ["XREADGROUP", "GROUP", "group", "worker", "STREAMS", "limit:stream", ">"],
+            ["EVAL", "return redis.call('DEL', KEYS[1])", "1", "limit:1"], ["DEL", "limit:filter"],
+        ]);
+    }
+
+    /// <summary>The policy evicts the values that are written here, because they expire first.</summary>
+    private static void WaitForEviction(RawClient client)
+    {
+        client.Require("CONFIG", "SET", "maxmemory", $"{client.Info("memory", "used_memory") + 4_000_000}");
+        client.Require("CONFIG", "SET", "maxmemory-policy", "volatile-ttl");
+        const string create = "redis.call('SETRANGE', KEYS[1], 1500000, 'x') return redis.call('EXPIRE', KEYS[1], 30)";
+        client.RequireAll([.. Enumerable.Range(0, 20).Select(static i => new[] { "EVAL", create, "1", $"limit:page:{i}" })]);
+        client.Require("CONFIG", "SET", "maxmemory", "0");
+    }
+
+    /// <summary>Sends commands, at least one of which must get an error.</summary>
+    private static void Expect(RawClient client, string error, params string[][] commands)
+    {
+        var replies = client.Pipeline(commands);
+        if (!Array.Exists(replies, reply => reply.IsError && reply.Text.StartsWith(error, StringComparison.Ordinal)))
+            throw new InvalidOperationException($"No command got '{error}': {string.Join(", ", replies.AsEnumerable())}");
+    }
+}
