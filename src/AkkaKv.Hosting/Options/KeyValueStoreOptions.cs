@@ -352,9 +352,6 @@ public sealed record KeyValueStoreOptions
     /// <summary>The value of <see cref="MaxCommandMemory"/> if that is 0, before the maximum applies.</summary>
     internal long DefaultCommandMemory { get; init; } = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 6;
 
-    /// <summary>An explicit <see cref="MaxCommandMemory"/> is never lowered.</summary>
-    internal HeapRoom HeapRoom => new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes) { KeepsLimits = MaxCommandMemory > 0 };
-
     /// <summary><see cref="MaxCommandMemory"/>, with its default resolved.</summary>
     internal long CommandMemoryBytesMax =>
         MaxCommandMemory > 0 ? MaxCommandMemory : Math.Min(DefaultCommandMemory, Limits.CommandMemoryBytesMax);

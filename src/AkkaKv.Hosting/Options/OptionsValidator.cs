@@ -58,7 +58,7 @@ internal static class OptionsValidator
         RequireInRange(options.MaxMemory, 0, 1L << 50, $"{Section}.max-memory");
         RequireDurationInRange(options.MaxCommandTime, TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(10), "max-command-time");
         if (options.MaxCommandMemory != 0)
-            RequireInRange(options.MaxCommandMemory, HeapRoom.BytesMin, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");
+            RequireInRange(options.MaxCommandMemory, 16 << 20, Limits.CommandMemoryBytesMax, $"{Section}.max-command-memory");
         RequireInRange(options.SnapshotAfter, 64 * 1024, 1L << 40, $"{Section}.snapshot-after");
         RequireInRange(options.LogSegmentSize, 1024 * 1024, 1 << 30, $"{Section}.log-segment-size");
         RequireInRange(options.LogRetention, 0, LogRetentionMax, $"{Section}.log-retention");

@@ -23,16 +23,6 @@ public sealed class SettingsReaderTests
     }
 
     [Fact]
-    public void Explicit_command_memory_is_never_lowered_but_slot_moves_must_still_fit_the_heap()
-    {
-        var room = SettingsReader.Parse(Sample.With("max-command-memory = 64MiB"), "test").HeapRoom;
-        var heapBytes = GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
-
-        Assert.Equal(64 << 20, room.Limit(64 << 20, heapBytes));
-        Assert.False(room.Fits(heapBytes));
-    }
-
-    [Fact]
     public void Ordinals_are_ordered_by_id()
     {
         var text = $"akkakv.servers = [{Sample.Server(9, 1, 2, 3)}, {Sample.Server(2, 4, 5, 6)}, {Sample.Server(5, 7, 8, 9)}]";
