@@ -206,6 +206,21 @@ public sealed class ChangeFeedTests
         Assert.Equal("", absent.Take());
     }
 
+    [Fact]
+    public void Changes_beyond_the_memory_of_an_entry_are_reported_as_a_replacement()
+    {
+        _log.RaiseTo(FeatureLevel.Current);
+        _log.LimitMemory(64 * 1024);
+
+        Exec([.. Enumerable.Repeat("SET a 1", 1000)]);
+        Assert.Matches("^new a(, set a){100,300}, all$", _listener.Take());
+        Exec([.. Enumerable.Range(0, 1000).Select(static i => $"SET {i} 1")]);
+        Assert.Equal(TooLarge, _log.LastResults);
+        Assert.Equal("", _listener.Take());
+        _log.Do("DEL", "a");
+        Assert.Equal("del a", _listener.Take());
+    }
+
     private void Remove<T>(Item item)
         where T : RemovalIfUnchanged => _log.RunInternal(writer => RemovalIfUnchanged.Write<T>(writer, item, 0));
 

@@ -78,11 +78,11 @@ internal sealed class TestLog : IResultSink
         _last = (outcome, ResultsText(results.Span));
 
     /// <summary>Applies one request of the session in an entry of its own, and returns its results.</summary>
-    public string Run(Action<OperationWriter> write) => Run(write, isLarge: false);
+    public string Run(Action<OperationWriter> write) => Run(write, large: null);
 
     /// <summary>Like <see cref="Run(Action{OperationWriter})"/>, but resubmits a command that is too large, as its origin does.</summary>
-    public string RunEvenIfLarge(Action<OperationWriter> write) =>
-        Run(write) is var results and not TooLarge ? results : Run(write, isLarge: true);
+    public string RunEvenIfLarge(Action<OperationWriter> write, long workBytes = Limits.TransactionWorkBytesMax) =>
+        Run(write) is var results and not TooLarge ? results : Run(write, LargeLimits with { WorkBytes = workBytes });
 
     /// <summary>Applies one command, given as Latin-1 arguments, and returns its result.</summary>
     public string Do(params string[] arguments) => Run(writer => writer.Add(arguments));
@@ -100,6 +100,9 @@ internal sealed class TestLog : IResultSink
         State.MarkPending(entry);
         State.Apply(entry, this);
     }
+
+    /// <summary>Gives each later command this much memory, and lets it grow the data by as much (rule R23).</summary>
+    public void LimitMemory(long bytes) => (State.Context.CommandMemoryMax, State.Context.GrowthMax) = (bytes, bytes);
 
     public string RunInternal(Action<OperationWriter> write) => Request(0, 0, 0, write).Results;
 
@@ -137,11 +140,11 @@ internal sealed class TestLog : IResultSink
 
     public string? Get(string key) => State.Find(Bytes(key)) is { } item ? Text(item.Value) : null;
 
-    private string Run(Action<OperationWriter> write, bool isLarge)
+    private string Run(Action<OperationWriter> write, LargeCommandLimits? large)
     {
         var (outcome, results) = Request(Session, ++_sequence, _sequence, writer =>
         {
-            if (isLarge) LargeCommand.Write(writer, LargeLimits);
+            if (large is { } limits) LargeCommand.Write(writer, limits);
             write(writer);
         });
         if (outcome == RequestOutcome.SlotPaused && State.Shard!.IsPausing) return results;
@@ -149,6 +152,6 @@ internal sealed class TestLog : IResultSink
         if (results != Deferred) return results;
         var script = new OperationWriter();
         write(script);
-        return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written), isLarge);
+        return Run(writer => ScriptOnAnyKeys.Write(writer, script.Written), large);
     }
 }

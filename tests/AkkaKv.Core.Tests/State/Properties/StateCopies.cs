@@ -42,7 +42,7 @@ internal static class StateCopies
         Assert.True(expected.Users?.IsSameAs(actual.Users!) ?? true);
     }
 
-    private static List<string> KeysOf(KeyValueState state, bool onlyVisible = false)
+    public static List<string> KeysOf(KeyValueState state, bool onlyVisible = false)
     {
         var lines = new List<string>();
         using var view = state.OpenView();
