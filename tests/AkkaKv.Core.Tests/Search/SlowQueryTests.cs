@@ -131,6 +131,15 @@ public sealed class SlowQueryTests
     }
 
     [Fact]
+    public void Version_without_readers_keeps_nothing_once_it_is_withdrawn()
+    {
+        var version = _store.Log.State.Indexes.Catalog.All[0].Index.Published!;
+        Write(..1);
+
+        Assert.Null(version.Parts);
+    }
+
+    [Fact]
     public void State_that_is_replaced_gives_its_count_back()
     {
         var query = _store.Begin(Query);
