@@ -359,7 +359,7 @@ internal sealed class CommandProcessor : IDisposable
             return Waits.WaitFor(WaitReason.Command, until);
         }
 
-        if (route.Kind == RouteKind.Watch && AwaitMemory(_reads.ReserveForWatch()) is { } step)
+        if (AwaitMemory(route.Kind == RouteKind.Watch ? _reads.ReserveForWatch() : ReserveForCopies(route, command)) is { } step)
             return step;
         if (route.Tier == ExecutionTier.Inline)
             return Follow(Run(route, command, arguments), isTimed: false);
@@ -372,6 +372,16 @@ internal sealed class CommandProcessor : IDisposable
             return Waits.Suspend(Continuation.AfterPermit);
         var isRead = route.Kind is not (RouteKind.Local or RouteKind.LocalAfterWait or RouteKind.Watch);
         return (isRead ? AwaitMemory(_reads.ReserveForThreadPool()) : null) ?? Waits.RunOnThreadPool(Continuation.RunCommand);
+    }
+
+    /// <summary>A local command may copy its request into a reply. A message is copied for other servers and for subscribers.</summary>
+    private ReserveOutcome ReserveForCopies(Route route, CommandSpec command)
+    {
+        if (route.Kind != RouteKind.Local || Requests.Bytes <= ClientMemory.SmallWorkBytesMax)
+            return ReserveOutcome.Granted;
+        var copies = PubSubCommands.IsPublish(command) && !_gateway.Channels.IsEmpty ? 2L : 1L;
+        var bytes = Requests.HeldBytes + (copies * Requests.Bytes);
+        return _context.Reservation.Reserve(bytes, bytes);
     }
 
     /// <summary>Returns the step of a command that lacks its reservation; null if it has it.</summary>

@@ -85,7 +85,7 @@ internal sealed class CurrentCommand(
     public ProcessorStep End(bool isRejected)
     {
         var command = requests.Command!;
-        if (_gateway.Monitors.IsActive && !isRejected && !_client.IsSentinel)
+        if (_gateway.Monitors.IsActive && !isRejected && !_client.IsSentinel && !requests.IsBufferTaken)
             _gateway.Monitors.Publish(_client, command, requests.Arguments);
         _client.EndCommand(command);
         context.Condition.End();

@@ -139,12 +139,15 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     /// <summary>True if the current request has few arguments, and an array that <see cref="TakeBuffer"/> can give away.</summary>
     public bool OwnsBuffer => Input.ReservedBytes > PooledBuffer.BytesMax && Rewritten is null && Arguments.Count <= ReadSet.InlineKeysMax;
 
+    /// <summary>True after <see cref="TakeBuffer"/>, until the request is consumed.</summary>
+    public bool IsBufferTaken { get; private set; }
+
     /// <summary>Gives away the request's array. Earlier <see cref="Arguments"/> still refer to it; later ones have only the name.</summary>
     public byte[] TakeBuffer()
     {
         var (name, bytes) = (new OwnedArguments(), _bytes);
         name.Add(Arguments[0]);
-        (Rewritten, _bytes) = (name, 0);
+        (Rewritten, _bytes, IsBufferTaken) = (name, 0, true);
         return Input.TakeReserved(bytes);
     }
 
@@ -152,7 +155,7 @@ internal sealed class RequestCursor(GatewayContext gateway, ClientState client, 
     public void Consume()
     {
         Input.Consume(_bytes);
-        (Command, Rewritten, Refusal) = (null, null, null);
+        (Command, Rewritten, Refusal, IsBufferTaken) = (null, null, null, false);
         Position++;
     }
 

@@ -24,7 +24,7 @@ internal enum WriteOutcome : byte
     /// <summary>The command is large: <see cref="WriteExecutor.ReserveBuffer"/> must run on the thread pool first.</summary>
     NeedsBuffer,
 
-    /// <summary>The transaction has no room for the command until the client has its reservation.</summary>
+    /// <summary>There is no room for a copy of the command until the client has its reservation.</summary>
     NeedsMemory,
 }
 
@@ -78,11 +78,13 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
     {
         // A long value is encoded in the array that received it, because a small heap has no room for a copy. An envelope would not fit.
         var isInPlace = requestBytes > InlineCopyBytesMax && requests.OwnsBuffer && Batch.IsEmpty && operation == requests.Command
-            && operation is not ScriptOperation && !operation.NeedsCaller && !_gateway.Monitors.IsActive;
+            && operation is not ScriptOperation && !operation.NeedsCaller;
         if (Admit(isInPlace ? 0 : requestBytes) is { } obstacle)
             return obstacle;
         if (isInPlace)
         {
+            if (_gateway.Monitors.IsActive)
+                _gateway.Monitors.Publish(_client, operation, arguments);
             Batch.Adopt(requests.TakeBuffer());
             _isBufferReserved = true; // An invalid command leaves the array unused.
         }
@@ -140,8 +142,7 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
             case ReserveOutcome.MustWait:
                 return WriteOutcome.NeedsMemory;
             case ReserveOutcome.Refused:
-                transaction.Discard();
-                return AbortTransaction(_gateway.ClientMemory.Error);
+                return RefuseForMemory(transaction);
         }
 
         if (command is Operation && Reserve(transaction, requestBytes, transaction.BytesMovedToFit(requestBytes)) is { } obstacle)
@@ -244,13 +245,29 @@ internal sealed class WriteExecutor(CommandContext context, RequestCursor reques
         return Batch.IsFull(bytes) || call.Observer != tracker ? WriteOutcome.BatchFull : Reserve(null, bytes, 0);
     }
 
-    /// <summary>Returns <see cref="WriteOutcome.NeedsBuffer"/> if a copy is too large for the loop's thread, or null.</summary>
+    /// <summary>Returns the outcome if a copy needs memory, or is too large for the loop's thread; otherwise null.</summary>
     /// <param name="movedBytes">The existing bytes that growing the buffer would also copy.</param>
     private WriteOutcome? Reserve(TransactionQueue? queue, int bytes, int movedBytes)
     {
         if (bytes + movedBytes <= InlineCopyBytesMax || _isBufferReserved)
             return null;
-        _reservation = (queue, bytes + CommandOverheadBytes);
-        return WriteOutcome.NeedsBuffer;
+        var totalBytes = requests.HeldBytes + bytes + (movedBytes * 5L / 4);
+        switch (context.Reservation.Reserve(totalBytes, totalBytes))
+        {
+            case ReserveOutcome.MustWait:
+                return WriteOutcome.NeedsMemory;
+            case ReserveOutcome.Refused:
+                return RefuseForMemory(queue);
+            default:
+                _reservation = (queue, bytes + CommandOverheadBytes);
+                return WriteOutcome.NeedsBuffer;
+        }
+    }
+
+    /// <param name="queue">The transaction in which the command would be queued; null for a command of the batch.</param>
+    private WriteOutcome RefuseForMemory(TransactionQueue? queue)
+    {
+        queue?.Discard();
+        return AddReply(ImmediateReply.Error(_gateway.ClientMemory.Error));
     }
 }

@@ -201,7 +201,7 @@ public sealed class TransactionCommandTests : ClientTestBase
     [Trait(OverTls.When, OverTls.Always)]
     public void Queued_commands_use_bounded_memory()
     {
-        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 20 * 1024 * 1024 });
+        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = 28 * 1024 * 1024 });
         var value = new string('v', 1024 * 1024);
         var hoarder = fixture.Connect();
         Assert.Equal("OK", hoarder.Do("MULTI"));

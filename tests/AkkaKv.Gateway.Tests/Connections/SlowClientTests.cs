@@ -145,7 +145,7 @@ public sealed class SlowClientTests
         subscriber.Run($"CLIENT NO-EVICT {(isExempt ? "ON" : "OFF")} => OK", "SUBSCRIBE c => [subscribe, c, 1]");
         other.Run("SETRANGE a 6999999 x => 7000000");
         for (var i = 0; i < 2; i++)
-            Assert.Equal("1", other.Do("PUBLISH", "c", new string('v', 8_000_000)));
+            Assert.Equal(1, fixture.Context.Channels.Publish(ChannelKind.Channel, "c"u8, new byte[8_000_000]));
         AwaitOutput(fixture);
         reader.Send("MGET a a\r\n");
 

@@ -70,7 +70,7 @@ internal sealed record Holding(string Name, Func<HoldingLoad, string> Wire)
         {
             Prepare = static (fixture, load) =>
                 Run(fixture, [.. Streams.Select(key => new[] { "XGROUP", "CREATE", key, Text(load), "$", "MKSTREAM" })]),
-            Clients = 100,
+            Clients = 25,
             LeastBytes = 1024 * 1024,
         },
         new("subscriptions", static load => load.Requests("SUBSCRIBE", 256)),
@@ -89,7 +89,7 @@ internal sealed record Holding(string Name, Func<HoldingLoad, string> Wire)
         {
             LeastBytes = 0,
         },
-        new("unread messages", static _ => Subscribe) { Reads = false, Follow = Publish },
+        new("unread messages", static _ => Subscribe) { Reads = false, Follow = Publish, Clients = 32 },
         new("unread messages of other servers", static _ => Subscribe) { Reads = false, Follow = Broadcast },
         new("unread lines of MONITOR", static _ => "MONITOR\r\n")
         {
@@ -174,7 +174,7 @@ internal sealed record Holding(string Name, Func<HoldingLoad, string> Wire)
 
     public static string Join(IEnumerable<string> texts) => new StringBuilder().AppendJoin("", texts).ToString();
 
-    private static string[] Streams => [.. Enumerable.Range(0, 100).Select(static i => $"s{i}")];
+    private static string[] Streams => [.. Enumerable.Range(0, 400).Select(static i => $"s{i}")];
 
     private static string Repeat(string text, int count) => Join(Enumerable.Repeat(text, count));
 

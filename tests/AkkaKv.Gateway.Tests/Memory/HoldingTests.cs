@@ -29,11 +29,20 @@ public sealed class HoldingTests(ITestOutputHelper output)
     /// <summary>The gateway of the previous test, whose threads take a moment to let go of it.</summary>
     private static readonly WeakReference Previous = new(null);
 
-    public static TheoryData<string, int, int> Loads => Combine(LongRun.Cases(
-        [(1, ShortNameBytes), (ManyClients, LongNameBytes)], [(1, LongNameBytes), (ManyClients, ShortNameBytes)]));
+    /// <summary>One kind for each way in which the limit is enforced.</summary>
+    private static readonly string[] LimitedKinds =
+    [
+        "connections", "half-sent values", "writes in flight", "queued commands", "watched keys that are absent", "blocked keys",
+        "subscriptions", "unread messages", "tracked keys", "cursors", "slow log", "unread replies",
+    ];
 
-    public static TheoryData<string, int, int> Overloads => Combine(LongRun.Cases(
-        [(ManyClients, ShortNameBytes)], [(1, ShortNameBytes), (1, LongNameBytes), (ManyClients, LongNameBytes)]));
+    public static TheoryData<string, int, int> Loads => Combine(
+        Holding.All,
+        LongRun.Cases([(1, ShortNameBytes), (ManyClients, LongNameBytes)], [(1, LongNameBytes), (ManyClients, ShortNameBytes)]));
+
+    public static TheoryData<string, int, int> Overloads => Combine(
+        Array.FindAll(Holding.All, static holding => LongRun.IsOn || LimitedKinds.Contains(holding.Name)),
+        LongRun.Cases([(ManyClients, ShortNameBytes)], [(1, ShortNameBytes), (1, LongNameBytes), (ManyClients, LongNameBytes)]));
 
     [Theory]
     [MemberData(nameof(Loads))]
@@ -45,10 +54,10 @@ public sealed class HoldingTests(ITestOutputHelper output)
     public void What_clients_hold_is_limited(string kind, int clients, int nameBytes) =>
         Check(Array.Find(Holding.All, holding => holding.Name == kind)!, clients, nameBytes, LowLimitBytes);
 
-    private static TheoryData<string, int, int> Combine((int Clients, int NameBytes)[] shapes)
+    private static TheoryData<string, int, int> Combine(Holding[] holdings, (int Clients, int NameBytes)[] shapes)
     {
         var data = new TheoryData<string, int, int>();
-        foreach (var holding in Holding.All)
+        foreach (var holding in holdings)
         {
             foreach (var (clients, nameBytes) in shapes.Select(shape => (holding.Clients ?? shape.Clients, shape.NameBytes)).Distinct())
                 data.Add(holding.Name, clients, nameBytes);

@@ -46,9 +46,28 @@ public sealed class ReservationTests : IDisposable
         Assert.Equal(["OK", "-ERR", "OK", "1"], Enumerable.Range(0, 4).Select(_ => client.Read().ToString().Split(' ')[0]));
         Assert.True(client.Do("GET", "k") == first && client.Do("GET", "l") == second);
 
+        var monitor = Fixture.Connect();
+        monitor.Run("MONITOR => OK");
+        client.RequireAll([["SET", "m", Value], ["DEL", "m"]]);
+        Assert.EndsWith($"... ({Value.Length - 1024} more bytes)\"", ReadUntil(monitor, "\"SET\""), StringComparison.Ordinal);
+        Assert.EndsWith("\"DEL\" \"m\"", monitor.Read().Text, StringComparison.Ordinal);
+
         // A copy would be made for the command's length, without the room that the receiver leaves for options.
         Assert.True(MemoryMarshal.TryGetArray(HoldLongWrite(client).Commands, out var submitted));
         Assert.InRange(submitted.Array!.Length - submitted.Count, 64 * 1024, 65 * 1024);
+    }
+
+    [Theory]
+    [InlineData(3 * MiB, "EVAL", "return 1", "0")]
+    [InlineData(3 * MiB, "ECHO")]
+    [InlineData(3 * MiB / 2, "PUBLISH", "c")]
+    public void Command_that_is_copied_needs_memory_for_the_copies(int valueBytes, params string[] command)
+    {
+        var (client, subscriber) = (Fixture.Connect(), Fixture.Connect());
+        subscriber.Run("SUBSCRIBE c => [subscribe, c, 1]");
+
+        AssertOutOfMemory(client.Do([.. command, Value[..valueBytes]]));
+        client.Require([.. command, Value[..(valueBytes * 2 / 3)]]);
     }
 
     /// <summary>The replica holds a write until it replies, even if its client has gone.</summary>
@@ -203,6 +222,9 @@ public sealed class ReservationTests : IDisposable
 
     private static Task<T> OnThread<T>(Func<T> work) =>
         Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private static string ReadUntil(RawClient monitor, string word) =>
+        monitor.Read().Text is var line && line.Contains(word, StringComparison.Ordinal) ? line : ReadUntil(monitor, word);
 
     private static void AssertOutOfMemory(string reply) => Assert.Matches("^-?OOM .*max-command-memory", reply);
 
