@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using AkkaKv.Core;
 using AkkaKv.Core.Replication;
+using AkkaKv.Core.State;
 
 namespace AkkaKv.Actors.Tests.Wire;
 
@@ -8,6 +9,7 @@ namespace AkkaKv.Actors.Tests.Wire;
 public sealed class PeerMessageCodecTests
 {
     private const int EpochBytes = 17;
+    private const int ServerLimitsBytes = 5 * sizeof(long);
 
     private static readonly ReplicaId Sender = new(2);
 
@@ -44,9 +46,31 @@ public sealed class PeerMessageCodecTests
 
         // Without their last fields, some messages are what older builds send.
         var optional = HeartbeatCodecTests.OptionalBytes(Peer(kind).Message);
-        optional += kind switch { nameof(Message.Inspected) => EpochBytes + 1, nameof(Message.Inspect) => sizeof(long), _ => 0 };
+        optional += kind switch
+        {
+            nameof(Message.Inspected) => EpochBytes + 1,
+            nameof(Message.Inspect) => sizeof(long),
+            nameof(Message.MemoryMeasured) => ServerLimitsBytes,
+            nameof(Message.LimitMemory) => ServerLimitsBytes + 1,
+            _ => 0,
+        };
         for (var length = 0; length < bytes.Length - optional; length++)
             Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(bytes.AsMemory(0, length), Sender));
+    }
+
+    [Fact]
+    public void Memory_messages_of_an_older_build_have_no_limit_on_the_heap()
+    {
+        var (measured, limit) = (Encoded(nameof(Message.MemoryMeasured)), Encoded(nameof(Message.LimitMemory)));
+
+        var olderMeasured = (Message.MemoryMeasured)PeerMessageCodec.Decode(measured.AsMemory(..^ServerLimitsBytes), Sender)!.Message;
+        var olderLimit = (Message.LimitMemory)PeerMessageCodec.Decode(limit.AsMemory(..^(ServerLimitsBytes + 1)), Sender)!.Message;
+
+        Assert.Equal(ServerLimits.None with { Max = olderMeasured.Memory.Max }, olderMeasured.Limits);
+        Assert.Equal(ServerLimits.None with { Max = olderLimit.Memory.Max }, olderLimit.Limits);
+        Assert.False(olderLimit.CoversAll);
+        for (var cut = 1; cut < ServerLimitsBytes; cut++)
+            Assert.Throws<SerializationException>(() => PeerMessageCodec.Decode(measured.AsMemory(..^cut), Sender));
     }
 
     [Fact]
