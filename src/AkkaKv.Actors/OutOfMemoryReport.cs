@@ -30,6 +30,9 @@ internal sealed class OutOfMemoryReport
     /// <summary>The progress of the snapshot that the server loads.</summary>
     public LoadProgress Loading { get; } = new();
 
+    /// <summary>The server's shares of the heap; null before there is a server.</summary>
+    public HeapTable? Heap { get; set; }
+
     /// <summary>Returns the message as a line of ASCII. It describes the moment of the first call. Not thread-safe.</summary>
     /// <param name="state">The replica's state; null if there is no replica.</param>
     public ReadOnlySpan<byte> Write(KeyValueState? state)
@@ -37,6 +40,13 @@ internal sealed class OutOfMemoryReport
         if (_length > 0) return _text.AsSpan(0, _length);
         Text("Out of memory: the heap limit is "u8).Size(_heapBytes).Text(". "u8);
         var neededBytes = Loading.Length > 0 ? DescribeLoading() : state is null ? 0 : Describe(state);
+        if (Heap is { } heap)
+        {
+            Text("Clients hold "u8).Size(heap.UsedOf(HeapShare.Clients)).Text(", old versions "u8).Size(heap.UsedOf(HeapShare.OldVersions))
+                .Text(", the log "u8).Size(heap.UsedOf(HeapShare.Log)).Text(", and indexing "u8).Size(heap.UsedOf(HeapShare.Indexing))
+                .Text(". "u8);
+        }
+
         Text("If the server fails like this at every start, start it once with a heap of "u8).Size(Math.Max(neededBytes, 2 * _heapBytes))
             .Text(" or more, delete data, and send it BGREWRITEAOF. When it has logged that the snapshot is written, the old heap "u8)
             .Text("suffices again. See docs/troubleshoot.md#out-of-memory\n"u8);

@@ -74,6 +74,7 @@ public sealed class KeyValueStore : IKeyValueStore, IStoreHost, IDisposable
         if (options.UsesPeerTls)
             PeerCertificate = new PeerCertificate(Certificate!, Peers);
         View = new ReplicaView(options.Self.Ordinal);
+        View.OutOfMemory.Heap = Heap;
         View.Changes.Add(_watches);
         Startup = new StartupGate(View, options.StartupTimeout);
         _values = new ValueCommands(new LocalClient(Startup, options, View).CallAsync);
