@@ -132,7 +132,7 @@ internal sealed class StagingArea(long id, StagingMode mode, Databases databases
             if (context.LargeBudget is { } large && hidden.Budget.IsExceeded)
             {
                 reply.Clear();
-                reply.Error(large.IsOutOfMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
+                reply.Error(large.Error);
             }
             else if (hidden.Budget.IsRefused)
             {

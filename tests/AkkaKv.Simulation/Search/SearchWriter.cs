@@ -103,7 +103,12 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
         _check = reply =>
         {
             // A small budget has a small allowance, so the debt can exceed the time of a command.
-            if (reply.IsError && reply.Text == LargeCommandBudget.TimeError && Cluster.Plan.Budget != EntryBudget.Default) return;
+            var error = reply.IsError ? reply.Text : null;
+            if (error is LargeCommandBudget.TimeError or LargeCommandBudget.QueryError && Cluster.Plan.Budget != EntryBudget.Default)
+                return;
+
+            // A small heap leaves little memory to a command.
+            if (error is LargeCommandBudget.MemoryError or LargeCommandBudget.QueryError && Cluster.Plan.SmallHeapBytes > 0) return;
             if (reply.IsError != fails) throw new SafetyViolationException($"the request with {query} replied {reply}");
             if (!fails && creates && !reply.Items[queryAt - 1].IsError && SearchQuery.IsNoIndex(reply.Items[queryAt]))
                 throw new SafetyViolationException($"R34: {query} did not find the index that its request had created");

@@ -32,6 +32,9 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
     public const string MemoryError =
         "ERR the command needs more memory than max-command-memory allows; nothing of it was executed";
 
+    public const string QueryError =
+        "ERR the query needs more time or memory than max-command-time and max-command-memory allow; nothing of the command was executed";
+
     public static byte[] TimeErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{TimeError}\r\n");
 
     public static byte[] MemoryErrorReply { get; } = System.Text.Encoding.ASCII.GetBytes($"-{MemoryError}\r\n");
@@ -40,6 +43,12 @@ internal sealed class LargeCommandBudget(LargeCommandLimits limits, UndoLog undo
 
     /// <summary>True once the memory limit has been exceeded. It stays true after the rollback has released the memory.</summary>
     public bool IsOutOfMemory { get; set; }
+
+    /// <summary>True once a search command has exceeded a limit. Servers may differ in which one it has reached first.</summary>
+    public bool HasExhaustedQuery { get; set; }
+
+    /// <summary>The error of a command that has exceeded a limit.</summary>
+    public string Error => HasExhaustedQuery ? QueryError : IsOutOfMemory ? MemoryError : TimeError;
 
     /// <summary>The length of the command's arguments, which an upload holds in memory.</summary>
     public long InputBytes { get; init; }

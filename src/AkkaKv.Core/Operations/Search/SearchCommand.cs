@@ -50,7 +50,9 @@ internal abstract class SearchCommand(int code, string line, string summary, Com
         // Arguments are parsed as numbers or folded as names, which takes far longer than copying them.
         for (var i = 1; i < x.Count; i++) budget.Visit(x[i].Length);
         var error = budget.IsExhausted ? null : Execute(ref x, budget);
-        if (x.IsInLog) budget.ForgetCause();
+        if (!x.IsInLog || !budget.IsExhausted) return error;
+        budget.ForgetCause();
+        if (x.Rules.ChargesTemporaryMemory) x.Budget.Large?.HasExhaustedQuery = true;
         return error;
     }
 

@@ -31,8 +31,7 @@ internal sealed class LargeCommand() : Operation(
         var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.UndoLog) { InputBytes = x.InputBytes };
         var scope = new AtomicScope(ref x);
         operation.Apply(ref x);
-        if (!scope.End(ref x) && !x.IsDeferred)
-            x.Reply.Error(budget.IsOutOfMemory ? LargeCommandBudget.MemoryError : LargeCommandBudget.TimeError);
+        if (!scope.End(ref x) && !x.IsDeferred) x.Reply.Error(budget.Error);
         x.Budget.IsRefused = false;
         context.LargeBudget = null;
     }

@@ -128,6 +128,18 @@ public sealed class LittleMemoryTests
         Assert.Equal(remaining, store.Log.State.Count);
     }
 
+    [Fact]
+    public void AQueryInTheLogThatLacksMemoryDoesNotBlameOnlyTheTime()
+    {
+        var store = new SearchStore("FT.CREATE i SCHEMA kind TAG", "EVAL `for i = 1, 5000 do redis.call('HSET', i, 'kind', 'a') end` 0");
+        store.Settle();
+        store.Log.LimitMemory(512 * 1024);
+
+        var reply = store.Log.RunEvenIfLarge(TransactionOf(["FT.SEARCH i * LIMIT 0 5000".Split(' ')]), LargeCommandLimits.WorkBytesMax);
+
+        Assert.Equal("-" + LargeCommandBudget.QueryError, reply);
+    }
+
     /// <summary>Copying the arguments would take 8 GB.</summary>
     [Theory]
     [InlineData(FeatureLevel.V6)]
