@@ -44,7 +44,7 @@ internal sealed class OutOfMemoryReport
         {
             Text("Clients hold "u8).Size(heap.UsedOf(HeapShare.Clients)).Text(", old versions "u8).Size(heap.UsedOf(HeapShare.OldVersions))
                 .Text(", the log "u8).Size(heap.UsedOf(HeapShare.Log)).Text(", and indexing "u8).Size(heap.UsedOf(HeapShare.Indexing))
-                .Text(". "u8);
+                .Text(". All objects take "u8).Size(GC.GetTotalMemory(forceFullCollection: false)).Text(". "u8);
         }
 
         Text("If the server fails like this at every start, start it once with a heap of "u8).Size(Math.Max(neededBytes, 2 * _heapBytes))
