@@ -29,7 +29,7 @@ public sealed partial class TelemetryTests(ApplicationFixture application) : ICl
         listener.RecordObservableInstruments();
 
         var names = Figure.All.Select(metric => metric.Name).Concat(PeerMetric.All.Select(metric => metric.Name))
-            .Append("akkakv.cluster.info");
+            .Concat(["akkakv.cluster.info", "akkakv.heap.share.limit", "akkakv.heap.share.used"]);
         values.Remove("akkakv.certificate.remaining"); // The listener also hears the servers of other tests, some of which use TLS.
         Assert.Equal(names.Order(), values.Keys.Order());
         Assert.Equal(1, values["akkakv.ready"]);
