@@ -1,7 +1,10 @@
-namespace AkkaKv.Server.Tests.Processes;
+using AkkaKv.Core.Operations;
+using AkkaKv.Server.Tests.Processes;
+
+namespace AkkaKv.Server.Tests.FullHeap;
 
 /// <summary>A server whose data fills as much of a limited heap as it may by default.</summary>
-public sealed class FullHeapTests : ProcessTestBase
+public sealed class FullCacheTests : ProcessTestBase
 {
     private const int HeapBytes = 384 << 20;
     private const int DataBytes = 256 << 20;
@@ -27,7 +30,7 @@ public sealed class FullHeapTests : ProcessTestBase
         Fill(client);
         Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", flushed), StringComparison.Ordinal);
 
-        Assert.StartsWith("-OOM long requests", client.Do("SET", "long", new string('v', 60 << 20)), StringComparison.Ordinal);
+        Assert.Equal($"-{LargeCommandBudget.MemoryError}", client.Do("SET", "long", new string('v', 60 << 20)));
         Assert.Equal("OK", client.Do("SET", "long", new string('v', 15 << 20)));
 
         client.Require(["RPUSH", "list", .. Enumerable.Repeat(new string('v', 1 << 20), 10)]);

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using AkkaKv.Core.Operations;
 
-namespace AkkaKv.Core.Tests.Operations.Memory;
+namespace AkkaKv.Testing;
 
 /// <summary>A line of <c>charges.txt</c>, which explains the notation.</summary>
 /// <param name="Section">The name of the data on which it runs.</param>
@@ -36,9 +36,13 @@ internal sealed partial record ChargeCase(string Section, string Line)
         ];
     }
 
-    private static string Join(Match match) => string.Join(
-        match.Value[0] == '«' ? "" : " ",
-        Enumerable.Range(0, int.Parse(match.Groups[1].Value)).Select(index => match.Groups[2].Value.Replace("§", $"{index}")));
+    private static string Join(Match match)
+    {
+        var (separator, count, text) = (match.Value[0] == '«' ? "" : " ", int.Parse(match.Groups[1].Value), match.Groups[2].Value);
+        return (separator, text) is ("", [not '§' and var letter])
+            ? new string(letter, count)
+            : string.Join(separator, Enumerable.Range(0, count).Select(index => text.Replace("§", $"{index}")));
+    }
 
     private static IEnumerable<ChargeCase> Read()
     {

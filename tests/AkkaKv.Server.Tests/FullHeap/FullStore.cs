@@ -1,0 +1,197 @@
+using System.Net.Sockets;
+using System.Text.RegularExpressions;
+using AkkaKv.Core.State;
+
+namespace AkkaKv.Server.Tests.FullHeap;
+
+/// <summary>
+/// Real servers with the heap of a container, whose store is kept just below its limit: by a <see cref="Ballast"/>, and by padding that
+/// comes and goes with the other data. A server that ends fails the step that has run, and the test goes on with a new store.
+/// </summary>
+/// <param name="heap">The heap limit in MiB.</param>
+/// <param name="maxMemory">The setting in MiB; null for the default of the heap, which large collections lower.</param>
+internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<string> log) : IDisposable
+{
+    /// <summary>Names the directory of another build to test.</summary>
+    private const string BuildVariable = "AKKAKV_TEST_BUILD";
+
+    /// <summary>Overrides the number of servers, to reproduce a fault faster.</summary>
+    private const string ServersVariable = "AKKAKV_TEST_SERVERS";
+
+    /// <summary>A regular expression that selects steps by their names.</summary>
+    private const string StepsVariable = "AKKAKV_TEST_STEPS";
+
+    private const int FaultsMax = 8;
+    private const string PaddingDatabase = "8";
+    private const int PaddingBytes = 64 * 1024;
+
+    /// <summary>The distance from the limit at which commands that create data are still accepted.</summary>
+    private const int GapBytes = 1024 * 1024;
+
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly List<string> _faults = [];
+    private ProcessCluster? _cluster;
+    private Ballast? _ballast;
+    private int _padding;
+
+    public static ServerBuild Build { get; } = ServerBuild.In(Environment.GetEnvironmentVariable(BuildVariable));
+
+    public IReadOnlyList<ServerUnderTest> Servers => _cluster!.Servers;
+
+    public ServerUnderTest First => Servers[0];
+
+    /// <summary>The number of items of the ballast.</summary>
+    public int Items { get; private set; }
+
+    /// <summary>Counts the stores, so that a test notices that its data is gone.</summary>
+    public int Generation { get; private set; }
+
+    public async Task StartAsync()
+    {
+        _cluster?.Dispose();
+        var size = int.TryParse(Environment.GetEnvironmentVariable(ServersVariable), out var count) ? count : LongRun.Count(1, 3);
+        var settings = $"max-memory-policy = {(isCache ? "allkeys-lru" : "noeviction")}, log-retention = 0"
+            + (maxMemory is null ? "" : $", max-memory = {maxMemory}MiB");
+        _cluster = new ProcessCluster(size, settings, new ProcessClusterOptions { BaseSettings = "" });
+        foreach (var server in Servers) (server.Build, server.Environment["DOTNET_GCHeapHardLimit"]) = (Build, $"0x{heap << 20:X}");
+        (Items, _padding, Generation) = (0, 0, Generation + 1);
+        await _cluster.StartAllAsync(StartTimeout);
+        await First.ExpectAsync("JSON.SET ready $ 1", "+OK"); // The feature level has been raised.
+        if (_ballast is not null) await FillAsync(_ballast);
+    }
+
+    /// <summary>Fills three quarters of the store with a ballast, and the rest with padding.</summary>
+    public async Task FillAsync(Ballast ballast)
+    {
+        _ballast = ballast;
+        using var client = Connect(ballast.Database);
+        client.Ask(ballast.Setup);
+        while (UsedOf(client) < LimitOf(client) * 3 / 4)
+        {
+            var calls = Enumerable.Range(0, 10).Select(call => ballast.Call(ballast.Item, Items + (call * ballast.ItemsPerCall))).ToList();
+            if (Array.Exists(client.Pipeline(calls), static reply => reply.IsError)) await SurviveAsync();
+            else Items += calls.Count * ballast.ItemsPerCall;
+        }
+
+        await PadAsync();
+        log($"{Items} items of {ballast.Name} and {_padding} of padding take {UsedOf(client) >> 20} MiB");
+    }
+
+    /// <summary>Adds or removes padding until the data is just below its limit.</summary>
+    /// <param name="freeBytes">Additional room to leave.</param>
+    public async Task PadAsync(long freeBytes = 0)
+    {
+        using var client = First.Connect();
+        client.Require("SELECT", PaddingDatabase);
+        for (var attempt = 0; attempt < 20; attempt++)
+        {
+            var missing = (int)Math.Max(-_padding, (LimitOf(client) - GapBytes - freeBytes - UsedOf(client)) / (PaddingBytes * 17 / 16));
+            if (Math.Abs(missing) < GapBytes / PaddingBytes / 2) return;
+            var (first, count) = missing < 0 ? (_padding + missing, -missing) : (_padding, Math.Min(missing, 500));
+            var replies = client.Pipeline([.. Enumerable.Range(first, count).Select(key =>
+                missing < 0 ? ["DEL", $"p{key}"] : new[] { "SETRANGE", $"p{key}", $"{PaddingBytes - 100}", "x" })]);
+            _padding += Math.Sign(missing) * count;
+            if (Array.Exists(replies, static reply => reply.IsError)) await Task.Delay(100);
+        }
+    }
+
+    public RawClient Connect(int database = 0, ServerUnderTest? server = null)
+    {
+        var client = (server ?? First).Connect();
+        client.Require("SELECT", $"{database}");
+        return client;
+    }
+
+    /// <summary>Runs a step, after which every server must be running and must execute a deletion.</summary>
+    public async Task StepAsync(string name, Func<Task> step)
+    {
+        if (!Regex.IsMatch(name, Environment.GetEnvironmentVariable(StepsVariable) ?? "")) return;
+        var began = Environment.TickCount64;
+        try
+        {
+            await step();
+            await SurviveAsync();
+            log($"{Environment.TickCount64 - began,6} ms  {name}");
+        }
+        catch (Exception failure) when (failure is IOException or SocketException or TimeoutException or Xunit.Sdk.XunitException)
+        {
+            // The connections of a failing server end before its process does.
+            for (var second = 0; second < 10 && Servers.All(static server => server.IsRunning); second++) await Task.Delay(1000);
+            var ended = Servers.FirstOrDefault(static server => !server.IsRunning);
+            _faults.Add($"{name}: {Shorten(ended is null ? failure.Message : $"server {ended.Id} ended: {ended.Process.Errors}")}");
+            log($"FAULT {_faults[^1]}");
+            if (_faults.Count == FaultsMax) AssertNoFaults();
+            await StartAsync();
+        }
+    }
+
+    /// <summary>Has every server write a snapshot, and waits for them.</summary>
+    public async Task SnapshotAsync()
+    {
+        foreach (var server in Servers.Where(static server => !server.IsFrozen && Build == ServerBuild.Current))
+        {
+            const string Written = "The requested snapshot is written";
+            var before = server.LogLinesWith(Written).Length;
+            server.Ask("BGREWRITEAOF");
+            await server.Process.EventuallyAsync(
+                () => Task.FromResult(server.LogLinesWith(Written).Length > before), Written, StartTimeout, Wait.HttpInterval);
+        }
+    }
+
+    /// <summary>Returns the digest of a server's backup; null if the backup was cancelled for lack of memory.</summary>
+    public static StateDigest? Backup(ServerUnderTest server)
+    {
+        using var client = server.Connect();
+        var (digest, number) = (new StateDigest(), client.Require("BACKUP", "BEGIN").Text);
+        var reader = new SnapshotReader(loadsItems: false, (database, item) => digest.AddItems(database, [item]));
+        for (var chunk = client.Request("BACKUP", "NEXT", number); !chunk.IsNull; chunk = client.Request("BACKUP", "NEXT", number))
+        {
+            if (chunk.IsError && chunk.Text.StartsWith("OOM", StringComparison.Ordinal)) return null;
+            Assert.False(chunk.IsError, chunk.Text);
+            reader.Append(chunk.Bytes.Span);
+        }
+
+        reader.Complete();
+        return digest;
+    }
+
+    /// <summary>Kills all servers and starts them with the same heap. All must have the data that the first had before.</summary>
+    public async Task RestartAsync()
+    {
+        await (isCache ? PadAsync(freeBytes: 16 * GapBytes) : Task.CompletedTask);
+        await First.Process.EventuallyAsync(() => !isCache || IsBelowLimit(), "eviction ends");
+        var expected = Backup(First);
+        Assert.NotNull(expected);
+        foreach (var server in Servers) server.Kill();
+        await _cluster!.StartAllAsync(StartTimeout);
+        foreach (var server in Servers) Assert.Null(expected.FindDifference(Backup(server) ?? new StateDigest()));
+    }
+
+    public void AssertNoFaults() => Assert.True(_faults.Count == 0, string.Join('\n', _faults));
+
+    public void Dispose() => _cluster?.Dispose();
+
+    private static long UsedOf(RawClient client) => client.Info("memory", "used_memory");
+
+    private static long LimitOf(RawClient client) => client.Info("memory", "maxmemory");
+
+    private static string Shorten(string text) => text[..Math.Min(text.Length, 1200)].ReplaceLineEndings(" ");
+
+    private bool IsBelowLimit()
+    {
+        using var client = First.Connect();
+        return UsedOf(client) < LimitOf(client);
+    }
+
+    private async Task SurviveAsync()
+    {
+        foreach (var server in Servers)
+        {
+            await server.ExpectAsync("DEL absent", ":0");
+
+            // Earlier releases survive some failed allocations.
+            if (server.LogLinesWith("OutOfMemory") is [var line, ..]) Assert.Fail(line);
+        }
+    }
+}
