@@ -191,7 +191,7 @@ internal sealed partial class SimulatedServer
         if (replica.IsExecutingLargeWork) return;
         if (replica.State.AppliedIndex == LogIndex.Zero || replica.State.AppliedIndex <= _storage!.Log.Base.Index) return;
         _view = replica.State.OpenView();
-        _snapshotAt = _view.Position.Index;
+        (_snapshotAt, _view.IsOwnSnapshot) = (_view.Position.Index, true);
         var (generation, check) = (Generation, Checks.ReferenceState.WatchCollections(replica.State));
         Timeline.After(Timeline.Milliseconds(_random.NextDouble() * 30), () =>
         {
@@ -213,7 +213,7 @@ internal sealed partial class SimulatedServer
                 writer.Complete(view, Software);
             });
         }
-        catch (StorageFailureException failure) when (failure.IsDiskFull)
+        catch (Exception failure) when (failure is StorageFailureException { IsDiskFull: true } or InsufficientMemoryException)
         {
             view.Dispose();
             return; // The next snapshot tries again.
