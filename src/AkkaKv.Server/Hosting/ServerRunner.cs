@@ -77,6 +77,7 @@ internal sealed class ServerRunner
         // DotNetty would reserve a 16 MiB buffer pool for a few small messages per second, and has no other way to configure this.
         Environment.SetEnvironmentVariable("io.netty.allocator.type", "unpooled");
         GcPauseLimiter.Start();
+        HeapCompactor.Start();
         try
         {
             if (await RunStoreAsync(options, joining, stop).ConfigureAwait(false))
