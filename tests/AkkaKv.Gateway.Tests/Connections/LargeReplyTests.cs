@@ -46,7 +46,11 @@ public sealed class LargeReplyTests
     public void Incomplete_requests_use_bounded_total_memory_and_other_clients_are_served()
     {
         const int Megabytes = 64;
-        using var fixture = new GatewayFixture(settings => settings with { ClientBytesMax = Megabytes * 1024 * 1024 });
+        using var fixture = new GatewayFixture(settings => settings with
+        {
+            ClientBytesMax = Megabytes * 1024 * 1024,
+            StallTime = TimeSpan.FromMilliseconds(50),
+        });
         var half = new string('v', 4_000_000);
         for (var i = 0; i < 40; i++)
         {
