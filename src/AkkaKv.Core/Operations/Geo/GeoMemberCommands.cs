@@ -72,7 +72,7 @@ internal sealed class GeoHash() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++)
+        for (var i = 2; i < x.Count && !x.Reply.IsTooLong; i++)
         {
             if (set.TryGetScore(x[i], out var score)) x.Reply.Bulk(Coordinates.Of(score).ToGeohash());
             else x.Reply.Null();
@@ -88,7 +88,7 @@ internal sealed class GeoPos() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++)
+        for (var i = 2; i < x.Count && !x.Reply.IsTooLong; i++)
         {
             if (set.TryGetScore(x[i], out var score)) x.WriteCoordinates(Coordinates.Of(score));
             else x.Reply.NullArray();

@@ -64,7 +64,7 @@ internal sealed class Scan() : Operation(
         x.Reply.Array(2);
         x.Reply.Bulk(next.ToString(CultureInfo.InvariantCulture));
         x.Reply.Array(matching.Count);
-        for (var i = 0; i < matching.Count && !x.Budget.IsExceeded; i++) x.Reply.Bulk(matching[i].Key);
+        for (var i = 0; i < matching.Count && !x.Reply.IsTooLong; i++) x.Reply.Bulk(matching[i].Key);
     }
 }
 

@@ -30,7 +30,7 @@ internal sealed class LPos() : Operation(
         if (options.Count is not null)
         {
             x.Reply.Array(indexes.Count);
-            for (var i = 0; i < indexes.Count && !x.Budget.IsExceeded; i++) x.Reply.Integer(indexes[i]);
+            for (var i = 0; i < indexes.Count && !x.Reply.IsTooLong; i++) x.Reply.Integer(indexes[i]);
         }
         else if (indexes.Count > 0)
         {

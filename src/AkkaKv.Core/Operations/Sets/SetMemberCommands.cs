@@ -79,7 +79,7 @@ internal sealed class SMIsMember() : Operation(
     {
         if (!x.TryFind<SetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++) x.Reply.Integer(set.Has(x[i]) ? 1 : 0);
+        for (var i = 2; i < x.Count && !x.Reply.IsTooLong; i++) x.Reply.Integer(set.Has(x[i]) ? 1 : 0);
     }
 }
 

@@ -31,7 +31,7 @@ internal sealed class ZMScore() : Operation(
     {
         if (!x.TryFind<SortedSetValue>(x[1], out var set)) return;
         x.Reply.Array(x.Count - 2);
-        for (var i = 2; i < x.Count && !x.Budget.IsExceeded; i++) x.WriteScoreOf(set, x[i]);
+        for (var i = 2; i < x.Count && !x.Reply.IsTooLong; i++) x.WriteScoreOf(set, x[i]);
     }
 }
 

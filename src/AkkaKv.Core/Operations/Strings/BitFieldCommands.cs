@@ -119,7 +119,7 @@ file struct BitFieldSubcommand
         var (subcommands, subcommand) = (0, default(BitFieldSubcommand));
         for (var i = 2; subcommand.TryNext(x.Arguments, ref i);) subcommands++;
         x.Reply.Array(subcommands);
-        for (var i = 2; !x.Budget.IsExceeded && subcommand.TryNext(x.Arguments, ref i);) x.Reply.Integer(subcommand.ReadFrom(value));
+        for (var i = 2; !x.Reply.IsTooLong && subcommand.TryNext(x.Arguments, ref i);) x.Reply.Integer(subcommand.ReadFrom(value));
     }
 
     /// <summary>
