@@ -32,7 +32,7 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
     /// <summary>The most bytes of pages that applying one tree's changes copies. The old pages are alive until that ends.</summary>
     private long _copiedBytes;
 
-    public long MemoryBytes => _bytes + _copiedBytes;
+    public long MemoryBytes => _bytes;
 
     public bool IsEmpty => _work == 0;
 
@@ -92,7 +92,8 @@ internal sealed class BatchWriter(IndexContent content, IndexWorkspace workspace
         if (IsEmpty) (_nextTree, _bytes, _copiedBytes) = (0, 0, 0);
     }
 
-    private bool Exceeds(double share) => _work > share * WorkMax || MemoryBytes > share * workspace.BatchBytes;
+    private bool Exceeds(double share) => _work > share * WorkMax || _bytes > share * workspace.BatchBytes
+        || _copiedBytes > share * workspace.CopiedPageBytes;
 
     private void CountPage(IndexTree tree, Changes changes) =>
         _copiedBytes = Math.Max(_copiedBytes, Math.Min(content[tree].Bytes, ++changes.Pages * Page.BytesMax));

@@ -28,6 +28,9 @@ internal sealed class IndexWorkspace(KeyComparer comparer, PagePool pages)
     /// <summary>The memory of a build's batch. The other half of the share is left to the backlogs.</summary>
     public long BatchBytes => BytesMax / 2;
 
+    /// <summary>The pages that applying a batch may copy. They are held only for that moment, in the share of a command.</summary>
+    public long CopiedPageBytes => 4 * Math.Min(BatchBytes, int.MaxValue);
+
     /// <summary>The memory of the <see cref="TermChanges"/> of one document.</summary>
     public long TermBytes => Math.Min(BytesMax / 2, TermBytesMax);
 
