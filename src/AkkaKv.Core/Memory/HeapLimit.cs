@@ -11,6 +11,17 @@ internal readonly record struct HeapLimit(long DataBytes, long CommandBytes)
     /// <summary>The size beyond which nothing may grow the data. A command that begins within its share can end below it.</summary>
     public long HardBytes => DataBytes + CommandBytes;
 
+    /// <summary>
+    /// The size of the fullest store. The last command may pass the hard limit a little, and the log learns the size of indexes late.
+    /// </summary>
+    public long FullestBytes => HardBytes + (CommandBytes / 2);
+
+    /// <summary>
+    /// The length up to which a string can be changed in any store. A server copies it first if a reader has it, and for that moment takes
+    /// the memory of the other shares too.
+    /// </summary>
+    public long CopiedStringBytes => 4 * CommandBytes;
+
     /// <summary>The memory for the data and the command that is being applied.</summary>
     public long TotalBytes => DataBytes + (2 * CommandBytes);
 

@@ -211,8 +211,9 @@ public sealed partial class KeyValueState
         Indexes.RecordDebt(entry);
         _databases.Outcomes.End(entry.Position);
         _databases.Writer.SetItem(null);
-        _databases.TrimScripts(Context.CommandMemoryMax);
-        Staging.Area?.Databases.TrimScripts(Context.CommandMemoryMax);
+        var commandBytes = MemoryLimits is { } limits ? new MemoryUse(this, limits).CommandBytes : long.MaxValue;
+        _databases.TrimScripts(commandBytes);
+        Staging.Area?.Databases.TrimScripts(commandBytes);
         Indexes.EndEntry(mayBuild: entry.Index > ReplayedUpTo);
         CompactSlabs();
         if (Rules.HasChecksum) _executor.Checksum = _executor.Checksum.WithEntry(entry.Index, Count);

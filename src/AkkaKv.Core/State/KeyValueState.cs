@@ -181,11 +181,15 @@ public sealed partial class KeyValueState : IWholeState
 
     /// <summary>
     /// The heap bytes of the state, accurate to a few percent. The estimate depends only on the contents, so all replicas agree, including
-    /// one that has loaded a snapshot, once they have built their search indexes.
+    /// one that has loaded a snapshot, once they have built their search indexes. Only <see cref="SurplusSlabBytes"/> can differ.
     /// </summary>
-    public long MemoryBytes => StoredBytes + Indexes.MemoryBytes;
+    public long MemoryBytes => StoredBytes + Indexes.MemoryBytes + SurplusSlabBytes;
 
-    /// <summary><see cref="MemoryBytes"/> without the search indexes. It is the same on all replicas.</summary>
+    /// <summary>The unused ends of slabs, beyond what one database has with values of all sizes. They differ between servers.</summary>
+    internal long SurplusSlabBytes =>
+        Math.Max(0, _databases.UnusedSlabBytes + (Staging.Area?.Databases.UnusedSlabBytes ?? 0) - HeapSize.UncountedSlabBytes);
+
+    /// <summary><see cref="MemoryBytes"/> without search indexes and unused slabs. It is the same on all replicas.</summary>
     internal long StoredBytes => _databases.Memory.At(Rules) + SessionBytes + StagedBytes + UserBytes;
 
     /// <summary>The part of <see cref="MemoryBytes"/> that uploads and recorded results occupy.</summary>

@@ -195,7 +195,7 @@ public sealed class UploadTests
         }
 
         Assert.Equal("+OK\r\n", Put("a"));
-        Assert.Equal($"-{LargeCommandBudget.MemoryError}\r\n", Put("b"));
+        Assert.Equal($"-{MemoryErrors.Command}\r\n", Put("b"));
         cluster.Put(0, "a", "short");
         cluster.Run(200);
         Assert.Equal("+OK\r\n", Put("b"));

@@ -100,7 +100,7 @@ public sealed class MemoryGateTests
             var operation = RandomCommands.Find(command)!;
             var (before, isFull) = (KeyBytes(free), step % 2 == 0);
             Set(free, Limits(0, Plenty, Plenty));
-            Set(limited, Limits(0, Plenty, Plenty) with { IndexBytes = isFull ? 2 * Plenty : 0 });
+            Set(limited, Limits(0, Plenty, Plenty) with { LocalBytes = isFull ? 2 * Plenty : 0 });
 
             var reply = limited.RunEvenIfLarge(writer => RandomCommands.Write(writer, command, database: 0));
             var isRefused = reply.Contains("OOM ", StringComparison.Ordinal);
@@ -136,8 +136,91 @@ public sealed class MemoryGateTests
             writer.Add("SETRANGE", "new", $"{bytes}", "x");
         });
 
-        Assert.Contains("max-command-memory", Large(1_500_000), StringComparison.Ordinal);
+        Assert.Equal("-" + MemoryErrors.Command, Large(1_500_000));
         Assert.Equal("1000001", Large(1_000_000));
+    }
+
+    /// <summary>A copy shares the memory of its source, and a filter allocates its own later. Both count in full.</summary>
+    [Theory]
+    [InlineData("EXEC|COPY filler a|COPY filler b|COPY filler c")]
+    [InlineData("EXEC|BF.RESERVE new 0.01 10000000")]
+    [InlineData("LUA|redis.call('copy', 'filler', 'new') redis.call('copy', 'filler', 'hash', 'replace')")]
+    public void Transaction_or_script_that_would_pass_the_hard_limit_is_rolled_back(string command)
+    {
+        Set(_log, Limits(0, dataBytes: 4_000_000, commandBytes: 1_000_000));
+        var before = KeyBytes(_log);
+
+        Assert.Contains(Hard, _log.RunEvenIfLarge(writer => Write(writer, command)), StringComparison.Ordinal);
+
+        Assert.Equal(before, KeyBytes(_log));
+        Assert.Equal("[1]", _log.Run(static writer => Write(writer, "EXEC|COPY filler a")));
+    }
+
+    [Fact]
+    public void First_script_of_a_store_at_the_hard_limit_can_delete()
+    {
+        var log = TestLog.AtLevel(FeatureLevel.Current);
+        log.Do("MSET", "filler", new string('x', 2_100_000), "new", "1");
+        Limit(log, Level.HardLimit);
+
+        Assert.Equal("1", log.Run(static writer => Write(writer, "LUA|return redis.call('del', 'new')")));
+    }
+
+    [Theory]
+    [InlineData(600_000, "0")]
+    [InlineData(400_000, "-" + MemoryErrors.Command)]
+    public void String_is_changed_in_place_only_if_the_heap_has_room_for_a_copy(int commandBytes, string reply)
+    {
+        Set(_log, Limits(0, dataBytes: 2_600_000, commandBytes));
+
+        Assert.Equal(reply, _log.RunEvenIfLarge(static writer => Write(writer, "SETBIT filler 0 1")));
+    }
+
+    [Fact]
+    public void Removal_gets_the_whole_share_of_a_command()
+    {
+        var element = new string('e', 700_000);
+        _log.Do("RPUSH", "queue", element);
+        Set(_log, Limits(0, dataBytes: _log.State.MemoryBytes, commandBytes: 1_000_000));
+
+        Assert.Equal("-" + MemoryErrors.Command, _log.RunEvenIfLarge(static writer => Write(writer, "LINDEX queue 0")));
+        Assert.Equal($"\"{element}\"", _log.RunEvenIfLarge(static writer => Write(writer, "LPOP queue")));
+    }
+
+    [Fact]
+    public void Compiled_scripts_keep_to_a_part_of_the_memory_of_a_command()
+    {
+        Set(_log, Limits(0, dataBytes: 4_000_000, commandBytes: 1_000_000));
+
+        for (var i = 0; i < 2000; i++) _log.Do("EVAL", $"return redis.call('set', KEYS[1], {i})", "1", "key");
+
+        Assert.InRange(_log.State.Context.Databases.Scripts.Compiled.EstimateBytes(), 0, 500_000);
+    }
+
+    [Fact]
+    public void Unused_ends_of_the_slabs_of_many_databases_count_as_data()
+    {
+        var (log, random) = (TestLog.AtLevel(FeatureLevel.Current), new Random(1));
+        long Uncounted() => Enumerable.Range(0, 8).Sum(i => log.State.TableOf(i)!.Heap.SlabBytes) - log.State.MemoryBytes;
+        void Write(int key, params string[] command) => log.Run(writer => RandomCommands.Write(writer, command, database: key % 8));
+
+        for (var key = 0; key < 8000; key++) Write(key, "SETRANGE", $"{key}", $"{(int)Math.Pow(2, 11 + (5.4 * random.NextDouble()))}", "x");
+        Assert.True(log.State.SurplusSlabBytes > HeapSize.UncountedSlabBytes);
+        Assert.InRange(Uncounted(), -2 * HeapSize.UncountedSlabBytes, HeapSize.UncountedSlabBytes);
+
+        for (var key = 1000; key < 8000; key++) Write(key, "DEL", $"{key}");
+        Assert.InRange(Uncounted(), -2 * HeapSize.UncountedSlabBytes, HeapSize.UncountedSlabBytes);
+    }
+
+    [Fact]
+    public void Backup_of_a_store_that_has_passed_its_hard_limit_fits_into_an_empty_one()
+    {
+        var (restore, target) = (TestRestore.Of(_log.State), TestLog.AtLevel(FeatureLevel.Current));
+        Set(target, Limits(0, dataBytes: 800_000, commandBytes: 1_100_000));
+
+        restore.RunOn(target);
+
+        Assert.Equal(_log.State.Count, target.State.Count);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class FullCacheTests : ProcessTestBase
         Fill(client);
         Assert.StartsWith("-OOM the backup was cancelled", client.Do("BACKUP", "NEXT", flushed), StringComparison.Ordinal);
 
-        Assert.Equal($"-{LargeCommandBudget.MemoryError}", client.Do("SET", "long", new string('v', 60 << 20)));
+        Assert.Equal($"-{MemoryErrors.Command}", client.Do("SET", "long", new string('v', 60 << 20)));
         Assert.Equal("OK", client.Do("SET", "long", new string('v', 15 << 20)));
 
         client.Require(["RPUSH", "list", .. Enumerable.Repeat(new string('v', 1 << 20), 10)]);

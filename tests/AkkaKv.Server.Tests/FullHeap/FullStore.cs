@@ -190,6 +190,9 @@ internal sealed class FullStore(int heap, int? maxMemory, bool isCache, Action<s
         {
             await server.ExpectAsync("DEL absent", ":0");
 
+            using var client = server.Connect();
+            Assert.InRange(UsedOf(client) >> 20, 0, heap * 85 / 100);
+
             // Earlier releases survive some failed allocations.
             if (server.LogLinesWith("OutOfMemory") is [var line, ..]) Assert.Fail(line);
         }

@@ -14,6 +14,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
     private const int LargeHeap = 896;
 
     private const string Burst = "bursts", Tenants = "an index for each tenant", Filter = "an oversized filter";
+    private const string Sizes = "values of all sizes in all databases", Scripts = "short scripts";
 
     /// <summary>What a hundred clients make the server keep beyond the room in its heap. The notation is in charges.txt.</summary>
     private static readonly string[] Holdings = LongRun.Cases<string>(
@@ -42,7 +43,7 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
             "50× FT.CREATE new% PREFIX 1 none SCHEMA ‹50:f§ TEXT›",
         ]);
 
-    public static TheoryData<int, string> EmptyStores => RowsOf(LongRun.Cases([Burst], [Tenants, Filter]));
+    public static TheoryData<int, string> EmptyStores => RowsOf(LongRun.Cases([Burst], [Tenants, Filter, Sizes, Scripts]));
 
     public static TheoryData<int, string> FullStores =>
         RowsOf((LongRun.IsOn ? Ballast.All : [Ballast.Hashes]).Select(static one => one.Name));
@@ -96,7 +97,14 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
     {
         var store = await StartAsync(heap, isCache: load == Filter || (load, heap) == (Burst, LargeHeap), isWeighted: load == Filter);
 
-        await (load == Burst ? BurstAsync(store) : load == Tenants ? AddTenantsAsync(store) : ReserveFilterAsync(store));
+        await (load switch
+        {
+            Burst => BurstAsync(store),
+            Tenants => AddTenantsAsync(store),
+            Filter => ReserveFilterAsync(store),
+            Sizes => FillDatabasesAsync(store),
+            _ => RunScriptsAsync(store),
+        });
 
         if (LongRun.IsOn) await store.StepAsync("a restart", store.RestartAsync);
         store.AssertNoFaults();
@@ -145,6 +153,29 @@ public sealed class FullStoreTests(ITestOutputHelper output) : ProcessTestBase
             }
         });
     }
+
+    /// <summary>Each database has slabs of its own for each size.</summary>
+    private static Task FillDatabasesAsync(FullStore store) => store.StepAsync(Sizes, async () =>
+    {
+        var random = new Random(1);
+        string? error = null;
+        for (var first = 0; error is null; first += 100)
+        {
+            var writes = Enumerable.Range(first, 100).Select(key =>
+                new[] { "SETRANGE", $"k{key}", $"{(int)Math.Pow(2, 7 + (9.4 * random.NextDouble()))}", "x" });
+            error = await new Traffic([["SELECT", $"{first / 100 % 16}"], .. writes]).SendAsync(store.First);
+        }
+
+        Assert.StartsWith("OOM", error, StringComparison.Ordinal);
+    });
+
+    /// <summary>Applications that put their values into the source send a new script with each call.</summary>
+    private static Task RunScriptsAsync(FullStore store) => store.StepAsync(Scripts, async () =>
+    {
+        await store.PadAsync(freeBytes: 8 << 20);
+        var calls = Enumerable.Range(0, 200_000).Select(static i => new[] { "EVAL", $"return redis.call('set', KEYS[1], {i})", "1", "k" });
+        foreach (var batch in calls.Chunk(5000)) Assert.Null(await new Traffic(batch).SendAsync(store.First));
+    });
 
     /// <summary>A filter that exceeds the limit must evict nothing else.</summary>
     private static async Task ReserveFilterAsync(FullStore store)

@@ -108,7 +108,7 @@ internal sealed class SearchWriter(SimulatedCluster cluster, SearchWorkload work
                 return;
 
             // A small heap leaves little memory to a command.
-            if (error is LargeCommandBudget.MemoryError or LargeCommandBudget.QueryError && Cluster.Plan.SmallHeapBytes > 0) return;
+            if (error is LargeCommandBudget.QueryError && Cluster.Plan.SmallHeapBytes > 0) return;
             if (reply.IsError != fails) throw new SafetyViolationException($"the request with {query} replied {reply}");
             if (!fails && creates && !reply.Items[queryAt - 1].IsError && SearchQuery.IsNoIndex(reply.Items[queryAt]))
                 throw new SafetyViolationException($"R34: {query} did not find the index that its request had created");

@@ -75,6 +75,9 @@ internal sealed class ApplyContext(Databases databases, SessionTable sessions, S
         set => (field, databases.Notifier.BytesMax) = (value, value / 2);
     } = long.MaxValue;
 
+    /// <summary>The length of a string that the current command may change in place, which may take a copy of it.</summary>
+    public long EditedStringBytesMax { get; set; } = long.MaxValue;
+
     /// <summary>The bytes by which the current command may grow the data before that passes the hard limit (rule R23).</summary>
     public long GrowthMax { get; set; } = long.MaxValue;
 

@@ -54,11 +54,11 @@ internal sealed class CompiledScript
 /// </summary>
 internal sealed class ScriptCache
 {
-    /// <summary>The bytes of source that the cache retains. Compiled code takes about ten times as much.</summary>
-    private const int BytesMax = 4 * 1024 * 1024;
+    /// <summary>The memory of the compiled scripts that the cache retains, which is that of 4 MiB of source.</summary>
+    private const int BytesMax = 64 * 1024 * 1024;
 
-    /// <summary>On a small heap, the retained sources are at most a command's memory divided by this number.</summary>
-    private const int HeapDivisor = 64;
+    /// <summary>On a small heap, the cache retains at most a command's memory divided by this number.</summary>
+    private const int HeapDivisor = 4;
 
     /// <summary>The memory for each byte of a source while it is compiled, and afterwards.</summary>
     private const int CompilingBytes = 96, CompiledBytes = 16;
@@ -106,7 +106,7 @@ internal sealed class ScriptCache
     /// <summary>Empties the cache between two entries if it is too large.</summary>
     public void Trim(long commandMemoryMax)
     {
-        if (_bytes > Math.Min(BytesMax, commandMemoryMax / HeapDivisor)) Clear();
+        if (EstimateBytes() > Math.Min(BytesMax, commandMemoryMax / HeapDivisor)) Clear();
     }
 
     /// <summary>

@@ -28,7 +28,11 @@ internal sealed class LargeCommand() : Operation(
     public static void RunWithin(LargeCommandLimits limits, Operation operation, ref Execution x)
     {
         var context = x.Log;
-        var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.UndoLog) { InputBytes = x.InputBytes };
+        var budget = context.LargeBudget = new LargeCommandBudget(limits, context.Databases.UndoLog)
+        {
+            InputBytes = x.InputBytes,
+            IsLimitedByHeap = limits.MemoryBytes >= context.CommandMemoryMax,
+        };
         var scope = new AtomicScope(ref x);
         operation.Apply(ref x);
         if (!scope.End(ref x) && !x.IsDeferred) x.Reply.Error(budget.Error);

@@ -56,7 +56,7 @@ internal sealed class UploadChunk() : Operation(
         var (id, length, offset) = (x.Integer(1), (int)x.Integer(2), (int)x.Integer(4));
         if (offset == 0 && !uploads.TryOpen(session, id, length, Math.Min(x.Integer(3), x.Log.CommandMemoryMax), x.Now))
         {
-            x.Reply.Error(length > x.Log.CommandMemoryMax ? LargeCommandBudget.MemoryError : MemoryError);
+            x.Reply.Error(length > x.Log.CommandMemoryMax ? MemoryErrors.Command : MemoryError);
             return;
         }
 

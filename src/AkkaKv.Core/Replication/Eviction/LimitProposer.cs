@@ -5,21 +5,21 @@ namespace AkkaKv.Core.Replication;
 /// <summary>Decides which <see cref="MemoryLimits"/> the leader's server logs (rule R23).</summary>
 internal static class LimitProposer
 {
-    /// <summary>The size of the search indexes is logged again when it has changed by the limit divided by this number.</summary>
-    private const int IndexToleranceDivisor = 256;
+    /// <summary><see cref="MemoryLimits.LocalBytes"/> is logged again when it has changed by the limit divided by this number.</summary>
+    private const int ToleranceDivisor = 256;
 
-    /// <summary>Returns the wanted limits, with the logged size of the search indexes unless that must change.</summary>
-    public static MemoryLimits WithIndexBytes(MemoryLimits wanted, KeyValueState state)
+    /// <summary>Returns the wanted limits, with the logged <see cref="MemoryLimits.LocalBytes"/> unless that must change.</summary>
+    public static MemoryLimits WithLocalBytes(MemoryLimits wanted, KeyValueState state)
     {
-        if (state.MemoryLimits is not { IndexBytes: var logged }) return wanted;
-        var (bytes, use) = (wanted.IndexBytes, new MemoryUse(state, wanted));
-        var tolerance = (use.Max > 0 ? use.Max : use.Heap.DataBytes) / IndexToleranceDivisor;
+        if (state.MemoryLimits is not { LocalBytes: var logged }) return wanted;
+        var (bytes, use) = (wanted.LocalBytes, new MemoryUse(state, wanted));
+        var tolerance = (use.Max > 0 ? use.Max : use.Heap.DataBytes) / ToleranceDivisor;
 
         // An index that this server is still building keeps its room, which the data would otherwise take.
         var changes = bytes > logged
             ? bytes - logged > tolerance
             : bytes == 0 || (logged - bytes > tolerance && state.Indexes.Catalog.All.All(static listed => listed.Index.IsBuilt));
-        return changes ? wanted : wanted with { IndexBytes = logged };
+        return changes ? wanted : wanted with { LocalBytes = logged };
     }
 
     /// <summary>Returns the limits to log with a round of eviction; null if the state has them, or needs none.</summary>

@@ -77,7 +77,7 @@ internal sealed class MemoryGuard(ReplicationSettings settings, Instant start)
             servers = ServerLimits.Smaller(servers, logged.Servers);
         var max = state.Settings.Override(new MemoryLimit(servers.Max, settings.EvictionPolicy)).Max;
         var lag = Math.Max(settings.EvictionLagBytes, max / EvictionLagDivisor);
-        return new MemoryLimits(servers, settings.EvictionPolicy, lag, FormerMax: 0, state.Indexes.ExpectedBytes);
+        return new MemoryLimits(servers, settings.EvictionPolicy, lag, FormerMax: 0, state.Indexes.ExpectedBytes + state.SurplusSlabBytes);
     }
 
     /// <summary>Returns true if the other servers should learn which keys are read here.</summary>

@@ -37,7 +37,7 @@ internal sealed class RemovalProposer(
         var expiredIn = state.CollectExpired(time.NowMilliseconds, Limits.ExpiriesPerRound, _expired);
 
         // A log that is being replayed contains the evictions for its own writes.
-        var limits = LimitProposer.WithIndexBytes(memory.WantedAt(state, now), state);
+        var limits = LimitProposer.WithLocalBytes(memory.WantedAt(state, now), state);
         if (!state.IsReplaying) _evictor.Choose(state, new MemoryUse(state, limits), log.BytesAfter(state.AppliedIndex), _evicted);
         _pacer.Trim(state, _expired, expiredIn, _evicted);
         if (state.Applied.Epoch == epoch && rules.LogsMemoryLimits && LimitProposer.Next(limits, state, _evicted) is { } next)

@@ -33,11 +33,8 @@ internal readonly record struct IndexRoom(long New, long All)
         // Indexing works in slices, so the last quarter of a command's memory is left to the slice that exceeds the room.
         return new IndexRoom(max - others, own.TotalBytes - (own.CommandBytes / 4) - others)
         {
-            Rebuilt = FullBytes(own) - others,
-            Ceiling = FullBytes(smallest),
+            Rebuilt = own.FullestBytes - others,
+            Ceiling = smallest.FullestBytes,
         };
     }
-
-    /// <summary>Returns the size of the fullest store: above the hard limit, because the log learns the size of indexes late.</summary>
-    private static long FullBytes(HeapLimit limit) => limit.HardBytes + (limit.CommandBytes / 2);
 }

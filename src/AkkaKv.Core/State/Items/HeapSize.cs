@@ -24,6 +24,9 @@ internal static class HeapSize
     /// <summary>The overhead of one result retained in a session, without the reply bytes.</summary>
     public const int Result = 80;
 
+    /// <summary>The unused ends of slabs that the heap's share for the runtime covers.</summary>
+    public const int UncountedSlabBytes = 8 * 1024 * 1024;
+
     /// <summary>A <see cref="KeyPartition"/>, the header of its array, and the cells that are spare while it has few keys.</summary>
     public static MemoryEstimate Partition { get; } = new(Bytes: 88, ObjectBytes: 56);
 

@@ -85,6 +85,9 @@ internal sealed class Databases
     /// <inheritdoc cref="KeyTable.LargeCollectionBytes"/>
     public long LargeCollectionBytes => Sum(static keyspace => keyspace.Table.LargeCollectionBytes);
 
+    /// <inheritdoc cref="SlabHeap.UnusedBytes"/>
+    public long UnusedSlabBytes => Sum(static keyspace => keyspace.Table.Heap.UnusedBytes);
+
     /// <summary>True if <see cref="Compact"/> may have work.</summary>
     public bool IsSparse => Reclaimer.HasHolds
         ? Array.Exists(_keyspaces, static keyspace => keyspace?.Table.Heap.IsSparse(hasHolds: true) == true)

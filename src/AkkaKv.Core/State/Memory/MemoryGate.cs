@@ -1,6 +1,7 @@
 using AkkaKv.Core.Operations;
 using AkkaKv.Core.Operations.Scripts;
 using AkkaKv.Core.Operations.Server;
+using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Replication;
 
 namespace AkkaKv.Core.State;
@@ -35,7 +36,8 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         var isApplied = TryApply(command, new MemoryUse(state, limits.Value), large, mayWait, ref x);
 
         // A replica that has just loaded a snapshot does not have the figures of the previous command.
-        (context.CommandMemoryMax, context.GrowthMax, context.IsFull) = (long.MaxValue, long.MaxValue, false);
+        context.CommandMemoryMax = context.EditedStringBytesMax = context.GrowthMax = long.MaxValue;
+        context.IsFull = false;
         return isApplied;
     }
 
@@ -48,22 +50,30 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         HasUsedRoom = HasUsedRoom || (use is { Max: > 0, Policy: not EvictionPolicy.NoEviction } && WaitsForEviction(command));
 
         // The buffers of uploads are what a command holds beside its own memory, and bound each other.
-        context.CommandMemoryMax = use.Heap.CommandBytesBeside(use.Bytes - (operation is UploadChunk ? state.Uploads.MemoryBytes : 0));
-        context.GrowthMax = Math.Max(0, use.Heap.HardBytes - use.Bytes);
+        var memoryBytes = use.Heap.CommandBytesBeside(use.Bytes - (operation is UploadChunk ? state.Uploads.MemoryBytes : 0));
+
+        // A removal may also use what its input leaves of the other half of the share.
+        if (large is not null && MemoryDemand.OnlyRemoves(operation)) memoryBytes += Math.Max(0, memoryBytes - x.InputBytes);
+        var isStaging = operation.Is(CommandFlags.Staging);
+        (context.CommandMemoryMax, context.EditedStringBytesMax) = (memoryBytes, Math.Max(memoryBytes, use.Heap.CopiedStringBytes));
+        context.GrowthMax = Math.Max(0, (isStaging ? use.Heap.FullestBytes : use.Heap.HardBytes) - use.Bytes);
         context.IsFull = pressure == MemoryPressure.Full && !AcquiresLock(command);
-        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, context.CommandMemoryMax) };
+        if (large is { } logged) large = logged with { MemoryBytes = Math.Min(logged.MemoryBytes, memoryBytes) };
 
         // Staging and the steps of a slot move cannot be rolled back. They keep to GrowthMax, or to the size of what is staged.
-        var isClientWrite = operation.Is(CommandFlags.Write) && !operation.Is(CommandFlags.Staging);
+        var isClientWrite = operation.Is(CommandFlags.Write) && !isStaging;
+
+        // The memory of an ordinary command bounds its growth. In a scope it does not, because copies and filters count as more.
+        var hasScope = large is not null || operation.Is(CommandFlags.Script) || operation is Transaction or ScriptEnvelope;
         if (isClientWrite && context.IsFull && MemoryDemand.CreatesData(command))
         {
             x.Reply.Error(Shortage.Memory.ScriptError);
         }
-        else if (!isClientWrite || !use.IsAtHardLimit || MemoryDemand.OnlyRemoves(operation))
+        else if (!isClientWrite || !(hasScope || use.IsAtHardLimit) || MemoryDemand.OnlyRemoves(operation))
         {
             Apply(operation, large, ref x);
         }
-        else if (!TryApplyWithoutGrowth(operation, large, ref x))
+        else if (!TryApplyWithinHardLimit(operation, large, ref x))
         {
             if (waits) return false;
             x.Reply.Error(MemoryErrors.HardLimit);
@@ -86,15 +96,15 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
         else operation.Apply(ref x);
     }
 
-    /// <summary>Returns false if the command has grown the data. It is then rolled back, and has no reply.</summary>
-    private bool TryApplyWithoutGrowth(Operation operation, LargeCommandLimits? large, ref Execution x)
+    /// <summary>Returns false if the command has grown the data too far. It is then rolled back, and has no reply.</summary>
+    private bool TryApplyWithinHardLimit(Operation operation, LargeCommandLimits? large, ref Execution x)
     {
         var (before, replyStart, savepoint) = (UnboundedBytes(), x.Reply.Length, context.Databases.BeginScope(x.Rules));
         Apply(operation, large, ref x);
 
         // The undo log counts toward an ordinary command's budget, and a command that has exceeded its budget may have stopped halfway.
         if (large is null && x.Budget.IsExceeded) x.Budget.RefuseAsTooLarge();
-        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() > before;
+        var hasGrown = !x.Budget.IsRefused && UnboundedBytes() - before > context.GrowthMax;
         context.Databases.EndScope(savepoint, rollsBack: hasGrown || x.Budget.IsRefused);
         if (hasGrown) x.Reply.Truncate(replyStart);
         x.Budget.BeginCommand(operation);
@@ -102,11 +112,16 @@ internal sealed class MemoryGate(KeyValueState state, ApplyContext context)
     }
 
     /// <summary>
-    /// Returns the size of what commands can grow. The cache of EVAL has its own bound, and a script must be able to delete.
+    /// Returns the size of what commands can grow. A script must be able to delete, so the cache of EVAL, which has its own bound, is left
+    /// out, and so is the table that its first script creates.
     /// </summary>
-    private long UnboundedBytes() =>
-        context.Databases.Memory.At(context.Rules) - (context.FindScriptTable(ScriptTables.Recent)?.Memory.At(context.Rules) ?? 0)
-        + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
+    private long UnboundedBytes()
+    {
+        var bounded = state.TableOf(Databases.ScriptDatabase) is { Count: > 0 } table
+            ? table.Memory - table.ItemMemory + (context.FindScriptTable(ScriptTables.Recent)?.Memory ?? default)
+            : default;
+        return (context.Databases.Memory - bounded).At(context.Rules) + Math.Max(ReservedUserBytes, context.Users?.MemoryBytes ?? 0);
+    }
 
     /// <summary>R32: a full store still grants locks, up to their reserve.</summary>
     private bool AcquiresLock(in OperationFrame command)

@@ -15,15 +15,15 @@ namespace AkkaKv.Core.State;
 /// <param name="FormerMax">
 /// While it is above the limit, writes wait only beyond this size. It follows a lowered limit as keys are evicted, so writes continue.
 /// </param>
-/// <param name="IndexBytes">The memory of the search indexes at the leader's server.</param>
-internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long IndexBytes)
+/// <param name="LocalBytes">The memory that only the leader's server has measured: its search indexes and unused slabs.</param>
+internal readonly record struct MemoryLimits(ServerLimits Servers, EvictionPolicy Policy, long LagBytes, long FormerMax, long LocalBytes)
 {
     /// <summary>Returns the form in which the log and snapshots store the limits: nine decimal numbers, separated by commas.</summary>
     public byte[] Encode()
     {
         var (max, weightedMax, weightedMin, (data, command)) = Servers;
         return Encoding.ASCII.GetBytes(
-            string.Join(',', max, weightedMax, weightedMin, data, command, (int)Policy, LagBytes, FormerMax, IndexBytes));
+            string.Join(',', max, weightedMax, weightedMin, data, command, (int)Policy, LagBytes, FormerMax, LocalBytes));
     }
 
     /// <summary>Returns null if the bytes are malformed.</summary>

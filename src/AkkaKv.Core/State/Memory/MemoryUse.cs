@@ -32,11 +32,11 @@ internal readonly struct MemoryUse
 
     public MemoryUse(KeyValueState state, in MemoryLimits limits)
     {
-        (_state, _limits, Bytes) = (state, limits, state.StoredBytes + limits.IndexBytes);
+        (_state, _limits, Bytes) = (state, limits, state.StoredBytes + limits.LocalBytes);
         var servers = limits.Servers;
         var (max, policy) = state.Settings.Override(new MemoryLimit(servers.Max, limits.Policy));
         (UnweightedMax, Policy) = (Math.Min(max, servers.Heap.DataBytes), policy);
-        var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.IndexBytes;
+        var collectionBytes = servers.WeightedMax == 0 ? 0 : state.LargeCollectionBytes + limits.LocalBytes;
         Max = MemoryFigures.SmallerMax(UnweightedMax, servers.MaxBeside(collectionBytes));
     }
 
@@ -52,6 +52,9 @@ internal readonly struct MemoryUse
     public EvictionPolicy Policy { get; }
 
     public HeapLimit Heap => _limits.Servers.Heap;
+
+    /// <summary>The memory that the smallest heap has left for a command.</summary>
+    public long CommandBytes => Heap.CommandBytesBeside(Bytes);
 
     public bool IsAtHardLimit => Bytes >= Heap.HardBytes;
 
@@ -100,7 +103,7 @@ internal readonly struct MemoryUse
                 var own = database == Databases.ScriptDatabase || table.EvictableCount(Policy) == 0
                     ? all
                     : (expiries.LockMemory + (Policy.IsVolatile() ? table.ItemMemory - expiries.Memory : default)).At(rules);
-                bytes += own + (database == 0 && _limits.IndexBytes > 0 ? (long)((Int128)_limits.IndexBytes * own / all) : 0);
+                bytes += own + (database == 0 && _limits.LocalBytes > 0 ? (long)((Int128)_limits.LocalBytes * own / all) : 0);
             }
 
             return bytes;

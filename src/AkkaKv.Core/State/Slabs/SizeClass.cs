@@ -48,6 +48,9 @@ internal sealed class SizeClass(int number)
     /// <inheritdoc cref="SlabArray{T}.CapacityBytes"/>
     public long CapacityBytes => _blocks.CapacityBytes;
 
+    /// <summary>The bytes after the last block, and those of the holes that even a small class may keep.</summary>
+    public long UnusedBytes => CapacityBytes - ((long)Math.Max(0, _blocks.Count - _holesMin) * BlockBytes);
+
     /// <summary>True if there are so many holes that blocks should move.</summary>
     public bool IsSparse => ExcessHoles > 0;
 

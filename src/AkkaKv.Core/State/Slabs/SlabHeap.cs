@@ -32,6 +32,9 @@ internal sealed class SlabHeap(ReuseRules rules)
     /// <summary>The size of the slabs of all records, in bytes.</summary>
     public long SlabBytes => _classes.Sum(static sizeClass => sizeClass?.CapacityBytes ?? 0);
 
+    /// <summary>The sum of <see cref="SizeClass.UnusedBytes"/>, which depends on this server's history. For any thread.</summary>
+    public long UnusedBytes { get; private set; }
+
     /* Readers. */
 
     /// <summary>Returns the object or a view of the record at an address; null if there is neither.</summary>
@@ -88,7 +91,9 @@ internal sealed class SlabHeap(ReuseRules rules)
     {
         var number = header.Class;
         if (_classes[number] is not { } sizeClass) Volatile.Write(ref _classes[number], sizeClass = new SizeClass(number));
-        return new BlockAddress(number, sizeClass.Allocate());
+        var (unused, address) = (sizeClass.UnusedBytes, new BlockAddress(number, sizeClass.Allocate()));
+        UnusedBytes += sizeClass.UnusedBytes - unused;
+        return address;
     }
 
     /// <summary>Writes the header of a block. Different blocks may be written on different threads while none is taken or freed.</summary>
@@ -151,7 +156,9 @@ internal sealed class SlabHeap(ReuseRules rules)
     {
         for (var i = _sparse.Count - 1; i >= 0 && budget > 0; i--)
         {
+            var unused = _sparse[i].UnusedBytes;
             if (!hasHolds || _sparse[i].IsVerySparse) budget = Compact(_sparse[i], table, budget, hasHolds);
+            UnusedBytes += _sparse[i].UnusedBytes - unused;
             if (!_sparse[i].IsSparse) _sparse.RemoveAt(i);
         }
 

@@ -1,4 +1,5 @@
 using AkkaKv.Core.Operations;
+using AkkaKv.Core.Operations.Server;
 using AkkaKv.Core.Operations.Transactions;
 using AkkaKv.Core.Tests.Search;
 using AkkaKv.Core.Tests.State;
@@ -115,7 +116,7 @@ public sealed class LittleMemoryTests
 
     [Theory]
     [InlineData(30, "[OK]", 0)]
-    [InlineData(25, "-" + LargeCommandBudget.MemoryError, 20_000)]
+    [InlineData(25, "-" + MemoryErrors.Command, 20_000)]
     public void DroppingAnIndexWithItsDocumentsTakes28BytesForEach(int bytesPerDocument, string reply, int remaining)
     {
         const int Documents = 20_000;
@@ -138,6 +139,25 @@ public sealed class LittleMemoryTests
         var reply = store.Log.RunEvenIfLarge(TransactionOf(["FT.SEARCH i * LIMIT 0 5000".Split(' ')]), LargeCommandLimits.WorkBytesMax);
 
         Assert.Equal("-" + LargeCommandBudget.QueryError, reply);
+    }
+
+    /// <summary>Release 0.3.0 completes such a reply after its time is used up, and then names the memory.</summary>
+    [Theory]
+    [InlineData("GEOPOS")]
+    [InlineData("GEOHASH")]
+    [InlineData("ZMSCORE")]
+    public void BelowLevel7AReplyThatExceedsBothLimitsGetsTheErrorOfThatRelease(string command)
+    {
+        var log = TestLog.AtLevel(FeatureLevel.V6);
+        log.Do("GEOADD", "places", "13.361389", "38.115556", "a");
+
+        var reply = log.Run(writer =>
+        {
+            LargeCommand.Write(writer, new LargeCommandLimits(WorkBytes: 10_000, MemoryBytes: 50_000));
+            writer.Add([command, "places", .. Enumerable.Repeat("a", 5000)]);
+        });
+
+        Assert.Equal("-" + LargeCommandBudget.MemoryError, reply);
     }
 
     /// <summary>Copying the arguments would take 8 GB.</summary>
